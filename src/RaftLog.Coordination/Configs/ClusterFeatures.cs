@@ -43,7 +43,7 @@ public static class ClusterFeatures
     public const int FormatLevelMin = 1;
 
     /// <summary>The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are written.</summary>
-    public const int FormatLevelMax = AccessLevel;
+    public const int FormatLevelMax = TransactionsLevel;
 
     /// <summary>The format level from which on a partition can go on from one surviving replica (ADR 0013).</summary>
     public const int SurvivorsLevel = 2;
@@ -56,6 +56,12 @@ public static class ClusterFeatures
 
     /// <summary>The format level from which on the metadata have permissions and quotas.</summary>
     public const int AccessLevel = 4;
+
+    /// <summary>The format level from which on logs have transactional batches and markers, and snapshots what follows from them.</summary>
+    public const int TransactionsLevel = 5;
+
+    /// <summary>The format level from which on logs are compacted.</summary>
+    public const int CompactionLevel = 5;
 
     /// <summary>What this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
