@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Records;
@@ -15,8 +16,9 @@ using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Connections;
-using RaftLog.Server.Fetching;
 using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Coordinators;
+using RaftLog.Server.Fetching;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Quotas;
 using RaftLog.Server.Requests;
@@ -25,7 +27,6 @@ using RaftLog.Server.Security.Logins;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Tests;
 
@@ -102,7 +103,7 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
         var configs = StaticConfigs.Create(options.Configs, out var problems);
         Assert.Empty(problems);
         Cluster = new TestClusterMetadata(_directory.NodeUuid, configs, Apply);
-        Groups = new GroupCoordinator(new GroupCoordinatorServices
+        var coordinators = new CoordinatorServices
         {
             Cluster = Cluster,
             Partitions = this,
@@ -111,8 +112,8 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
             Deadlines = _host.Deadlines,
             Time = TimeProvider.System,
             Logger = NullLogger.Instance,
-            Observer = new TestGroupObserver(),
-        });
+        };
+        Groups = new GroupCoordinator(coordinators, new TestGroupObserver());
         Handlers = new HandlerServices
         {
             Cluster = Cluster,

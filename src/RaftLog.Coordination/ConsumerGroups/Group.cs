@@ -59,5 +59,5 @@ public abstract class Group(string id)
     internal abstract IEnumerable<GroupRecord> Stored(Offset before);
 
     /// <summary>Everybody who waits for an answer; they are forgotten.</summary>
-    internal abstract IEnumerable<IGroupTicket> TakeWaiting();
+    internal abstract IEnumerable<ITicket> TakeWaiting();
 }

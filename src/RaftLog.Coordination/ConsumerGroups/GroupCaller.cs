@@ -5,4 +5,4 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// <param name="Version">The version of its request.</param>
 /// <param name="ClientId">Its name for itself.</param>
 /// <param name="ClientHost">Its address, in Kafka's form: <c>/10.0.0.7</c>.</param>
-public readonly record struct GroupCaller(IGroupTicket Ticket, short Version, string ClientId, string ClientHost);
+public readonly record struct GroupCaller(ITicket Ticket, short Version, string ClientId, string ClientHost);

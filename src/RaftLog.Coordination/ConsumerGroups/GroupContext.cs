@@ -13,7 +13,7 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 
     internal OffsetStore Offsets { get; } = new();
 
-    internal GroupTimers Timers { get; } = new();
+    internal Timers<GroupTimer> Timers { get; } = new();
 
     internal GroupDecision Decision { get; } = new();
 

@@ -265,7 +265,7 @@ public sealed class GroupMachine
         }
         else if (_context.Timers.TryTakeDue(now.UptimeMs, out var timer))
         {
-            Fire(timer.Value, now);
+            Fire(timer, now);
         }
 
         return decision;
@@ -292,7 +292,7 @@ public sealed class GroupMachine
     }
 
     /// <summary>Returns all requests that wait, because another broker leads now. The machine answers none of them any more.</summary>
-    public IReadOnlyList<IGroupTicket> TakeWaiting() => [.. _context.Groups.Values.SelectMany(static group => group.TakeWaiting())];
+    public IReadOnlyList<ITicket> TakeWaiting() => [.. _context.Groups.Values.SelectMany(static group => group.TakeWaiting())];
 
     /// <summary>A group, for tests.</summary>
     internal Group? Find(string groupId) => _context.Groups.GetValueOrDefault(groupId);

@@ -1,8 +1,7 @@
-using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
-using RaftLog.Replication.Partitions;
+using RaftLog.Server.Coordinators;
 
 namespace RaftLog.Server.ConsumerGroups;
 
@@ -12,7 +11,7 @@ namespace RaftLog.Server.ConsumerGroups;
 /// the start finds every live offset, before, during and after.
 /// </summary>
 /// <remarks>It works in steps between requests. If leadership is lost in between, only the copies are wasted.</remarks>
-internal sealed class ShardRewrite(GroupShard shard, Partition partition, ILogger logger)
+internal sealed class ShardRewrite(CoordinatorShard shard, HostedGroups groups, GroupMachine machine, CoordinatorServices services)
 {
     private const int RecordsPerStep = 500;
 
@@ -40,29 +39,21 @@ internal sealed class ShardRewrite(GroupShard shard, Partition partition, ILogge
     /// </summary>
     internal void Consider()
     {
-        if (_isUnderWay || _isTrimming || shard.Machine is not { } machine) return;
-        if (!HasManyRecords(machine) && !HasManyBytes()) return;
-        _target = partition.Status.LastStableOffset;
+        if (_isUnderWay || _isTrimming) return;
+        if (!HasManyRecords() && !HasManyBytes()) return;
+        _target = shard.Partition.Status.LastStableOffset;
         if (machine.FirstOpenTransaction is { } open) _target = Offset.Min(_target, open);
-        if (_target <= partition.Status.LogStartOffset) return;
+        if (_target <= shard.Partition.Status.LogStartOffset) return;
         _isUnderWay = true;
         (_bytesLast, _recordsLast) = (0, 0);
         _groups.Clear();
         foreach (var group in machine.GroupIds) _groups.Enqueue(group);
-        shard.Post(new Step(this));
+        shard.Post(groups, DoStep);
     }
 
-    /// <summary>The shard's state is gone, and with it what was to be done.</summary>
-    internal void Forget()
+    private bool HasManyRecords()
     {
-        _isUnderWay = false;
-        _groups.Clear();
-        (_bytesLast, _recordsLast) = (0, 0);
-    }
-
-    private bool HasManyRecords(GroupMachine machine)
-    {
-        var status = partition.Status;
+        var status = shard.Partition.Status;
 
         // The last rewrite knows what groups with members come to.
         var live = Math.Max(machine.GroupsCount + machine.OffsetsCount, _recordsLast);
@@ -70,14 +61,14 @@ internal sealed class ShardRewrite(GroupShard shard, Partition partition, ILogge
     }
 
     private bool HasManyBytes() =>
-        partition.SegmentCount >= 2 && partition.SizeInBytes >= partition.Settings.SegmentBytes + (2 * _bytesLast);
+        shard.Partition.SegmentCount >= 2 && shard.Partition.SizeInBytes >= shard.Partition.Settings.SegmentBytes + (2 * _bytesLast);
 
     private void DoStep()
     {
-        if (!_isUnderWay || shard.Machine is not { } machine) return;
+        if (!_isUnderWay) return;
         if (shard.InFlightBytes > InFlightBytesMax)
         {
-            shard.WhenCommitted(() => shard.Post(new Step(this)));
+            shard.WhenCommitted(() => shard.Post(groups, DoStep));
             return;
         }
 
@@ -85,13 +76,13 @@ internal sealed class ShardRewrite(GroupShard shard, Partition partition, ILogge
         while (copied < RecordsPerStep && _groups.TryDequeue(out var group))
         {
             var records = machine.StoredRecords(group, _target).ToList();
-            shard.AppendAgain(records);
+            groups.Append(records, services.Now);
             copied += records.Count;
             _recordsLast += records.Count;
             _bytesLast += records.Sum(GroupRecordCodec.SizeOf);
         }
 
-        if (_groups.Count > 0) shard.Post(new Step(this));
+        if (_groups.Count > 0) shard.Post(groups, DoStep);
         else shard.WhenCommitted(Trim);
     }
 
@@ -105,18 +96,8 @@ internal sealed class ShardRewrite(GroupShard shard, Partition partition, ILogge
 
     private async Task TrimAsync(Offset target)
     {
-        var outcome = await partition.TrimAsync(target);
-        Log.Rewritten(logger, partition.Name, outcome.LogStartOffset, outcome.Status);
-        shard.Post(new Trimmed(this));
-    }
-
-    private sealed class Step(ShardRewrite rewrite) : ShardOperation
-    {
-        internal override void Execute(GroupShard shard) => rewrite.DoStep();
-    }
-
-    private sealed class Trimmed(ShardRewrite rewrite) : ShardOperation
-    {
-        internal override void Execute(GroupShard shard) => rewrite._isTrimming = false;
+        var outcome = await shard.Partition.TrimAsync(target);
+        Log.Rewritten(services.Logger, shard.Partition.Name, outcome.LogStartOffset, outcome.Status);
+        shard.Post(groups, () => _isTrimming = false);
     }
 }

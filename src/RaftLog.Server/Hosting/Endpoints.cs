@@ -8,8 +8,9 @@ using RaftLog.Replication.Time;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Connections;
-using RaftLog.Server.Fetching;
 using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Coordinators;
+using RaftLog.Server.Fetching;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Observability;
@@ -73,7 +74,7 @@ internal sealed class Endpoints : IAsyncDisposable
     {
         var groupLogger = loggers.CreateLogger("RaftLog.Server.Groups"); // as scripts and filters know it
         _groupDeadlines = new DeadlineWheel(node.Calendar);
-        _groups = new GroupCoordinator(new GroupCoordinatorServices
+        var coordinators = new CoordinatorServices
         {
             Cluster = member.Metadata,
             Partitions = node.Partitions,
@@ -83,8 +84,8 @@ internal sealed class Endpoints : IAsyncDisposable
             Time = node.Calendar,
             IsDateTrusted = () => node.Host.IsClockTrusted,
             Logger = groupLogger,
-            Observer = new GroupLog(groupLogger, metrics.Groups),
-        });
+        };
+        _groups = new GroupCoordinator(coordinators, new GroupLog(groupLogger, metrics.Groups));
         var ends = new PartitionEnds(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, ends.AnswerAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, ends));

@@ -1,8 +1,10 @@
+using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Coordinators;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;

@@ -131,5 +131,5 @@ public sealed class AdministrationTests
     [InlineData("group-ü", 2)]
     [InlineData("polygenelubricants", 0)]
     public void Groups_live_where_Kafka_puts_them(string groupId, int partition) =>
-        Assert.Equal(partition, GroupPartitioner.PartitionOf(groupId, 50));
+        Assert.Equal(partition, KeyPartitioner.PartitionOf(groupId, 50));
 }

@@ -10,7 +10,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
 /// <summary>A request on its way: what was answered, if anything was yet.</summary>
-internal sealed class Asked : IGroupTicket
+internal sealed class Asked : ITicket
 {
     internal object? Response { get; private set; }
 

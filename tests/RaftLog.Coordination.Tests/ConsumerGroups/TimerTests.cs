@@ -12,7 +12,7 @@ public sealed class TimerTests
         var operation = Gen.Select(Gen.Int[0, 3], Gen.Int[0, 5], Gen.Int[0, 100]);
         operation.Array[1, 60].Sample(static operations =>
         {
-            var timers = new GroupTimers();
+            var timers = new Timers<GroupTimer>();
             var model = new Dictionary<GroupTimer, long>();
             var now = 0L;
             foreach (var (kind, which, amount) in operations)
@@ -40,12 +40,12 @@ public sealed class TimerTests
         });
     }
 
-    private static void Fire(GroupTimers timers, Dictionary<GroupTimer, long> model, long now)
+    private static void Fire(Timers<GroupTimer> timers, Dictionary<GroupTimer, long> model, long now)
     {
         var before = long.MinValue;
         while (timers.TryTakeDue(now, out var due))
         {
-            Assert.True(model.Remove(due.Value, out var dueMs));
+            Assert.True(model.Remove(due, out var dueMs));
             Assert.InRange(dueMs, before, now);
             before = dueMs;
         }

@@ -1,11 +1,14 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using RaftLog.Coordination;
+using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Coordinators;
 
 namespace RaftLog.Server.Tests.ConsumerGroups;
 
@@ -137,7 +140,7 @@ public sealed class GroupShardTests
     }
 
     /// <summary>Another coordinator of the same partitions, as the next process would have.</summary>
-    private static GroupCoordinator Successor(TestBroker broker, HeldWork? work = null, TimeProvider? time = null) => new(new GroupCoordinatorServices
+    private static GroupCoordinator Successor(TestBroker broker, HeldWork? work = null, TimeProvider? time = null) => new(new CoordinatorServices
     {
         Cluster = broker.Cluster,
         Partitions = broker,
@@ -146,8 +149,7 @@ public sealed class GroupShardTests
         Deadlines = broker.Handlers.Deadlines,
         Time = time ?? TimeProvider.System,
         Logger = NullLogger.Instance,
-        Observer = new TestGroupObserver(),
-    });
+    }, new TestGroupObserver());
 
     private static async Task<TestBroker> StartAsync(PartitionSettings? settings = null, int offsetsPartitions = 1)
     {
@@ -218,8 +220,8 @@ public sealed class GroupShardTests
 
         internal Task<OffsetFetchResponse.Group> Task => _answer.Task;
 
-        internal override Coordination.ConsumerGroups.GroupDecision Decide(Coordination.ConsumerGroups.GroupMachine machine, in Coordination.ConsumerGroups.Moment now) =>
-            machine.DecideOffsetFetch(new Coordination.ConsumerGroups.GroupCaller(this, 8, "", ""), new OffsetFetchRequest.Group { GroupId = group, Topics = null }, requireStable: false);
+        internal override GroupDecision Decide(GroupMachine machine, in Moment now) =>
+            machine.DecideOffsetFetch(new GroupCaller(this, 8, "", ""), new OffsetFetchRequest.Group { GroupId = group, Topics = null }, requireStable: false);
 
         internal override void Answer(object response) => _answer.TrySetResult((OffsetFetchResponse.Group)response);
 

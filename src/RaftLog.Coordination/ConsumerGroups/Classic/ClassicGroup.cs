@@ -281,7 +281,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
         if (_stored is not null && _writtenAt < before) yield return new ClassicGroupRecord(Id, _stored);
     }
 
-    internal override IEnumerable<IGroupTicket> TakeWaiting()
+    internal override IEnumerable<ITicket> TakeWaiting()
     {
         foreach (var member in _members.Values)
         {

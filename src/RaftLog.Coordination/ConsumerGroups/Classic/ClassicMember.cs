@@ -28,10 +28,10 @@ internal sealed class ClassicMember
     public bool IsNew { get; set; }
 
     /// <summary>Its JoinGroup that waits.</summary>
-    public IGroupTicket? AwaitingJoin { get; set; }
+    public ITicket? AwaitingJoin { get; set; }
 
     /// <summary>Its SyncGroup that waits.</summary>
-    public IGroupTicket? AwaitingSync { get; set; }
+    public ITicket? AwaitingSync { get; set; }
 
     /// <summary>True when it offers the same protocols with the same metadata.</summary>
     internal bool Offers(ImmutableArray<MemberProtocol> protocols)

@@ -192,7 +192,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     }
 
     /// <summary>Nobody: every request of either protocol is answered when its records are committed.</summary>
-    internal override IEnumerable<IGroupTicket> TakeWaiting() => [];
+    internal override IEnumerable<ITicket> TakeWaiting() => [];
 
     private static ErrorCode CheckEpoch(ConsumerMember member, int epoch)
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Server.Requests;
 
@@ -8,7 +9,7 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 internal static class ClientsOf
 {
     /// <summary>The client, with its address in Kafka's form.</summary>
-    internal static GroupCaller Caller(IGroupTicket ticket, RequestContext context) =>
+    internal static GroupCaller Caller(ITicket ticket, RequestContext context) =>
         new(ticket, context.Version, context.ClientId, "/" + Plain(context.Client.Address.Address));
 
     private static IPAddress Plain(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;

@@ -1,3 +1,4 @@
+using RaftLog.Coordination;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;

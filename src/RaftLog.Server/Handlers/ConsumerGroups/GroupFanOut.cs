@@ -1,6 +1,8 @@
+using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Coordinators;
 using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
@@ -32,7 +34,7 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
         Func<TRow, TRow>? finish = null) => _calls.Add(new Call(this, place, groupId, null, decide, refuse, finish));
 
     /// <summary>The same of a shard.</summary>
-    internal void Ask(int place, GroupShard shard, Func<GroupMachine, GroupCaller, GroupDecision> decide, Func<ErrorCode, TRow> refuse) =>
+    internal void Ask(int place, CoordinatorShard shard, Func<GroupMachine, GroupCaller, GroupDecision> decide, Func<ErrorCode, TRow> refuse) =>
         _calls.Add(new Call(this, place, null, shard, decide, refuse, null));
 
     /// <summary>Begins, once every row is known or asked for.</summary>
@@ -74,14 +76,14 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
         GroupFanOut<TRow> all,
         int place,
         string? groupId,
-        GroupShard? shard,
+        CoordinatorShard? shard,
         Func<GroupMachine, GroupCaller, GroupDecision> decide,
         Func<ErrorCode, TRow> refuse,
         Func<TRow, TRow>? finish) : GroupCall
     {
         internal string? GroupId => groupId;
 
-        internal GroupShard? Shard => shard;
+        internal CoordinatorShard? Shard => shard;
 
         internal override GroupDecision Decide(GroupMachine machine, in Moment now) => decide(machine, ClientsOf.Caller(this, all.Context));
 

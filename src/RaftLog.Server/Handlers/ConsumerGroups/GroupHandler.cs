@@ -1,6 +1,8 @@
+using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Coordinators;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -47,7 +49,7 @@ internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices servic
     /// <param name="decide">Decides it.</param>
     /// <param name="finish">Makes the coordinator's answer (null when it was not needed) the client's.</param>
     /// <param name="isNeeded">False when nothing is left to decide.</param>
-    /// <param name="appendsNothing">See <see cref="GroupCall.AppendsNothing"/>.</param>
+    /// <param name="appendsNothing">See <see cref="ShardCall.AppendsNothing"/>.</param>
     protected void Ask(
         RequestContext context,
         string groupId,

@@ -1,3 +1,4 @@
+using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;

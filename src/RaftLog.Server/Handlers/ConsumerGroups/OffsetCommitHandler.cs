@@ -1,3 +1,4 @@
+using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;

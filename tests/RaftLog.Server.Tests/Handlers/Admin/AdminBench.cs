@@ -6,16 +6,17 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
-using RaftLog.Records;
 using RaftLog.Protocol;
 using RaftLog.Raft;
+using RaftLog.Records;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Time;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Connections;
-using RaftLog.Server.Fetching;
 using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Coordinators;
+using RaftLog.Server.Fetching;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Handlers.Admin;
 using RaftLog.Server.Quotas;
@@ -50,7 +51,7 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
         _quotas = new ClientQuotas(Time, new TestMetrics());
         Cluster = new TestClusterMetadata(NodeUuid, statics, (_, after) => Changed(after), formatLevel);
         _deadlines = new DeadlineWheel(Time);
-        _groups = new GroupCoordinator(new GroupCoordinatorServices
+        var coordinators = new CoordinatorServices
         {
             Cluster = Cluster,
             Partitions = this,
@@ -59,8 +60,8 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
             Deadlines = _deadlines,
             Time = Time,
             Logger = NullLogger.Instance,
-            Observer = new TestGroupObserver(),
-        });
+        };
+        _groups = new GroupCoordinator(coordinators, new TestGroupObserver());
         var services = new HandlerServices
         {
             Cluster = Cluster,

@@ -1,25 +1,24 @@
-using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Coordination;
 using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
 
-namespace RaftLog.Server.ConsumerGroups;
+namespace RaftLog.Server.Coordinators;
 
 /// <summary>
 /// Answers that tell what is committed and append nothing: no commit of their own shows that this broker still leads, and another coordinator may
 /// have gone on meanwhile (trap 17). A quorum is asked, once for everything that was decided in one drain.
 /// </summary>
 /// <remarks>Not thread-safe; the shard's drain is the only caller.</remarks>
-internal sealed class UnconfirmedAnswers(GroupShard shard, Partition partition)
+internal sealed class UnconfirmedAnswers(CoordinatorShard shard, Partition partition)
 {
     private readonly List<Round> _underWay = [];
     private Round? _open;
 
-    /// <summary>Holds answers back until <see cref="Confirm"/> and, after that, until <paramref name="after"/> is committed.</summary>
-    internal void Add(IReadOnlyList<GroupAnswer> answers, AppendBatch? after)
+    /// <summary>Holds an answer back until <see cref="Confirm"/> and, after that, until <paramref name="after"/> is committed.</summary>
+    internal void Add(in TicketAnswer answer, AppendBatch? after)
     {
-        if (answers.Count == 0) return;
         _open ??= new Round(shard);
-        _open.Answers.AddRange(answers);
+        _open.Answers.Add(answer);
         _open.After = after;
     }
 
@@ -37,19 +36,19 @@ internal sealed class UnconfirmedAnswers(GroupShard shard, Partition partition)
     internal bool TryTake(Round round) => _underWay.Remove(round);
 
     /// <summary>Gives out all answers there are, and forgets them.</summary>
-    internal IReadOnlyList<GroupAnswer> TakeAll()
+    internal IReadOnlyList<TicketAnswer> TakeAll()
     {
-        List<GroupAnswer> all = [.. _underWay.SelectMany(static round => round.Answers), .. _open?.Answers ?? []];
+        List<TicketAnswer> all = [.. _underWay.SelectMany(static round => round.Answers), .. _open?.Answers ?? []];
         _underWay.Clear();
         _open = null;
         return all;
     }
 
     /// <summary>What is asked about together.</summary>
-    internal sealed class Round(GroupShard shard) : ShardOperation
+    internal sealed class Round(CoordinatorShard shard) : ShardOperation
     {
         /// <summary>The answers, in the order they were decided.</summary>
-        internal List<GroupAnswer> Answers { get; } = [];
+        internal List<TicketAnswer> Answers { get; } = [];
 
         /// <summary>The last batch that one of them may speak of; null when everything was committed.</summary>
         internal AppendBatch? After { get; set; }
@@ -65,7 +64,7 @@ internal sealed class UnconfirmedAnswers(GroupShard shard, Partition partition)
         }
 
         /// <inheritdoc/>
-        internal override void Execute(GroupShard shard) => shard.Confirmed(this);
+        internal override void Execute(CoordinatorShard shard) => shard.Confirmed(this);
 
         private async Task EndAsync(Task<Offset?> read) => End(await read);
 

@@ -1,18 +1,18 @@
-using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Coordination;
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
 
-namespace RaftLog.Server.ConsumerGroups;
+namespace RaftLog.Server.Coordinators;
 
 /// <summary>
 /// Records of one or several decisions that are appended as one batch, and the answers that wait for its commit. What is decided in one drain
 /// travels together, so that a busy coordinator appends few large entries.
 /// </summary>
-internal sealed class AppendBatch(GroupShard shard) : ShardOperation, IProduceObserver
+internal sealed class AppendBatch(CoordinatorShard shard) : ShardOperation, IProduceObserver
 {
     private readonly RecordBatchBuilder _builder = new();
-    private readonly List<GroupAnswer> _answers = [];
+    private readonly List<TicketAnswer> _answers = [];
     private ProduceOutcome _outcome;
 
     /// <summary>How many records it has.</summary>
@@ -34,11 +34,11 @@ internal sealed class AppendBatch(GroupShard shard) : ShardOperation, IProduceOb
     internal Action? Committed { get; set; }
 
     /// <summary>The answers that wait for it.</summary>
-    internal IReadOnlyList<GroupAnswer> Answers => _answers;
+    internal IReadOnlyList<TicketAnswer> Answers => _answers;
 
     internal void Add(byte[] key, byte[]? value, long timestampMs) => _builder.Append(timestampMs, key, value);
 
-    internal void Await(in GroupAnswer answer) => _answers.Add(answer);
+    internal void Await(in TicketAnswer answer) => _answers.Add(answer);
 
     /// <summary>Gives the batch to the partition, in the term it was decided in and no other.</summary>
     internal void Produce(Partition partition, PayloadPool payloads, Term term)
@@ -63,5 +63,5 @@ internal sealed class AppendBatch(GroupShard shard) : ShardOperation, IProduceOb
     }
 
     /// <inheritdoc/>
-    internal override void Execute(GroupShard shard) => shard.Completed(this);
+    internal override void Execute(CoordinatorShard shard) => shard.Completed(this);
 }

@@ -1,13 +1,13 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Coordination;
 using RaftLog.Primitives;
 using RaftLog.Replication.Time;
 using RaftLog.Server.Cluster;
 
-namespace RaftLog.Server.ConsumerGroups;
+namespace RaftLog.Server.Coordinators;
 
-/// <summary>What the group coordinator works with.</summary>
-internal sealed record GroupCoordinatorServices
+/// <summary>What a coordinator works with.</summary>
+internal sealed record CoordinatorServices
 {
     public required IClusterMetadata Cluster { get; init; }
 
@@ -25,11 +25,6 @@ internal sealed record GroupCoordinatorServices
     public Func<bool> IsDateTrusted { get; init; } = static () => true;
 
     public required ILogger Logger { get; init; }
-
-    public required IGroupObserver Observer { get; init; }
-
-    /// <summary>The topics that consumer groups share out.</summary>
-    internal SharedTopicView Topics { get; } = new();
 
     /// <summary>Now, on both clocks.</summary>
     internal Moment Now => new(Time.GetUtcNow().ToUnixTimeMilliseconds(), Time.GetTimestamp() / (Time.TimestampFrequency / 1000)) { IsDateTrusted = IsDateTrusted() };

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace RaftLog.Coordination.ConsumerGroups;
+namespace RaftLog.Coordination;
 
 /// <summary>
 /// A coordinator's timers, on a clock that arrives as an argument: the earliest first, those of one moment in the order they were set.
@@ -9,10 +9,12 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// A session timer is set anew by every heartbeat and hardly ever fires, so setting one later only notes the new time; the heap learns of it
 /// when the old time comes. It therefore holds about one element per timer, however often they are set.
 /// </remarks>
-internal sealed class GroupTimers
+/// <typeparam name="TKey">What tells one timer from another.</typeparam>
+internal sealed class Timers<TKey>
+    where TKey : notnull
 {
-    private readonly Dictionary<GroupTimer, Setting> _settings = [];
-    private readonly PriorityQueue<GroupTimer, (long DueMs, long Order)> _heap = new();
+    private readonly Dictionary<TKey, Setting> _settings = [];
+    private readonly PriorityQueue<TKey, (long DueMs, long Order)> _heap = new();
     private long _order;
 
     /// <summary>How many timers are set.</summary>
@@ -24,7 +26,7 @@ internal sealed class GroupTimers
     internal long? NextMs => _heap.TryPeek(out _, out var first) ? first.DueMs : null;
 
     /// <summary>Sets a timer, in place of an earlier setting of the same.</summary>
-    internal void Set(in GroupTimer timer, long dueMs)
+    internal void Set(in TKey timer, long dueMs)
     {
         var setting = new Setting(dueMs, _order++);
         var isQueued = _settings.TryGetValue(timer, out var before) && before.DueMs <= dueMs;
@@ -33,15 +35,15 @@ internal sealed class GroupTimers
     }
 
     /// <summary>Takes a timer back, if it is set.</summary>
-    internal void Cancel(in GroupTimer timer) => _settings.Remove(timer);
+    internal void Cancel(in TKey timer) => _settings.Remove(timer);
 
     /// <summary>Whether a timer is set.</summary>
-    internal bool IsSet(in GroupTimer timer) => _settings.ContainsKey(timer);
+    internal bool IsSet(in TKey timer) => _settings.ContainsKey(timer);
 
     /// <summary>Takes the next timer whose time has come.</summary>
-    internal bool TryTakeDue(long nowMs, [NotNullWhen(true)] out GroupTimer? due)
+    internal bool TryTakeDue(long nowMs, [MaybeNullWhen(false)] out TKey due)
     {
-        due = null;
+        due = default;
         while (_heap.TryPeek(out var timer, out var place) && place.DueMs <= nowMs)
         {
             _heap.Dequeue();

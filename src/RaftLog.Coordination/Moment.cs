@@ -1,4 +1,4 @@
-namespace RaftLog.Coordination.ConsumerGroups;
+namespace RaftLog.Coordination;
 
 /// <summary>When something is decided, on both of the broker's clocks.</summary>
 /// <param name="UnixMs">Milliseconds since 1970: what is written into records and compared across brokers. May jump.</param>

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace RaftLog.Server.ConsumerGroups;
+namespace RaftLog.Server.Coordinators;
 
 /// <summary>
 /// A shard's batches between their append and their commit. The partition answers on whichever thread it finds, so answers may overtake each other;

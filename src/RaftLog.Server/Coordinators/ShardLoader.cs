@@ -1,38 +1,33 @@
-using RaftLog.Coordination.ConsumerGroups;
-using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster;
 
-namespace RaftLog.Server.ConsumerGroups;
+namespace RaftLog.Server.Coordinators;
 
 /// <summary>
 /// Makes a coordinator's state from its partition: reads it from start to end, a piece at a time, on threads that may block. The machine is
 /// the loader's until it is done.
 /// </summary>
-internal sealed class GroupLoader : ShardOperation, IThreadPoolWorkItem
+internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
 {
     private const int PieceBytes = 1 << 20;
     private const int DecompressedBytesMax = 64 << 20;
 
-    private readonly GroupShard _shard;
+    private readonly CoordinatorShard _shard;
     private readonly Partition _partition;
     private readonly IBlockingThreads _threads;
     private readonly Offset _end;
     private Offset _next;
 
-    internal GroupLoader(GroupShard shard, Partition partition, IBlockingThreads threads, GroupMachine machine, Term term, Offset from, Offset end)
+    internal ShardLoader(CoordinatorShard shard, Partition partition, IBlockingThreads threads, HostedMachine machine, Offset from, Offset end)
     {
-        (_shard, _partition, _threads, Machine, Term, _next, _end) = (shard, partition, threads, machine, term, from, end);
+        (_shard, _partition, _threads, Machine, _next, _end) = (shard, partition, threads, machine, from, end);
     }
 
     /// <summary>What is being loaded.</summary>
-    internal GroupMachine Machine { get; }
-
-    /// <summary>The term it is loaded for.</summary>
-    internal Term Term { get; }
+    internal HostedMachine Machine { get; }
 
     /// <summary>Where the partition ended when the load began: all that earlier terms committed lies before it.</summary>
     internal Offset End => _end;
@@ -67,7 +62,7 @@ internal sealed class GroupLoader : ShardOperation, IThreadPoolWorkItem
     }
 
     /// <inheritdoc/>
-    internal override void Execute(GroupShard shard) => shard.Loaded(this);
+    internal override void Execute(CoordinatorShard shard) => shard.Loaded(this);
 
     private bool TryReadPiece()
     {
@@ -92,8 +87,7 @@ internal sealed class GroupLoader : ShardOperation, IThreadPoolWorkItem
         var header = new RecordBatchHeader(batch);
         if (header.IsControl)
         {
-            if (ControlBatch.TryRead(batch, out var marker))
-                Machine.ReplayTransactionEnd(marker.ProducerId, marker.Type == ControlRecordType.Commit);
+            if (ControlBatch.TryRead(batch, out var marker)) Machine.LoadMarker(marker);
             return;
         }
 
@@ -106,22 +100,19 @@ internal sealed class GroupLoader : ShardOperation, IThreadPoolWorkItem
     private void Take(in RecordBatchHeader header, in RecordView view)
     {
         RecordsCount++;
-        var at = header.BaseOffset + view.OffsetDelta;
-        if (Decode(view) is not { } record) SkippedCount++;
-        else if (header.IsTransactional) Machine.ReplayInTransaction(record, at, header.ProducerId);
-        else Machine.Replay(record, at);
+        if (view.Key.IsNull || !TryLoad(header, view)) SkippedCount++;
     }
 
-    private static GroupRecord? Decode(in RecordView view)
+    private bool TryLoad(in RecordBatchHeader header, in RecordView view)
     {
-        if (view.Key.IsNull) return null;
         try
         {
-            return GroupRecordCodec.Read(view.Key.Span.ToArray(), view.Value.ToArray());
+            long? producerId = header.IsTransactional ? header.ProducerId : null;
+            return Machine.TryLoad(new LoadedRecord(view.Key.Span.ToArray(), view.Value.ToArray(), header.BaseOffset + view.OffsetDelta, producerId));
         }
         catch (MalformedMessageException)
         {
-            return null;
+            return false;
         }
     }
 }

@@ -1,4 +1,4 @@
-namespace RaftLog.Server.ConsumerGroups;
+namespace RaftLog.Server.Coordinators;
 
 /// <summary>
 /// What is posted to a shard, in order. The thread that finds the shard free drains the mailbox; others only post their work (docs/groups.md, The

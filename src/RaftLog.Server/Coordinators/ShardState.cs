@@ -1,4 +1,4 @@
-namespace RaftLog.Server.ConsumerGroups;
+namespace RaftLog.Server.Coordinators;
 
 /// <summary>What a shard is to its partition.</summary>
 internal enum ShardState : byte

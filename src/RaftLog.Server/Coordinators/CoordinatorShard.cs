@@ -1,16 +1,15 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Coordination.ConsumerGroups;
-using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Coordination;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Time;
 
-namespace RaftLog.Server.ConsumerGroups;
+namespace RaftLog.Server.Coordinators;
 
 /// <summary>
-/// The coordinator of the groups of one partition of <c>__consumer_offsets</c>, as long as this broker leads it: loads the state, has the
+/// The coordinator of one partition of an internal topic, as long as this broker leads it: loads the state, has the
 /// machine decide, appends its records, and lets answers go when these are committed. When leadership ends, it forgets everything.
 /// </summary>
 /// <remarks>
@@ -18,7 +17,7 @@ namespace RaftLog.Server.ConsumerGroups;
 /// loader. Nothing in it blocks. Records are replayed when they are handed to the partition, so that the next decision sees them; should the
 /// append fail, what was decided on it is worth nothing, and the shard loads its state anew.
 /// </remarks>
-internal sealed class GroupShard : IPartitionWatcher
+internal sealed class CoordinatorShard : IPartitionWatcher
 {
     /// <summary>How long one poster drains for others before it hands on to the pool.</summary>
     private const int OperationsPerDrainMax = 64;
@@ -35,29 +34,29 @@ internal sealed class GroupShard : IPartitionWatcher
     /// <summary>Timers that are due later are left to the coordinator's sweep, so that an idle shard keeps no clock running.</summary>
     internal const long NearMs = 2000;
 
-    private readonly GroupCoordinatorServices _services;
+    private readonly CoordinatorServices _services;
+    private readonly CoordinatorKind _kind;
     private readonly Partition _partition;
     private readonly ShardMailbox _mailbox = new();
-    private readonly ShardRewrite _rewrite;
     private readonly TimerWake _wake;
     private readonly InFlightBatches _inFlight = new();
     private readonly UnconfirmedAnswers _unconfirmed;
     private volatile ShardState _state;
     private AppendBatch? _open;
-    private GroupMachine? _machine;
-    private GroupLoader? _loader;
+    private HostedMachine? _machine;
+    private ShardLoader? _loader;
     private Term _term;
     private Offset _floor;
     private int _servedTerm = -1;
     private readonly List<TaskCompletionSource> _awaitingService = [];
     private long _nextTimerMs = long.MaxValue;
     private long _loadingSinceMs;
-    private MetadataImage? _settingsImage;
+    private MetadataImage? _followed;
+    private bool _isStopped;
 
-    internal GroupShard(GroupCoordinatorServices services, Partition partition)
+    internal CoordinatorShard(CoordinatorServices services, CoordinatorKind kind, Partition partition)
     {
-        (_services, _partition) = (services, partition);
-        _rewrite = new ShardRewrite(this, partition, services.Logger);
+        (_services, _kind, _partition) = (services, kind, partition);
         _wake = new TimerWake(this);
         _unconfirmed = new UnconfirmedAnswers(this, partition);
     }
@@ -75,11 +74,17 @@ internal sealed class GroupShard : IPartitionWatcher
     /// <summary>When its next timer is due, in ms of uptime. Any thread.</summary>
     internal long NextTimerMs => Volatile.Read(ref _nextTimerMs);
 
+    /// <summary>The leader epoch that the machine was loaded for, and in which alone its records are appended; for the drain.</summary>
+    internal Term Term => _term;
+
+    /// <summary>No record that is appended from now on lies before it; for the drain.</summary>
+    internal Offset Floor => _floor;
+
     /// <summary>Bytes appended and not yet committed; for the drain.</summary>
     internal long InFlightBytes => _inFlight.Bytes;
 
     /// <summary>
-    /// Completes when groups are served here, or are not to be: this broker does not lead the partition. It may lead it for a moment before its
+    /// Completes when calls are served here, or are not to be: this broker does not lead the partition. It may lead it for a moment before its
     /// first entry is committed, and then has to load. Any thread.
     /// </summary>
     internal Task ServiceAsync()
@@ -109,6 +114,9 @@ internal sealed class GroupShard : IPartitionWatcher
         if (_mailbox.Post(operation)) Drain();
     }
 
+    /// <summary>Has <paramref name="work"/> done on the drain, unless <paramref name="machine"/> has ended by then. Any thread.</summary>
+    internal void Post(HostedMachine machine, Action work) => Post(new MachineWork(machine, work));
+
     /// <inheritdoc/>
     public void PartitionMoved(Partition partition, bool isOnlyOne)
     {
@@ -124,7 +132,7 @@ internal sealed class GroupShard : IPartitionWatcher
     // What follows runs on the drain.
 
     /// <summary>Serves a request, or says why not.</summary>
-    internal void Serve(GroupCall call)
+    internal void Serve(ShardCall call)
     {
         if (State == ShardState.Idle) ReconcileNow();
         if (State != ShardState.Active)
@@ -140,26 +148,27 @@ internal sealed class GroupShard : IPartitionWatcher
             return;
         }
 
-        RefreshTopics();
-        Apply(call.Decide(_machine!, _services.Now)); // active
+        FollowMetadata();
+        call.Serve(_machine!, _services.Now); // active
     }
 
-    /// <summary>
-    /// Has the offsets of deleted topics forgotten. A shard that is not active misses this. Its offsets of a deleted topic do not count for a new
-    /// topic of the same name, and the next check for expired offsets removes them.
-    /// </summary>
-    internal void ForgetTopics(IReadOnlyDictionary<Guid, string> topics)
+    /// <summary>Appends a record, which the machine replays at once. What is appended in one drain travels as one batch.</summary>
+    internal void Append(byte[] key, byte[]? value, long timestampMs)
     {
-        if (State == ShardState.Active) Apply(_machine!.DecideTopicsDeleted(topics)); // active
+        if (_open is { Count: > 0 } open && open.Bytes + key.Length + (value?.Length ?? 0) > BatchBytesMax) Flush();
+        _open ??= new AppendBatch(this);
+        _open.Add(key, value, timestampMs);
     }
 
-    /// <summary>Appends records of the machine's own state again.</summary>
-    internal void AppendAgain(IEnumerable<GroupRecord> records)
+    /// <summary>Answers a call once everything appended so far is committed, and a quorum has shown that this broker still led after the decision.</summary>
+    internal void Answer(ShardCall call, object response)
     {
-        foreach (var record in records.ToList()) Append(record, _services.Now.UnixMs);
+        // The commit of a batch that has not left yet shows both.
+        if (_open is { } open) open.Await(new TicketAnswer(call, response));
+        else _unconfirmed.Add(new TicketAnswer(call, response), _inFlight.Newest);
     }
 
-    /// <summary>Has <paramref name="action"/> called on the drain once everything appended so far is committed.</summary>
+    /// <summary>Has <paramref name="action"/> called on the drain once everything appended so far is committed; never, if the machine ends first.</summary>
     internal void WhenCommitted(Action action)
     {
         if (LastPending() is { } batch) batch.Committed += action;
@@ -167,13 +176,13 @@ internal sealed class GroupShard : IPartitionWatcher
     }
 
     /// <summary>The machine, while active.</summary>
-    internal GroupMachine? Machine => _machine;
+    internal HostedMachine? Machine => _machine;
 
     /// <summary>Whether a loader's work is still wanted. Any thread.</summary>
-    internal bool IsWaitingFor(GroupLoader loader) => ReferenceEquals(Volatile.Read(ref _loader), loader);
+    internal bool IsWaitingFor(ShardLoader loader) => ReferenceEquals(Volatile.Read(ref _loader), loader);
 
     /// <summary>A load is over.</summary>
-    internal void Loaded(GroupLoader loader)
+    internal void Loaded(ShardLoader loader)
     {
         if (!IsWaitingFor(loader)) return;
         Volatile.Write(ref _loader, null);
@@ -184,11 +193,11 @@ internal sealed class GroupShard : IPartitionWatcher
             return;
         }
 
-        if (loader.SkippedCount > 0) Log.RecordsSkipped(_services.Logger, _partition.Name, loader.SkippedCount);
+        if (loader.SkippedCount > 0) Log.RecordsSkipped(_services.Logger, _partition.Name, loader.SkippedCount, _kind.Subject);
         var tookMs = _services.Now.UptimeMs - _loadingSinceMs;
         var machine = loader.Machine;
         var level = LevelOf(machine);
-        Log.Loaded(_services.Logger, level, _partition.Name, machine.GroupsCount, machine.OffsetsCount, loader.RecordsCount, tookMs);
+        Log.Loaded(_services.Logger, level, _kind.Subject, _partition.Name, machine.Contents, loader.RecordsCount, tookMs);
         BeginLeading(machine, loader.End);
     }
 
@@ -225,7 +234,7 @@ internal sealed class GroupShard : IPartitionWatcher
         var status = _partition.Status;
         if (!round.IsConfirmed || !IsServable(status) || status.LeaderEpoch != _term)
         {
-            foreach (var answer in round.Answers) ((GroupCall)answer.Ticket).Fail(ErrorCode.NotCoordinator);
+            foreach (var answer in round.Answers) ((ShardCall)answer.Ticket).Fail(ErrorCode.NotCoordinator);
         }
         else if (round.After is { } batch && _inFlight.All.Contains(batch))
         {
@@ -241,8 +250,8 @@ internal sealed class GroupShard : IPartitionWatcher
     internal void FireTimers()
     {
         var now = _services.Now;
-        for (var i = 0; i < OperationsPerDrainMax && IsTimerDue(now); i++) Apply(_machine!.DecideNextTimer(now)); // due, so active
-        if (IsTimerDue(now)) Post(new Timers());
+        for (var i = 0; i < OperationsPerDrainMax && IsTimerDue(now); i++) _machine!.FireNextTimer(now); // due, so active
+        if (IsTimerDue(now)) Post(new MoreTimers());
     }
 
     private bool IsTimerDue(in Moment now) => State == ShardState.Active && _machine!.NextTimerMs <= now.UptimeMs; // active
@@ -256,9 +265,9 @@ internal sealed class GroupShard : IPartitionWatcher
         _ => ErrorCode.NotCoordinator,
     };
 
-    private static void Deliver(IReadOnlyList<GroupAnswer> answers)
+    private static void Deliver(IReadOnlyList<TicketAnswer> answers)
     {
-        foreach (var answer in answers) ((GroupCall)answer.Ticket).Answer(answer.Response);
+        foreach (var answer in answers) ((ShardCall)answer.Ticket).Answer(answer.Response);
     }
 
     private void Drain()
@@ -300,8 +309,8 @@ internal sealed class GroupShard : IPartitionWatcher
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Log.ShardBroke(_services.Logger, _partition.Name, e);
-            if (operation is GroupCall call) call.Fail(ErrorCode.UnknownServerError);
+            Log.ShardBroke(_services.Logger, _kind.Subject, _partition.Name, e);
+            if (operation is ShardCall call) call.Fail(ErrorCode.UnknownServerError);
             LetGo(ErrorCode.NotCoordinator, reason: null);
         }
     }
@@ -309,24 +318,24 @@ internal sealed class GroupShard : IPartitionWatcher
     private void ReconcileNow()
     {
         var status = _partition.Status;
-        var isServable = IsServable(status);
+        var isServable = !_isStopped && IsServable(status);
         if (State != ShardState.Idle && (!isServable || status.LeaderEpoch != _term)) LetGo(ErrorCode.NotCoordinator, ReasonOf(status));
         if (State == ShardState.Idle && isServable && _inFlight.AllAnswered) BeginLoading(status);
-        if (State == ShardState.Idle && !status.IsLeader) AnswerThoseAwaitingService();
+        if (State == ShardState.Idle && (_isStopped || !status.IsLeader)) AnswerThoseAwaitingService();
         Volatile.Write(ref _servedTerm, State == ShardState.Idle ? -1 : _term.Value);
     }
 
     private void BeginLoading(in PartitionStatus status)
     {
         _term = status.LeaderEpoch;
-        var machine = new GroupMachine(Guid.NewGuid, _services.Observer);
+        var machine = _kind.NewMachine(this);
         if (status.LogStartOffset >= status.HighWatermark)
         {
             BeginLeading(machine, status.HighWatermark);
             return;
         }
 
-        var loader = new GroupLoader(this, _partition, _services.Blocking, machine, _term, status.LogStartOffset, status.HighWatermark);
+        var loader = new ShardLoader(this, _partition, _services.Blocking, machine, status.LogStartOffset, status.HighWatermark);
         Volatile.Write(ref _loader, loader);
         _loadingSinceMs = _services.Now.UptimeMs;
         State = ShardState.Loading;
@@ -335,20 +344,19 @@ internal sealed class GroupShard : IPartitionWatcher
         BecomeIdle();
     }
 
-    private void BeginLeading(GroupMachine machine, Offset end)
+    private void BeginLeading(HostedMachine machine, Offset end)
     {
         _machine = machine;
         _floor = end;
-        _settingsImage = null;
-        RefreshSettings();
-        RefreshTopics();
-        machine.BeginLeading(_services.Now);
+        _followed = null;
+        FollowMetadata();
         State = ShardState.Active;
+        machine.BeginLeading(_services.Now);
         AnswerThoseAwaitingService();
     }
 
-    /// <summary>Most partitions of a small cluster hold no group; nobody needs to hear of those.</summary>
-    private static LogLevel LevelOf(GroupMachine machine) => machine.GroupsCount > 0 ? LogLevel.Information : LogLevel.Debug;
+    /// <summary>Most partitions of a small cluster hold nothing; nobody needs to hear of those.</summary>
+    private static LogLevel LevelOf(HostedMachine machine) => machine.Count > 0 ? LogLevel.Information : LogLevel.Debug;
 
     private static string? ReasonOf(ProduceStatus refusal, in PartitionStatus status) => refusal switch
     {
@@ -371,18 +379,17 @@ internal sealed class GroupShard : IPartitionWatcher
     private void LetGo(ErrorCode error, string? reason)
     {
         Volatile.Write(ref _loader, null);
-        var waiting = _machine?.TakeWaiting() ?? [];
-        foreach (var ticket in waiting) ((GroupCall)ticket).Fail(error);
+        _machine?.End(error);
         foreach (var batch in _inFlight.All.Append(_open).OfType<AppendBatch>())
         {
-            foreach (var answer in batch.Answers) ((GroupCall)answer.Ticket).Fail(error);
+            foreach (var answer in batch.Answers) ((ShardCall)answer.Ticket).Fail(error);
         }
 
-        foreach (var answer in _unconfirmed.TakeAll()) ((GroupCall)answer.Ticket).Fail(error);
+        foreach (var answer in _unconfirmed.TakeAll()) ((ShardCall)answer.Ticket).Fail(error);
         if (reason is not null && _machine is { } machine)
         {
             var level = LevelOf(machine);
-            Log.LetGo(_services.Logger, level, _partition.Name, machine.GroupsCount, reason);
+            Log.LetGo(_services.Logger, level, _kind.Subject, _partition.Name, machine.Contents, reason);
         }
 
         BecomeIdle();
@@ -393,7 +400,6 @@ internal sealed class GroupShard : IPartitionWatcher
         _machine = null;
         _open = null;
         _inFlight.Forget();
-        _rewrite.Forget();
         State = ShardState.Idle;
         AnswerThoseAwaitingService();
         Volatile.Write(ref _servedTerm, -1);
@@ -403,34 +409,6 @@ internal sealed class GroupShard : IPartitionWatcher
     {
         foreach (var answer in _awaitingService) answer.TrySetResult();
         _awaitingService.Clear();
-    }
-
-    private void Apply(GroupDecision decision)
-    {
-        var nowMs = _services.Now.UnixMs;
-        foreach (var record in decision.Records) Append(record, nowMs);
-        if (decision.AnswersAtOnce)
-        {
-            Deliver(decision.Answers);
-            return;
-        }
-
-        if (decision.Records.Count == 0)
-        {
-            _unconfirmed.Add(decision.Answers, LastPending());
-            return;
-        }
-
-        foreach (var answer in decision.Answers) _open!.Await(answer); // what was just appended
-    }
-
-    private void Append(GroupRecord record, long nowMs)
-    {
-        var (key, value) = GroupRecordCodec.Write(record);
-        if (_open is { Count: > 0 } open && open.Bytes + key.Length + (value?.Length ?? 0) > BatchBytesMax) Flush();
-        _open ??= new AppendBatch(this);
-        _open.Add(key, value, nowMs);
-        _machine!.Replay(record, _floor); // only an active shard appends
     }
 
     private AppendBatch? LastPending() => _open ?? _inFlight.Newest;
@@ -453,36 +431,36 @@ internal sealed class GroupShard : IPartitionWatcher
         if (delayMs < NearMs) _wake.Arm(_services.Deadlines, next, Math.Max(delayMs, 0));
     }
 
-    private void RefreshSettings()
+    /// <summary>A request sees every topic and setting that was committed before it came.</summary>
+    private void FollowMetadata()
     {
         var image = _services.Cluster.Image;
-        if (ReferenceEquals(image, _settingsImage) || _machine is null) return;
-        _settingsImage = image;
-        var settings = CoordinatorSettings.From(_services.Cluster.Configs.BrokerSettings(image));
-        _machine.Settings = image.TryGetTopic(_partition.Id.TopicId, out var topic)
-            ? settings with { RecordBytesMax = _services.Cluster.Configs.TopicSettings(image, topic).MaxMessageBytes }
-            : settings;
-    }
-
-    /// <summary>A request sees every topic that was committed before it came.</summary>
-    private void RefreshTopics()
-    {
-        if (_machine is not null) _machine.Topics = _services.Topics.Of(_services.Cluster.Image);
+        if (ReferenceEquals(image, _followed) || _machine is null) return;
+        _followed = image;
+        _machine.Follow(image);
     }
 
     private void SweepNow()
     {
         ReconcileNow();
-        RefreshSettings();
-        RefreshTopics();
+        FollowMetadata();
         FireTimers();
-        if (State == ShardState.Active) _rewrite.Consider();
+        _machine?.Sweep();
+    }
+
+    /// <summary>What a machine has posted for itself.</summary>
+    private sealed class MachineWork(HostedMachine machine, Action work) : ShardOperation
+    {
+        internal override void Execute(CoordinatorShard shard)
+        {
+            if (ReferenceEquals(shard._machine, machine)) work();
+        }
     }
 
     /// <summary>Leadership may have changed.</summary>
     private sealed class Reconcile : ShardOperation
     {
-        internal override void Execute(GroupShard shard) => shard.ReconcileNow();
+        internal override void Execute(CoordinatorShard shard) => shard.ReconcileNow();
     }
 
     /// <summary>Somebody wants to send clients here once that is of use.</summary>
@@ -490,7 +468,7 @@ internal sealed class GroupShard : IPartitionWatcher
     {
         internal TaskCompletionSource Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        internal override void Execute(GroupShard shard)
+        internal override void Execute(CoordinatorShard shard)
         {
             if (shard.State == ShardState.Active)
             {
@@ -506,16 +484,20 @@ internal sealed class GroupShard : IPartitionWatcher
     /// <summary>The broker stops.</summary>
     private sealed class Stop : ShardOperation
     {
-        internal override void Execute(GroupShard shard) => shard.LetGo(ErrorCode.NotCoordinator, reason: null);
+        internal override void Execute(CoordinatorShard shard)
+        {
+            shard._isStopped = true;
+            shard.LetGo(ErrorCode.NotCoordinator, reason: null);
+        }
     }
 
     private sealed class SweepOperation : ShardOperation
     {
-        internal override void Execute(GroupShard shard) => shard.SweepNow();
+        internal override void Execute(CoordinatorShard shard) => shard.SweepNow();
     }
 
     /// <summary>The machine's next timer, in the broker's wheel: one element, set again as the next timer changes.</summary>
-    private sealed class TimerWake(GroupShard shard) : Deadline
+    private sealed class TimerWake(CoordinatorShard shard) : Deadline
     {
         private long _dueMs;
         private bool _isArmed;
@@ -541,15 +523,15 @@ internal sealed class GroupShard : IPartitionWatcher
     /// <summary>The wake went off.</summary>
     private sealed class Ring : ShardOperation
     {
-        internal override void Execute(GroupShard shard)
+        internal override void Execute(CoordinatorShard shard)
         {
             shard._wake.Rang();
             shard.FireTimers();
         }
     }
 
-    private sealed class Timers : ShardOperation
+    private sealed class MoreTimers : ShardOperation
     {
-        internal override void Execute(GroupShard shard) => shard.FireTimers();
+        internal override void Execute(CoordinatorShard shard) => shard.FireTimers();
     }
 }

@@ -2,19 +2,20 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Coordinators;
 using RaftLog.Server.Hosting;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
-namespace RaftLog.Server.Tests.ConsumerGroups;
+namespace RaftLog.Server.Tests.Coordinators;
 
 /// <summary>
 /// Whoever sends clients to a coordinator first waits until it serves, or is not to. Nothing becomes durable here before the test says so, and
@@ -27,7 +28,7 @@ public sealed class ShardServiceTests : IDisposable
     private readonly StateJournal _journal;
     private readonly ReplicationHost _host;
     private readonly Partition _partition;
-    private readonly GroupShard _shard;
+    private readonly CoordinatorShard _shard;
 
     public ShardServiceTests()
     {
@@ -54,19 +55,17 @@ public sealed class ShardServiceTests : IDisposable
             new TopicPartition(TopicNames.ConsumerOffsets, 0),
             [new Member(new NodeId(1), _directory.NodeUuid)],
             new PartitionSettings());
-        _shard = new GroupShard(
-            new GroupCoordinatorServices
-            {
-                Cluster = new TestClusterMetadata(_directory.NodeUuid, StaticConfigs.Create(new Dictionary<string, string>(), out _), static (_, _) => { }),
-                Partitions = new BrokerPartitions(_host, "memory"),
-                Blocking = new NoThreads(),
-                Payloads = payloads,
-                Deadlines = _host.Deadlines,
-                Time = time,
-                Logger = NullLogger.Instance,
-                Observer = new TestGroupObserver(),
-            },
-            _partition);
+        var services = new CoordinatorServices
+        {
+            Cluster = new TestClusterMetadata(_directory.NodeUuid, StaticConfigs.Create(new Dictionary<string, string>(), out _), static (_, _) => { }),
+            Partitions = new BrokerPartitions(_host, "memory"),
+            Blocking = new NoThreads(),
+            Payloads = payloads,
+            Deadlines = _host.Deadlines,
+            Time = time,
+            Logger = NullLogger.Instance,
+        };
+        _shard = new CoordinatorShard(services, GroupCoordinator.KindOf(services, new TestGroupObserver()), _partition);
         _shard.Attach();
     }
 

@@ -1,6 +1,6 @@
-using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Coordinators;
 
-namespace RaftLog.Server.Tests.ConsumerGroups;
+namespace RaftLog.Server.Tests.Coordinators;
 
 public sealed class InFlightBatchesTests
 {

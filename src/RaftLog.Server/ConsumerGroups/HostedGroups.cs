@@ -1,0 +1,91 @@
+using RaftLog.Coordination;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Records;
+using RaftLog.Server.Coordinators;
+
+namespace RaftLog.Server.ConsumerGroups;
+
+/// <summary>The groups of one partition of <c>__consumer_offsets</c> in their shard: carries out what the <see cref="GroupMachine"/> decides.</summary>
+internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices services, SharedTopicView topics, IGroupObserver observer) : HostedMachine
+{
+    private readonly GroupMachine _machine = new(Guid.NewGuid, observer);
+    private ShardRewrite? _rewrite;
+
+    /// <inheritdoc/>
+    internal override int Count => _machine.GroupsCount;
+
+    /// <inheritdoc/>
+    internal override string Contents => $"{_machine.GroupsCount} groups with {_machine.OffsetsCount} committed offsets";
+
+    /// <inheritdoc/>
+    internal override long? NextTimerMs => _machine.NextTimerMs;
+
+    /// <inheritdoc/>
+    internal override bool TryLoad(in LoadedRecord record)
+    {
+        if (GroupRecordCodec.Read(record.Key, record.Value) is not { } read) return false;
+        if (record.TransactionOf is { } producerId) _machine.ReplayInTransaction(read, record.Offset, producerId);
+        else _machine.Replay(read, record.Offset);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    internal override void LoadMarker(in TransactionMarker marker) =>
+        _machine.ReplayTransactionEnd(marker.ProducerId, marker.Type == ControlRecordType.Commit);
+
+    /// <inheritdoc/>
+    internal override void Follow(MetadataImage image)
+    {
+        var configs = services.Cluster.Configs;
+        var settings = CoordinatorSettings.From(configs.BrokerSettings(image));
+        _machine.Settings = image.TryGetTopic(shard.Partition.Id.TopicId, out var topic)
+            ? settings with { RecordBytesMax = configs.TopicSettings(image, topic).MaxMessageBytes }
+            : settings;
+        _machine.Topics = topics.Of(image);
+    }
+
+    /// <inheritdoc/>
+    internal override void BeginLeading(in Moment now) => _machine.BeginLeading(now);
+
+    /// <inheritdoc/>
+    internal override void FireNextTimer(in Moment now) => Apply(_machine.DecideNextTimer(now), now);
+
+    /// <inheritdoc/>
+    internal override void Sweep() => (_rewrite ??= new ShardRewrite(shard, this, _machine, services)).Consider();
+
+    /// <inheritdoc/>
+    internal override void End(ErrorCode error)
+    {
+        foreach (var ticket in _machine.TakeWaiting()) ((ShardCall)ticket).Fail(error);
+    }
+
+    /// <summary>Serves a request.</summary>
+    internal void Serve(GroupCall call, in Moment now) => Apply(call.Decide(_machine, now), now);
+
+    /// <summary>Ends the offsets of topics that were deleted.</summary>
+    internal void ForgetTopics(IReadOnlyDictionary<Guid, string> deleted) => Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
+
+    /// <summary>Appends records, and replays them.</summary>
+    internal void Append(IReadOnlyList<GroupRecord> records, in Moment now)
+    {
+        foreach (var record in records)
+        {
+            var (key, value) = GroupRecordCodec.Write(record);
+            shard.Append(key, value, now.UnixMs);
+            _machine.Replay(record, shard.Floor);
+        }
+    }
+
+    private void Apply(GroupDecision decision, in Moment now)
+    {
+        Append(decision.Records, now);
+        foreach (var (ticket, response) in decision.Answers)
+        {
+            if (decision.AnswersAtOnce) ((ShardCall)ticket).Answer(response);
+            else shard.Answer((ShardCall)ticket, response);
+        }
+    }
+}

@@ -1,0 +1,23 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.Primitives;
+
+namespace RaftLog.Server.Coordinators;
+
+/// <summary>What coordinators of either kind write to the log. Event ids 4200-4205.</summary>
+internal static partial class Log
+{
+    [LoggerMessage(EventId = 4200, Message = "This broker coordinates the {Subject} of {Partition}: {Contents}, read from {Records} records in {Milliseconds} ms")]
+    internal static partial void Loaded(ILogger logger, LogLevel level, string subject, TopicPartition partition, string contents, long records, long milliseconds);
+
+    [LoggerMessage(EventId = 4201, Message = "This broker no longer coordinates the {Subject} of {Partition} ({Contents}): {Reason}")]
+    internal static partial void LetGo(ILogger logger, LogLevel level, string subject, TopicPartition partition, string contents, string reason);
+
+    [LoggerMessage(4202, LogLevel.Warning, "{Partition} holds {Records} records about {Subject} that this release cannot read. They are kept and have no effect; a later release may have written them")]
+    internal static partial void RecordsSkipped(ILogger logger, TopicPartition partition, long records, string subject);
+
+    [LoggerMessage(4203, LogLevel.Error, "A request about the {Subject} of {Partition} could not be decided. They are loaded again, and clients go on. This is a defect of RaftLog: please report it")]
+    internal static partial void ShardBroke(ILogger logger, string subject, TopicPartition partition, Exception exception);
+
+    [LoggerMessage(4205, LogLevel.Warning, "Clients cannot use {Subject} yet, because the topic {Topic} cannot be created: {Reason}. They keep asking, and each time it is tried again")]
+    internal static partial void TopicNotCreated(ILogger logger, string subject, string topic, string reason);
+}
