@@ -20,7 +20,7 @@ namespace RaftLog.Server.Fetching;
 /// </remarks>
 internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork, IThreadPoolWorkItem
 {
-    private const int Began = 1;
+    private const int Working = 1;
     private const int Moved = 2;
     private const int Over = 4;
     private const int Abandoned = 8;
@@ -42,7 +42,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private readonly int _bytesMax;
     private readonly bool _onlyStable;
     private readonly bool _isThrottled;
-    private int _signals = Began;
+    private int _signals = Working;
     private int _seen;
     private long _reservedBytes;
     private bool _isOver;
@@ -121,7 +121,9 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         {
             do
             {
-                _seen = Volatile.Read(ref _signals);
+                // Moved is taken away, or a partition that moves again during this look would change nothing, and be missed.
+                Interlocked.Or(ref _signals, Working);
+                _seen = Interlocked.And(ref _signals, ~Moved) & ~Moved;
                 if (!_isFinished && !React()) return;
             }
             while (Interlocked.CompareExchange(ref _signals, 0, _seen) != _seen);
