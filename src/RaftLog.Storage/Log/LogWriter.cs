@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Records;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
@@ -205,6 +206,9 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         foreach (ref readonly var entry in System.Runtime.InteropServices.CollectionsMarshal.AsSpan(append.Entries))
         {
             if (entry.Kind == EntryKind.Configuration) _syncComesFirst = true;
+
+            // So is a transaction's marker: nobody would write it again, and the transaction would stay open or end with its producer's next.
+            _syncComesFirst |= entry.Kind == EntryKind.Data && new RecordBatchHeader(entry.PayloadSpan).IsControl;
         }
 
         using var encoder = new EntryEncoder();
