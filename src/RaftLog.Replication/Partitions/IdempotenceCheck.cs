@@ -25,6 +25,14 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     internal ProducerCheck Check(in ProducedBatch batch, long nowMs, out RememberedBatch original, out ProduceStatus shared)
     {
         (original, shared) = (default, ProduceStatus.Ok);
+        if (batch.Marker is { } marker)
+        {
+            // Whatever has ended its transaction is committed once all that is appended now is.
+            original = new RememberedBatch(-1, -1, RememberedProducer.NoOffset, replica.Node.LastIndex, replica.Node.Term, -1);
+            return marker.Check(producers.Find(batch.ProducerId));
+        }
+
+        if (batch.IsTransactional && batch.BaseSequence < 0) return producers.CheckTransaction(batch, nowMs);
         var isRepeated = !RefusedHere.IsEmpty && RefusedHere.Has(batch);
         if (!RefusedHere.IsEmpty && RefusedHere.RefusalOf(batch, producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs)) is { } refusal)
         {
@@ -33,14 +41,17 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
         }
 
         var check = producers.Check(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, batch.RecordSpan, nowMs, out original);
+        if (check == ProducerCheck.Accept) check = producers.CheckTransaction(batch, nowMs);
         return (check is ProducerCheck.Accept or ProducerCheck.OutOfOrder) && IsAheadOfItsPredecessor(batch, isRepeated, nowMs)
             ? ProducerCheck.AheadOfOthers
             : check;
     }
 
     /// <summary>Notes an answer that the client retries.</summary>
-    internal void Refused(in ProducedBatch batch, ProduceStatus status) =>
-        RefusedHere.Add(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, status);
+    internal void Refused(in ProducedBatch batch, ProduceStatus status)
+    {
+        if (batch.BaseSequence >= 0) RefusedHere.Add(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, status);
+    }
 
     internal void RoleChanged() => _leadsSince = services.Time.GetTimestamp();
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Records;
 using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Log;
 
@@ -55,9 +56,10 @@ public sealed class Partition : IReplicaListener
         _move = new PartitionMove(Replica, services);
         _reporter = new PartitionReporter(this, Replica, services.Reports);
         _trims = new PartitionTrims(this, Replica, state, services);
-        _producers = new PartitionProducers(Replica, state.Producers, services);
+        _producers = new PartitionProducers(Replica, state.Producers, state.Transactions, services);
         _lags = new LagShare(Replica, services.Lags);
         _watchers = new PartitionWatchers(this);
+        AdvanceTransactions();
         _status = new PublishedStatus(CurrentStatus());
         _isRefilling = Replica.Node.IsSuspect && Replica.Health < PartitionHealth.Failed;
     }
@@ -132,6 +134,29 @@ public sealed class Partition : IReplicaListener
     /// <param name="observer">Told once how it ended; may be null only for <see cref="AckLevel.None"/>.</param>
     /// <param name="slot">Handed back to the observer.</param>
     public void Produce(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot) => _produces.Post(batch, acks, observer, slot);
+
+    /// <summary>Ends a producer's transaction here, in order with <see cref="Produce"/>. May be repeated at any time: it takes effect once.</summary>
+    /// <param name="marker">What was decided.</param>
+    /// <param name="kind">How it names its transaction.</param>
+    /// <param name="observer">Hears Ok when the transaction's end is committed; as a duplicate, without an offset, when nothing had to be appended.</param>
+    /// <param name="slot">Handed back to the observer.</param>
+    /// <param name="onlyInTerm">See <see cref="ProducedBatch.OnlyInTerm"/>.</param>
+    public void AppendMarker(in TransactionMarker marker, MarkerKind kind, IProduceObserver observer, int slot, Term? onlyInTerm = null) =>
+        _produces.Post(new MarkerRequest(marker, kind), onlyInTerm, observer, slot);
+
+    /// <summary>As <see cref="AppendMarker"/>.</summary>
+    public Task<ProduceOutcome> AppendMarkerAsync(TransactionMarker marker, MarkerKind kind)
+    {
+        var outcome = new AwaitedProduce();
+        AppendMarker(marker, kind, outcome, 0);
+        return outcome.Task;
+    }
+
+    /// <inheritdoc cref="PartitionStatus.AbortedBetween"/>
+    public AbortedTransactions AbortedBetween(Offset from, Offset end) => Status.AbortedBetween(from, end);
+
+    /// <summary>Says that compaction has removed this replica's aborted records below <paramref name="before"/>, from disk and memory, for good.</summary>
+    public void ForgetAborted(Offset before) => _producers.ForgetAborted(before);
 
     /// <summary>
     /// Reads whole batches from <paramref name="from"/> (inclusive) up to what the reader may see. Never blocks: answers
@@ -284,6 +309,7 @@ public sealed class Partition : IReplicaListener
         _trims.RoundEnded();
         _reporter.RoundEnded();
         _producers.RoundEnded();
+        AdvanceTransactions();
         Volatile.Write(ref _isRefilling, Replica.Node.IsSuspect && Replica.Health < PartitionHealth.Failed);
         if (!Replica.LeaderId.IsNone) _newestLeader = (Replica.LeaderId, Replica.Node.Term);
         var current = CurrentStatus();
@@ -293,6 +319,12 @@ public sealed class Partition : IReplicaListener
         if (!_hasMoved) return;
         _hasMoved = false;
         _watchers.TellMoved(Replica);
+    }
+
+    /// <summary>Not for a replica that has stopped while it replayed its log: it may not know of every open transaction.</summary>
+    private void AdvanceTransactions()
+    {
+        if (Replica.Health < PartitionHealth.Failed) _state.Transactions.Advance(Replica.CommitIndex, Replica.HighWatermark, LogStartOffset);
     }
 
     private PartitionStatus CurrentStatus() => new()
@@ -306,7 +338,8 @@ public sealed class Partition : IReplicaListener
         NewestLeaderEpoch = _newestLeader.Epoch,
         LogStartOffset = LogStartOffset,
         HighWatermark = Replica.HighWatermark,
-        LastStableOffset = Replica.HighWatermark,
+        LastStableOffset = _state.Transactions.LastStableOffset,
+        Aborted = _state.Transactions.StableAborted,
         LogEndOffset = _log.EndOffset,
     };
 }

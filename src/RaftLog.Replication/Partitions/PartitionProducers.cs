@@ -1,9 +1,10 @@
+using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>The idempotent producers that a partition remembers, for those who ask and for those who count them. Any thread.</summary>
-internal sealed class PartitionProducers(RaftReplica replica, ProducerTable producers, ReplicationServices services)
+internal sealed class PartitionProducers(RaftReplica replica, ProducerTable producers, PartitionTransactions transactions, ReplicationServices services)
 {
     private int _count;
 
@@ -24,6 +25,9 @@ internal sealed class PartitionProducers(RaftReplica replica, ProducerTable prod
         if (Count > 0) replica.Post(new ForgetOperation(producers, services));
     }
 
+    /// <summary>See <see cref="Partition.ForgetAborted"/>.</summary>
+    internal void ForgetAborted(Offset before) => replica.Post(new ForgetAbortedOperation(transactions, before));
+
     /// <summary>At the end of each round; pump only.</summary>
     internal void RoundEnded() => Volatile.Write(ref _count, producers.Count);
 
@@ -33,6 +37,15 @@ internal sealed class PartitionProducers(RaftReplica replica, ProducerTable prod
         {
             if (services.IsClockTrusted) producers.ForgetExpired(replica.NowMs);
         }
+
+        internal override void Abandon(RaftReplica replica)
+        {
+        }
+    }
+
+    private sealed class ForgetAbortedOperation(PartitionTransactions transactions, Offset before) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica) => transactions.ForgetAborted(before);
 
         internal override void Abandon(RaftReplica replica)
         {

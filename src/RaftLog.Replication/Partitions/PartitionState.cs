@@ -7,21 +7,33 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// What a partition replicates beside its batches: the producers it remembers and where its log starts. Derived from the log, so that
+/// What a partition replicates beside its batches: the producers it remembers, their transactions and where its log starts. Derived from the log, so that
 /// snapshot plus replay give the same state on every replica.
 /// </summary>
 /// <remarks>
-/// Snapshot: <c>u8 version (1), i64 log start offset</c>, then the producer table (<see cref="ProducerTable.WriteTo"/>).
+/// Snapshot: <c>u8 version (1), i64 log start offset</c>, then the producer table (<see cref="ProducerTable.WriteTo"/>). Version 2 is
+/// written only when sections follow: <c>u8 tag, i32 length, bytes</c>. Tag 1 has the aborted transactions (<see cref="AbortedHistory.WriteTo"/>).
 /// </remarks>
-internal sealed class PartitionState(ProducerLimits producerLimits) : IReplicatedState
+internal sealed class PartitionState : IReplicatedState
 {
     private const byte SnapshotVersion = 1;
+    private const byte SnapshotVersionWithSections = 2;
+    private const byte TransactionsSection = 1;
+    private const int SectionHeadBytes = 1 + 4;
 
     private readonly Queue<(LogIndex Index, Offset Start)> _uncommittedStarts = new();
     private Offset _appendedStart;
 
+    internal PartitionState(ProducerLimits producerLimits)
+    {
+        Producers = new ProducerTable(producerLimits);
+        Transactions = new PartitionTransactions(Producers);
+    }
+
     /// <summary>The producers, with everything appended so far.</summary>
-    internal ProducerTable Producers { get; } = new(producerLimits);
+    internal ProducerTable Producers { get; }
+
+    internal PartitionTransactions Transactions { get; }
 
     /// <summary>The first readable offset by committed trims; the log itself may start later or earlier.</summary>
     internal Offset LogStartOffset { get; private set; }
@@ -34,7 +46,9 @@ internal sealed class PartitionState(ProducerLimits producerLimits) : IReplicate
             case EntryKind.Data:
                 var header = new RecordBatchHeader(payload);
                 var stampedMs = header.TimestampType == TimestampType.LogAppendTime ? header.MaxTimestamp : -1;
-                Producers.Append(entry, header.ProducerId, header.ProducerEpoch, header.BaseSequence, stampedMs);
+                if (header.IsControl) Transactions.ReplayMarker(entry, payload);
+                else if (header.IsTransactional) Transactions.ReplayBatch(entry, header, stampedMs);
+                else Producers.Append(entry, header.ProducerId, header.ProducerEpoch, header.BaseSequence, stampedMs);
                 break;
             case EntryKind.Command:
                 var start = TrimCommand.Read(payload);
@@ -69,16 +83,21 @@ internal sealed class PartitionState(ProducerLimits producerLimits) : IReplicate
     }
 
     /// <inheritdoc/>
-    public long SnapshotBytes => Producers.SnapshotBytes;
+    public long SnapshotBytes => Producers.SnapshotBytes + Transactions.Aborted.SnapshotBytes;
 
     /// <inheritdoc/>
     public void WriteSnapshot(IBufferWriter<byte> output)
     {
         var span = output.GetSpan(9);
-        span[0] = SnapshotVersion;
+        span[0] = Producers.HasTransactions ? SnapshotVersionWithSections : SnapshotVersion;
         BinaryPrimitives.WriteInt64LittleEndian(span[1..], _appendedStart.Value);
         output.Advance(9);
         Producers.WriteTo(output);
+        if (Producers.HasTransactions)
+        {
+            BeginSection(output, TransactionsSection, Transactions.Aborted.SnapshotBytes);
+            Transactions.Aborted.WriteTo(output);
+        }
     }
 
     /// <inheritdoc/>
@@ -86,15 +105,39 @@ internal sealed class PartitionState(ProducerLimits producerLimits) : IReplicate
     {
         Producers.Clear();
         _uncommittedStarts.Clear();
+        Transactions.Clear();
         _appendedStart = default;
         if (snapshot.IsEmpty) return;
-        if (snapshot.Length < 9 || snapshot[0] != SnapshotVersion)
+        if (snapshot.Length < 9 || snapshot[0] is not (SnapshotVersion or SnapshotVersionWithSections))
             throw new InvalidDataException("The partition's snapshot was written by another version of RaftLog.");
 
         // What a snapshot holds may be ahead of the commit; it becomes visible with the commit of its last index.
         _appendedStart = new Offset(BinaryPrimitives.ReadInt64LittleEndian(snapshot[1..]));
         if (_appendedStart > LogStartOffset) _uncommittedStarts.Enqueue((lastIndex, _appendedStart));
         var read = Producers.ReadFrom(snapshot[9..]);
-        if (9 + read != snapshot.Length) throw new InvalidDataException("The partition's snapshot is longer than its contents.");
+        if (snapshot[0] == SnapshotVersionWithSections) RestoreSections(lastIndex, snapshot[(9 + read)..]);
+        else if (9 + read != snapshot.Length) throw new InvalidDataException("The partition's snapshot is longer than its contents.");
+    }
+
+    private static void BeginSection(IBufferWriter<byte> output, byte tag, long length)
+    {
+        var span = output.GetSpan(SectionHeadBytes);
+        span[0] = tag;
+        BinaryPrimitives.WriteInt32LittleEndian(span[1..], checked((int)length));
+        output.Advance(SectionHeadBytes);
+    }
+
+    private void RestoreSections(LogIndex lastIndex, ReadOnlySpan<byte> sections)
+    {
+        do
+        {
+            var length = sections.Length < SectionHeadBytes ? -1 : BinaryPrimitives.ReadInt32LittleEndian(sections[1..]);
+            if (length < 0 || length > sections.Length - SectionHeadBytes) throw new InvalidDataException("The partition's snapshot is shorter than its contents.");
+            var section = sections.Slice(SectionHeadBytes, length);
+            if (sections[0] == TransactionsSection) Transactions.Restore(lastIndex, section);
+            else throw new InvalidDataException($"Section {sections[0]} of the partition's snapshot was written by another version of RaftLog.");
+            sections = sections[(SectionHeadBytes + length)..];
+        }
+        while (!sections.IsEmpty);
     }
 }

@@ -46,4 +46,10 @@ public readonly record struct PartitionStatus
 
     /// <summary>True when this replica leads and takes writes.</summary>
     public bool IsWritable => IsLeader && Health == PartitionHealth.Healthy;
+
+    /// <summary>Complete from <see cref="LogStartOffset"/> to <see cref="LastStableOffset"/>; null in a status that no partition made.</summary>
+    internal AbortedHistory? Aborted { get; init; }
+
+    /// <summary>The aborted transactions that reach into a range of stable offsets; <paramref name="end"/> is exclusive.</summary>
+    public AbortedTransactions AbortedBetween(Offset from, Offset end) => Aborted?.Between(from, end) ?? AbortedTransactions.None;
 }

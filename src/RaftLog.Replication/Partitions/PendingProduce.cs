@@ -12,7 +12,6 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     private ProduceOutcome _outcome;
     private int _slot;
     private bool _isPaused;
-    private bool _isAnswered;
 
     internal ProducedBatch Batch { get; private set; }
 
@@ -31,6 +30,11 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     /// <summary>When it was appended, by the monotonic clock; for metrics.</summary>
     internal long AppendedAt { get; set; }
 
+    /// <summary>The term in which its coordinator has allowed it to open a transaction; null when it has not.</summary>
+    internal Term? VerifiedIn { get; set; }
+
+    internal bool IsAnswered { get; private set; }
+
     /// <summary>False once its producer has been told that it took too long.</summary>
     internal bool IsAwaited => _observer is null || _observer.IsAwaited(_slot);
 
@@ -40,8 +44,9 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
         Acks = acks;
         BaseOffset = new Offset(-1);
         IsDuplicate = false;
+        VerifiedIn = null;
         LogAppendTimeMs = -1;
-        _isAnswered = false;
+        IsAnswered = false;
         _payload = batch.Payload;
         _observer = observer;
         _slot = slot;
@@ -91,7 +96,7 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     internal void Answer(RaftReplica replica, in ProduceOutcome outcome)
     {
         ReleasePayload();
-        _isAnswered = true;
+        IsAnswered = true;
         _outcome = outcome;
         replica.Defer(this);
     }
@@ -103,7 +108,7 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
 
     internal override void Threw(RaftReplica replica)
     {
-        if (!_isAnswered) Abandon(replica);
+        if (!IsAnswered) Abandon(replica);
     }
 
     public void Deliver()

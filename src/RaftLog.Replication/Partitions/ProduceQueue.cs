@@ -13,7 +13,8 @@ namespace RaftLog.Replication.Partitions;
 /// A batch waits <em>before</em> its append while the leadership is handed over in an orderly way, and while more comes than gets committed and
 /// written. In both cases a refusal would cost more than the wait: a client that hears it can only be told that somebody else will lead, asks around,
 /// hears the old leader's name and waits longer each time; and what was sent behind the refused batch would be written before its retry. After its
-/// append it waits until its entry, of the same term and index, is committed.
+/// append it waits until its entry, of the same term and index, is committed. The first batch of a transaction also waits for its
+/// coordinator, in the <see cref="VerificationGuard"/>.
 /// </remarks>
 internal sealed class ProduceQueue
 {
@@ -25,6 +26,7 @@ internal sealed class ProduceQueue
     private readonly ReplicationServices _services;
     private readonly ProducerTable _producers;
     private readonly IdempotenceCheck _idempotence;
+    private readonly VerificationGuard _guard;
     private readonly ConcurrentQueue<PendingProduce> _idle = new();
 
     // Before the append.
@@ -47,10 +49,11 @@ internal sealed class ProduceQueue
     {
         (_partition, _replica, _node, _producers, _services) = (partition, replica, replica.Node, state.Producers, services);
         _idempotence = new IdempotenceCheck(replica, state.Producers, services);
+        _guard = new VerificationGuard(partition, this, state.Producers);
     }
 
     /// <summary>True when nothing waits here.</summary>
-    internal bool IsEmpty => _parked.Count == 0 && _parkedDuplicates.Count == 0 && _held.Count == 0 && _orphans.Count == 0;
+    internal bool IsEmpty => _parked.Count == 0 && _parkedDuplicates.Count == 0 && _held.Count == 0 && _orphans.Count == 0 && _guard.IsEmpty;
 
     /// <summary>Producers may give up batches that are held. That is noticed at ticks.</summary>
     internal bool NeedsTicks => _held.Count > 0;
@@ -62,6 +65,10 @@ internal sealed class ProduceQueue
         produce.Start(batch, acks, observer, slot);
         _replica.Post(produce);
     }
+
+    /// <summary>Takes a marker in; any thread.</summary>
+    internal void Post(MarkerRequest marker, Term? onlyInTerm, IProduceObserver observer, int slot) =>
+        Post(marker.ToBatch(_services.Payloads, onlyInTerm), AckLevel.Quorum, observer, slot);
 
     /// <summary>An answer has left; any thread.</summary>
     internal void Recycle(PendingProduce produce)
@@ -83,6 +90,26 @@ internal sealed class ProduceQueue
         _held.Enqueue(produce);
         if (!_isBetweenLeaders) produce.Pause(true);
     }
+
+    /// <summary>A coordinator has answered. A batch of another epoch, or one that a marker has overtaken, asks again.</summary>
+    internal void Verified(TransactionVerification verification, ProduceStatus status)
+    {
+        if (!_guard.TryEnd(verification)) return;
+        foreach (var produce in verification.Waiting)
+        {
+            if (produce.Batch.ProducerEpoch != verification.ProducerEpoch) continue;
+            if (status == ProduceStatus.Unverified) Refuse(produce, status);
+            else if (status != ProduceStatus.Ok) Answer(produce, status);
+            else if (!verification.IsOvertaken) produce.VerifiedIn = verification.Term;
+        }
+
+        verification.Waiting.RemoveAll(static produce => produce.IsAnswered);
+        HoldFirst(verification.Waiting);
+        Release();
+    }
+
+    /// <summary>The batch whose append threw is in no queue any more.</summary>
+    internal void ReleaseThrew() => _released?.Threw(_replica);
 
     internal void Answer(PendingProduce produce, ProduceStatus status) => produce.Answer(_replica, new ProduceOutcome(
         status, produce.BaseOffset, produce.LogAppendTimeMs, _partition.LogStartOffset, _node.LeaderId, _node.Term, produce.IsDuplicate));
@@ -115,6 +142,7 @@ internal sealed class ProduceQueue
         FollowHandover();
         if (_isBetweenLeaders) OrphanParked();
         else FailParked(ProduceStatus.NotLeader);
+        HoldFirst(_guard.TakeAll());
     }
 
     internal void Ticked()
@@ -162,6 +190,7 @@ internal sealed class ProduceQueue
         FailParked(status);
         EndHandover();
         while (_orphans.TryDequeue(out var produce)) Refuse(produce, status);
+        HoldFirst(_guard.TakeAll());
         while (_held.Count > 0) Refuse(TakeHeld(), status);
     }
 
@@ -176,8 +205,9 @@ internal sealed class ProduceQueue
 
         var nowMs = _replica.NowMs;
         var batch = produce.Batch;
-        if (batch.ProducerId >= 0)
+        if (batch.ProducerId >= 0 || batch.Marker is not null)
         {
+            if (batch.Verifier is { } verifier && _guard.TryHold(produce, verifier, nowMs)) return;
             var check = _idempotence.Check(batch, nowMs, out var original, out var shared);
             if (check != ProducerCheck.Accept)
             {
@@ -203,6 +233,7 @@ internal sealed class ProduceQueue
         }
 
         produce.Appended(entry);
+        if (batch.Marker is { } request) _guard.MarkerAppended(request.Marker, request.Kind);
         if (_services.Observer is not null) produce.AppendedAt = _services.Time.GetTimestamp();
         if (produce.Acks == AckLevel.Quorum) _parked.Enqueue(produce);
         else Answer(produce, ProduceStatus.Ok);
@@ -215,8 +246,8 @@ internal sealed class ProduceQueue
         if (_replica.Health != PartitionHealth.Healthy) return ProduceStatus.StorageError;
 
         // The reserve is there for what the cluster lives on, and that includes coordinators' records: consumers that cannot commit cannot read
-        // either, and reading is what a full disk still offers.
-        if (_services.RefusesWrites && produce.Batch.OnlyInTerm is null) return ProduceStatus.StorageError;
+        // either, and reading is what a full disk still offers. For the same reason it includes markers.
+        if (_services.RefusesWrites && produce.Batch is { OnlyInTerm: null, Marker: null }) return ProduceStatus.StorageError;
         var asked = ReplicasAsked();
         return produce.Acks == AckLevel.Quorum && asked > 1 && _partition.InSyncCount < asked ? ProduceStatus.NotEnoughReplicas : ProduceStatus.Ok;
     }
@@ -248,6 +279,12 @@ internal sealed class ProduceQueue
                 break;
             case ProducerCheck.OutOfOrder:
                 AnswerWhenConfirmed(produce, ProduceStatus.OutOfOrderSequence);
+                break;
+            case ProducerCheck.WrongTransaction:
+                AnswerWhenConfirmed(produce, ProduceStatus.InvalidTransactionState);
+                break;
+            case ProducerCheck.CoordinatorFenced:
+                AnswerWhenConfirmed(produce, ProduceStatus.CoordinatorFenced);
                 break;
             case ProducerCheck.Duplicate:
                 produce.AppendedBefore(original);
@@ -332,6 +369,14 @@ internal sealed class ProduceQueue
         _countedBytes = bytes;
     }
 
+    /// <summary>These came before all that is held. So nothing gets between a batch's verification and its append, least of all a marker.</summary>
+    private void HoldFirst(List<PendingProduce> earlier)
+    {
+        var later = _held.Count;
+        foreach (var produce in earlier) _held.Enqueue(produce);
+        for (; later > 0; later--) _held.Enqueue(_held.Dequeue());
+    }
+
     private PendingProduce TakeHeld()
     {
         var produce = _held.Dequeue();
@@ -385,7 +430,6 @@ internal sealed class ProduceQueue
             // The group has stopped, and with it everything here was answered.
         }
 
-        /// <summary>The batch whose append threw is in no queue any more.</summary>
-        internal override void Threw(RaftReplica replica) => queue._released?.Threw(replica);
+        internal override void Threw(RaftReplica replica) => queue.ReleaseThrew();
     }
 }

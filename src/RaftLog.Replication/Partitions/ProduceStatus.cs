@@ -26,4 +26,16 @@ public enum ProduceStatus : byte
 
     /// <summary>The topic was deleted meanwhile.</summary>
     Deleted,
+
+    /// <summary>The coordinator could not say whether the partition belongs to the transaction; nothing was appended, retry.</summary>
+    Unverified,
+
+    /// <summary>The partition is no part of the producer's transaction, or the batch no part of the one that is open here.</summary>
+    InvalidTransactionState,
+
+    /// <summary>The coordinator knows the transactional id with another producer id, or not at all.</summary>
+    InvalidProducerIdMapping,
+
+    /// <summary>A newer coordinator has written a marker for the producer.</summary>
+    CoordinatorFenced,
 }

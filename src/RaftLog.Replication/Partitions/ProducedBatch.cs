@@ -20,7 +20,7 @@ public readonly record struct ProducedBatch
     /// <summary>The producer's epoch; -1 without an id.</summary>
     public required short ProducerEpoch { get; init; }
 
-    /// <summary>The sequence number of its first record; -1 without an id.</summary>
+    /// <summary>The sequence number of its first record; -1 without an id, and for what a coordinator writes in a producer's name.</summary>
     public required int BaseSequence { get; init; }
 
     /// <summary>
@@ -34,4 +34,13 @@ public readonly record struct ProducedBatch
     /// <see cref="ProduceStatus.NotLeader"/>. Null for batches of clients.
     /// </summary>
     public Term? OnlyInTerm { get; init; }
+
+    /// <summary>True when its header says that it belongs to a transaction.</summary>
+    public bool IsTransactional { get; init; }
+
+    /// <summary>Who is asked if it is the first of its transaction in the partition; null to append it unverified.</summary>
+    public ITransactionVerifier? Verifier { get; init; }
+
+    /// <summary>What a control batch says; null for records.</summary>
+    internal MarkerRequest? Marker { get; init; }
 }

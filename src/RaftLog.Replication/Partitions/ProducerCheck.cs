@@ -6,7 +6,7 @@ internal enum ProducerCheck : byte
     /// <summary>The next one, or the first seen of this producer: append it.</summary>
     Accept,
 
-    /// <summary>One of the last five: answer with the original's offset.</summary>
+    /// <summary>One of the last five: answer with the original's offset. Or a marker whose transaction has ended.</summary>
     Duplicate,
 
     /// <summary>A gap, or an older batch than the window remembers.</summary>
@@ -20,4 +20,10 @@ internal enum ProducerCheck : byte
 
     /// <summary>Something before it may still be on its way to a replica that has just begun to lead.</summary>
     AheadOfOthers,
+
+    /// <summary>The producer has a transaction open that the batch is no part of, or none that an operator could end.</summary>
+    WrongTransaction,
+
+    /// <summary>A marker from an older coordinator than one already seen.</summary>
+    CoordinatorFenced,
 }

@@ -4,12 +4,17 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>An idempotent producer in a <see cref="ProducerTable"/>: its epoch and its last batches.</summary>
+/// <summary>An idempotent producer in a <see cref="ProducerTable"/>: its epoch, its last batches and where it stands with transactions.</summary>
 /// <remarks>Most producers write one batch and are never heard of again, so only those that write more have room for more.</remarks>
 internal sealed class RememberedProducer(long id)
 {
     /// <summary>Batches remembered: a client has at most five requests in flight.</summary>
     internal const int WindowBatches = 5;
+
+    /// <summary>What <see cref="WriteTransactionTo"/> writes, in bytes.</summary>
+    internal const int TransactionBytes = 8 + 8 + 8 + 2 + 4 + 8;
+
+    internal static readonly Offset NoOffset = new(-1);
 
     private const int HeadBytes = 8 + 2 + 8 + 1;
     private const int BatchBytesWithoutTime = 4 + 4 + 8 + 8 + 4;
@@ -33,7 +38,20 @@ internal sealed class RememberedProducer(long id)
     /// <summary>The newest batch; before the first one, one that ends before sequence number 0.</summary>
     internal RememberedBatch Newest => _newest;
 
-    /// <summary>Its neighbours in the order in which producers wrote last; the table's own.</summary>
+    /// <summary>Where its open transaction begins; <see cref="NoOffset"/> without one.</summary>
+    internal Offset TransactionFirstOffset { get; set; } = NoOffset;
+
+    /// <summary>The base offset of that transaction's newest batch; likewise.</summary>
+    internal Offset TransactionLastOffset { get; set; } = NoOffset;
+
+    internal bool IsInTransaction => TransactionFirstOffset != NoOffset;
+
+    internal RememberedMarker? LastMarker { get; set; }
+
+    /// <summary>Its place in its <see cref="ProducerChain"/>: where its open transaction begins, otherwise where it wrote last.</summary>
+    internal Offset ChainOffset => IsInTransaction ? TransactionFirstOffset : Offset.Max(_newest.BaseOffset, LastMarker?.Offset ?? NoOffset);
+
+    /// <summary>Its neighbours in that chain; the chain's own.</summary>
     internal RememberedProducer? Before { get; set; }
 
     /// <inheritdoc cref="Before"/>
@@ -70,6 +88,18 @@ internal sealed class RememberedProducer(long id)
         return false;
     }
 
+    internal void ListOffsets(List<Offset> into)
+    {
+        for (var i = 0; i < _count; i++) into.Add(BatchAt(i).BaseOffset);
+        if (LastMarker is { } marker) into.Add(marker.Offset);
+    }
+
+    internal ProducerDescription Describe() => new(id, Epoch, _newest.LastSequence, LastAppendTimeMs)
+    {
+        CoordinatorEpoch = LastMarker?.CoordinatorEpoch ?? MarkerRequest.NoCoordinator,
+        TransactionFirstOffset = IsInTransaction ? TransactionFirstOffset : null,
+    };
+
     /// <summary>Writes it as <see cref="ProducerTable.WriteTo"/> lays it out.</summary>
     internal void WriteTo(IBufferWriter<byte> output)
     {
@@ -93,14 +123,27 @@ internal sealed class RememberedProducer(long id)
         output.Advance(SnapshotBytes);
     }
 
+    /// <summary>What follows it in a table with transactions.</summary>
+    internal void WriteTransactionTo(IBufferWriter<byte> output)
+    {
+        var span = output.GetSpan(TransactionBytes);
+        BinaryPrimitives.WriteInt64LittleEndian(span, TransactionFirstOffset.Value);
+        BinaryPrimitives.WriteInt64LittleEndian(span[8..], TransactionLastOffset.Value);
+        BinaryPrimitives.WriteInt64LittleEndian(span[16..], LastMarker?.Offset.Value ?? -1);
+        BinaryPrimitives.WriteInt16LittleEndian(span[24..], LastMarker?.ProducerEpoch ?? -1);
+        BinaryPrimitives.WriteInt32LittleEndian(span[26..], LastMarker?.CoordinatorEpoch ?? -1);
+        BinaryPrimitives.WriteInt64LittleEndian(span[30..], LastMarker?.TimestampMs ?? -1);
+        output.Advance(TransactionBytes);
+    }
+
     /// <summary>Reads the next one and moves <paramref name="input"/> behind it; null when the bytes are none.</summary>
-    internal static RememberedProducer? TryRead(ref ReadOnlySpan<byte> input, bool hasTimes)
+    internal static RememberedProducer? TryRead(ref ReadOnlySpan<byte> input, bool hasTimes, bool hasTransactions)
     {
         if (input.Length < HeadBytes) return null;
         var batchBytes = hasTimes ? BatchBytes : BatchBytesWithoutTime;
         var count = input[18];
-        var length = HeadBytes + (count * batchBytes);
-        if (count is 0 or > WindowBatches || input.Length < length) return null;
+        var length = HeadBytes + (count * batchBytes) + (hasTransactions ? TransactionBytes : 0);
+        if ((count == 0 && !hasTransactions) || count > WindowBatches || input.Length < length) return null;
         var producer = new RememberedProducer(BinaryPrimitives.ReadInt64LittleEndian(input))
         {
             Epoch = BinaryPrimitives.ReadInt16LittleEndian(input[8..]),
@@ -118,8 +161,22 @@ internal sealed class RememberedProducer(long id)
                 hasTimes ? BinaryPrimitives.ReadInt64LittleEndian(row[28..]) : -1));
         }
 
+        if (hasTransactions) producer.ReadTransaction(input[(length - TransactionBytes)..]);
         input = input[length..];
         return producer;
+    }
+
+    private void ReadTransaction(ReadOnlySpan<byte> input)
+    {
+        TransactionFirstOffset = new Offset(BinaryPrimitives.ReadInt64LittleEndian(input));
+        TransactionLastOffset = new Offset(BinaryPrimitives.ReadInt64LittleEndian(input[8..]));
+        var markerOffset = new Offset(BinaryPrimitives.ReadInt64LittleEndian(input[16..]));
+        if (markerOffset == NoOffset) return;
+        LastMarker = new RememberedMarker(
+            markerOffset,
+            BinaryPrimitives.ReadInt16LittleEndian(input[24..]),
+            BinaryPrimitives.ReadInt32LittleEndian(input[26..]),
+            BinaryPrimitives.ReadInt64LittleEndian(input[30..]));
     }
 
     private RememberedBatch BatchAt(int i) => i == _count - 1 ? _newest : _older![i]; // there when there are several

@@ -15,7 +15,7 @@ public interface IReplicatedState
 {
     /// <summary>Takes in one entry, in log order. The payload is valid during the call only.</summary>
     /// <param name="entry">Coordinates and kind; its payload handle is not to be kept.</param>
-    /// <param name="payload">The payload's bytes; at least the batch header (61 bytes) for data read back at start-up.</param>
+    /// <param name="payload">The payload's bytes, all of them.</param>
     void Replay(in LogEntry entry, ReadOnlySpan<byte> payload);
 
     /// <summary>True when an entry that is about to be appended leaves nothing to read before it: it begins a segment, so that the others can go.</summary>

@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Replication.Partitions;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Requests;
 
@@ -71,7 +72,7 @@ internal sealed class FetchAnswer(HandlerServices services, string listener, sho
         }
 
         // Null for those who read everything: an empty list would promise that nothing was aborted (KP-32).
-        row.AbortedTransactions = onlyStable ? [] : null;
+        row.AbortedTransactions = onlyStable ? ListAborted(target) : null;
         if (target.Diverging is { } end)
         {
             row.DivergingEpoch.Epoch = end.Term.Value;
@@ -82,6 +83,17 @@ internal sealed class FetchAnswer(HandlerServices services, string listener, sho
         Borrowed.Add(batches);
         row.Records = new WireRecords(new BatchRecords(batches));
         if (target.KnownName is { } name) services.Metrics.Sent(name, batches.TotalBytes);
+    }
+
+    /// <summary>By first offset: some clients go through the list once, beside the batches.</summary>
+    private static List<FetchResponse.AbortedTransaction> ListAborted(FetchTarget target)
+    {
+        var aborted = new PartitionRead(ReadStatus.Ok, target.Status, target.Batches).ListAborted();
+        var rows = new List<FetchResponse.AbortedTransaction>(aborted.Count);
+        for (var i = 0; i < aborted.Count; i++)
+            rows.Add(new FetchResponse.AbortedTransaction { ProducerId = aborted[i].ProducerId, FirstOffset = aborted[i].FirstOffset.Value });
+        rows.Sort(static (a, b) => a.FirstOffset.CompareTo(b.FirstOffset));
+        return rows;
     }
 
     private void Fail(FetchResponse.PartitionData row, FetchTarget target)

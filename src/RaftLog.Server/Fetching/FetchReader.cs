@@ -107,7 +107,8 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         var bytes = target.Bytes;
         var end = bytes > 0 ? read.Batches!.EndOffset.Value : target.Query.FetchOffset; // bytes lie in batches
         Bytes += bytes;
-        BytesReady += end < read.Partition.HighWatermark.Value ? Math.Max(bytes, limit) : bytes;
+        var readable = onlyStable ? read.Partition.LastStableOffset : read.Partition.HighWatermark;
+        BytesReady += end < readable.Value ? Math.Max(bytes, limit) : bytes;
         _remaining = (int)Math.Max(_remaining - bytes, 0);
     }
 

@@ -7,14 +7,11 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>DescribeProducers (key 61), version 0.</summary>
 /// <remarks>
-/// The idempotent producers a partition's leader remembers; transactions do not exist yet, so no producer has one open. Divergences from
-/// Kafka: none.
+/// The idempotent producers a partition's leader remembers, and where their open transactions begin (KIP-664). Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeProducersHandler(HandlerServices services)
     : AdminHandler<DescribeProducersRequest, DescribeProducersResponse>(services)
 {
-    private const int NoCoordinatorEpoch = -1;
-
     /// <inheritdoc/>
     protected override async Task<DescribeProducersResponse> AnswerAsync(RequestContext context, DescribeProducersRequest request)
     {
@@ -65,7 +62,8 @@ internal sealed class DescribeProducersHandler(HandlerServices services)
                 ProducerEpoch = producer.ProducerEpoch,
                 LastSequence = producer.LastSequence,
                 LastTimestamp = producer.LastTimestampMs,
-                CoordinatorEpoch = NoCoordinatorEpoch,
+                CoordinatorEpoch = producer.CoordinatorEpoch,
+                CurrentTxnStartOffset = producer.TransactionFirstOffset?.Value ?? -1,
             });
         }
 

@@ -146,6 +146,10 @@ internal sealed class ProduceAnswers
         // Retriable, and without the metadata refresh that would do nothing for it.
         ProduceStatus.Overloaded => ErrorCode.NotEnoughReplicas,
         ProduceStatus.Deleted => ErrorCode.UnknownTopicOrPartition,
+        ProduceStatus.Unverified => ErrorCode.NotEnoughReplicas,
+        ProduceStatus.InvalidTransactionState => ErrorCode.InvalidTxnState,
+        ProduceStatus.InvalidProducerIdMapping => ErrorCode.InvalidProducerIdMapping,
+        ProduceStatus.CoordinatorFenced => ErrorCode.TransactionCoordinatorFenced,
         _ => throw new InvariantBrokenException($"Unknown produce status {status}."),
     };
 }

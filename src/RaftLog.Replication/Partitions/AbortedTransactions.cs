@@ -1,0 +1,47 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using RaftLog.Primitives;
+
+namespace RaftLog.Replication.Partitions;
+
+/// <summary>The aborted transactions that reach into a range of offsets, by producer and then by offset. Immutable.</summary>
+[SuppressMessage("Naming", "CA1710", Justification = "Kafka's name for this list.")]
+public sealed class AbortedTransactions : IReadOnlyList<AbortedTransaction>
+{
+    private static readonly Comparer<AbortedTransaction> Order =
+        Comparer<AbortedTransaction>.Create(static (a, b) => (a.ProducerId, a.LastOffset).CompareTo((b.ProducerId, b.LastOffset)));
+
+    private readonly List<AbortedTransaction> _sorted;
+
+    /// <summary>Takes them in any order. Those of one producer do not overlap.</summary>
+    public AbortedTransactions(IEnumerable<AbortedTransaction> transactions)
+    {
+        _sorted = [.. transactions];
+        _sorted.Sort(Order);
+    }
+
+    /// <summary>Nothing was aborted.</summary>
+    public static AbortedTransactions None { get; } = new([]);
+
+    /// <inheritdoc/>
+    public int Count => _sorted.Count;
+
+    /// <inheritdoc/>
+    public AbortedTransaction this[int index] => _sorted[index];
+
+    /// <summary>True when the producer's batch or marker at <paramref name="offset"/> belongs to one of them.</summary>
+    public bool Contains(long producerId, Offset offset) => IndexOf(producerId, offset) >= 0;
+
+    /// <inheritdoc/>
+    public IEnumerator<AbortedTransaction> GetEnumerator() => _sorted.GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    /// <summary>Which of them it belongs to; -1 for none.</summary>
+    internal int IndexOf(long producerId, Offset offset)
+    {
+        var index = _sorted.BinarySearch(new AbortedTransaction(producerId, offset, offset), Order);
+        if (index < 0) index = ~index;
+        return index < Count && _sorted[index].ProducerId == producerId && _sorted[index].FirstOffset <= offset ? index : -1;
+    }
+}

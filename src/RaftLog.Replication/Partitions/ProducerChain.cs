@@ -1,0 +1,27 @@
+namespace RaftLog.Replication.Partitions;
+
+/// <summary>Producers in the order in which they were added, linked through themselves: each is in one chain at most.</summary>
+internal sealed class ProducerChain
+{
+    private RememberedProducer? _last;
+
+    internal RememberedProducer? First { get; private set; }
+
+    internal void Add(RememberedProducer producer)
+    {
+        (producer.Before, producer.After) = (_last, null);
+        if (_last is null) First = producer;
+        else _last.After = producer;
+        _last = producer;
+    }
+
+    internal void Remove(RememberedProducer producer)
+    {
+        if (producer.Before is null) First = producer.After;
+        else producer.Before.After = producer.After;
+        if (producer.After is null) _last = producer.Before;
+        else producer.After.Before = producer.Before;
+    }
+
+    internal void Clear() => First = _last = null;
+}
