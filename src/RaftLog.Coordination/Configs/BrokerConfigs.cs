@@ -149,6 +149,15 @@ public static class BrokerConfigs
     /// <summary><c>transaction.state.log.segment.bytes</c></summary>
     public const string TransactionStateLogSegmentBytes = "transaction.state.log.segment.bytes";
 
+    /// <summary><c>transaction.max.timeout.ms</c></summary>
+    public const string TransactionMaxTimeoutMs = "transaction.max.timeout.ms";
+
+    /// <summary><c>transactional.id.expiration.ms</c></summary>
+    public const string TransactionalIdExpirationMs = "transactional.id.expiration.ms";
+
+    /// <summary><c>transaction.remove.expired.transaction.cleanup.interval.ms</c></summary>
+    public const string TransactionalIdExpiryCheckMs = "transaction.remove.expired.transaction.cleanup.interval.ms";
+
     /// <summary>The fewest connections that can be set at run time: there must be room for the tools that alter it back.</summary>
     private const int ConnectionsMin = 10;
 
@@ -242,8 +251,10 @@ public static class BrokerConfigs
         Short(TransactionStateLogReplicationFactor, 3, "How many replicas __transaction_state gets, at most one per seed broker.", 1),
         Int("transaction.state.log.min.isr", 2, "Kafka's min.insync.replicas of __transaction_state; here a majority always counts.", 1),
         Int(TransactionStateLogSegmentBytes, 104_857_600, "The segment size of __transaction_state.", 1024),
-        Int("transaction.max.timeout.ms", 900_000, "The longest transaction timeout a producer may ask for, in ms.", 1),
-        Int("transactional.id.expiration.ms", 604_800_000, "How long an unused transactional id is remembered, in ms.", 1),
+        Int(TransactionMaxTimeoutMs, 900_000, "The longest transaction timeout a producer may ask for, in ms.", 1),
+        Int(TransactionalIdExpirationMs, 604_800_000, "How long an unused transactional id is remembered, in ms.", 1),
+        Int(TransactionalIdExpiryCheckMs, 3_600_000, "How often unused transactional ids are looked for, in ms.", 1),
+        Int("transaction.abort.timed.out.transaction.cleanup.interval.ms", 10_000, "How often Kafka looks for timed-out transactions; here each has its own timer.", 1),
         Int(ProducerIdExpirationMs, 86_400_000, "How long a partition remembers an idle idempotent producer, in ms.", 1).Dynamic(),
     ];
 

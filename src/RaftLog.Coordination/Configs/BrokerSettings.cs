@@ -1,5 +1,6 @@
 using System.Globalization;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Transactions;
 
 namespace RaftLog.Coordination.Configs;
 
@@ -99,6 +100,9 @@ public sealed record BrokerSettings
     /// <summary><c>transaction.state.log.segment.bytes</c></summary>
     public required int TransactionTopicSegmentBytes { get; init; }
 
+    /// <summary>What transaction coordinators decide by.</summary>
+    public required TransactionSettings Transactions { get; init; }
+
     /// <summary>How many replicas an internal topic is to have, seeds permitting.</summary>
     internal short ReplicationFactorOf(string internalTopic) =>
         internalTopic == TopicNames.TransactionState ? TransactionTopicReplicationFactor : OffsetsTopicReplicationFactor;
@@ -139,6 +143,12 @@ public sealed record BrokerSettings
             TransactionTopicPartitions = Int(BrokerConfigs.TransactionStateLogNumPartitions),
             TransactionTopicReplicationFactor = (short)Int(BrokerConfigs.TransactionStateLogReplicationFactor),
             TransactionTopicSegmentBytes = Int(BrokerConfigs.TransactionStateLogSegmentBytes),
+            Transactions = new TransactionSettings
+            {
+                TimeoutMsMax = Int(BrokerConfigs.TransactionMaxTimeoutMs),
+                IdExpirationMs = Int(BrokerConfigs.TransactionalIdExpirationMs),
+                ExpiryCheckMs = Int(BrokerConfigs.TransactionalIdExpiryCheckMs),
+            },
         };
 
         long Long(string name) => long.Parse(value(name), CultureInfo.InvariantCulture);

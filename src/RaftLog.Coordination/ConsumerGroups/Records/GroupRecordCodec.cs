@@ -1,21 +1,14 @@
 using System.Buffers.Binary;
-using System.Buffers;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Primitives;
 using RaftLog.Protocol.Messages;
 using RaftLog.Protocol;
+using static RaftLog.Coordination.StoredMessages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Records;
 
 /// <summary>
-/// Records of <c>__consumer_offsets</c> in Kafka's own format, so that whatever reads that topic reads ours.
-/// <code>
-///   key:   +---------------+-----------+      value: +---------+-----------+      value null: the key is gone
-///          | record type   | key       |             | version | value     |
-///          | int16         | never     |             | int16   |           |
-///          |               | flexible  |             |         |           |
-///          +---------------+-----------+             +---------+-----------+
-/// </code>
+/// Records of <c>__consumer_offsets</c> in Kafka's own format (<see cref="StoredMessages"/>), so that whatever reads that topic reads ours.
 /// Offsets are written in version 4, which has the topic's id (3 when that is not known; 1 when they carry an expiry of their own), classic
 /// groups in 3, all of consumer groups (KIP-848) in the one there is. All of Kafka's versions are read; what this release does not know is
 /// skipped, as Kafka does.
@@ -38,11 +31,6 @@ public static class GroupRecordCodec
     private const short OffsetWithExpiryVersion = 1;
     private const short ClassicGroupVersion = 3;
     private const short ConsumerVersion = 0;
-
-    /// <summary>Bytes that objects made of one record may take per byte, and at least: it was stored by us or by Kafka.</summary>
-    private const int MemoryPerByte = 64;
-
-    private const int MemoryAtLeast = 1 << 16;
 
     /// <summary>The key's bytes and the value's; a null value ends the key.</summary>
     public static (byte[] Key, byte[]? Value) Write(GroupRecord record) => record switch
@@ -171,19 +159,9 @@ public static class GroupRecordCodec
         })],
     };
 
-    private static byte[] Bytes(short prefix, IWireMessage message, short version)
-    {
-        var output = new ArrayBufferWriter<byte>(sizeof(short) + message.ComputeSize(version));
-        var writer = new KafkaWriter(output);
-        writer.WriteInt16(prefix);
-        message.Write(ref writer, version);
-        writer.Complete();
-        return output.WrittenSpan.ToArray();
-    }
-
     private static OffsetRecord? ReadLegacyOffset(ReadOnlyMemory<byte> keyBytes, byte[]? value)
     {
-        var key = Read<LegacyOffsetCommitKey>(keyBytes, KeyVersion);
+        var key = Parse<LegacyOffsetCommitKey>(keyBytes, KeyVersion);
         if (value is null) return new OffsetRecord(key.Group, key.Topic, key.Partition, null);
         return ReadVersioned<LegacyOffsetCommitValue>(value) is { } stored
             ? new OffsetRecord(
@@ -193,7 +171,7 @@ public static class GroupRecordCodec
 
     private static OffsetRecord? ReadOffset(ReadOnlyMemory<byte> keyBytes, byte[]? value)
     {
-        var key = Read<OffsetCommitKey>(keyBytes, KeyVersion);
+        var key = Parse<OffsetCommitKey>(keyBytes, KeyVersion);
         if (value is null) return new OffsetRecord(key.Group, key.Topic, key.Partition, null);
         return ReadVersioned<OffsetCommitValue>(value) is { } stored
             ? new OffsetRecord(
@@ -207,7 +185,7 @@ public static class GroupRecordCodec
 
     private static ClassicGroupRecord? ReadClassicGroup(ReadOnlyMemory<byte> keyBytes, byte[]? value)
     {
-        var key = Read<GroupMetadataKey>(keyBytes, KeyVersion);
+        var key = Parse<GroupMetadataKey>(keyBytes, KeyVersion);
         if (value is null) return new ClassicGroupRecord(key.Group, null);
         return ReadVersioned<GroupMetadataValue>(value) is { } stored ? new ClassicGroupRecord(key.Group, StoredOf(stored)) : null;
     }
@@ -216,7 +194,7 @@ public static class GroupRecordCodec
         where TKey : class, IWireMessage<TKey>
         where TValue : class, IWireMessage<TValue>
     {
-        var key = Read<TKey>(keyBytes, KeyVersion);
+        var key = Parse<TKey>(keyBytes, KeyVersion);
         if (value is null) return make(key, null);
         return ReadVersioned<TValue>(value) is { } stored ? make(key, stored) : null;
     }
@@ -237,18 +215,4 @@ public static class GroupRecordCodec
             member.SessionTimeout,
             member.Subscription.ToArray(),
             member.Assignment.ToArray()))]);
-
-    /// <summary>A value behind its version; null when the version is later than what this release knows.</summary>
-    private static T? ReadVersioned<T>(byte[] value) where T : class, IWireMessage<T>
-    {
-        if (value.Length < sizeof(short)) throw new MalformedMessageException("A stored value is shorter than its version.");
-        var version = BinaryPrimitives.ReadInt16BigEndian(value);
-        return T.Versions.Contains(version) ? Read<T>(value.AsMemory(sizeof(short)), version) : null;
-    }
-
-    private static T Read<T>(ReadOnlyMemory<byte> bytes, short version) where T : class, IWireMessage<T>
-    {
-        var reader = new KafkaReader(bytes, ((long)bytes.Length * MemoryPerByte) + MemoryAtLeast);
-        return T.Read(ref reader, version);
-    }
 }

@@ -1,0 +1,216 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Records;
+
+namespace RaftLog.Coordination.Transactions;
+
+/// <summary>
+/// The coordinator of the transactional ids of one partition of <c>__transaction_state</c>, for one leadership (ADR 0009, ADR 0021).
+/// <see cref="TransactionRules"/> has the transitions; this adds what a failover may lose: timers, and requests that wait for markers.
+/// </summary>
+/// <remarks>Not thread-safe. Replay the partition, call <see cref="BeginLeading"/>, then have it decide.</remarks>
+public sealed class TransactionMachine
+{
+    /// <summary>How long a request waits for the markers of the transaction before it. Then it gets CONCURRENT_TRANSACTIONS, and is sent again.</summary>
+    public const int WaitMsMax = 2000;
+
+    /// <summary>Ids that one decision forgets; the rest follows after <see cref="ExpiryPauseMs"/>, so that producers get their turn.</summary>
+    private const int ExpiriesMax = 1000;
+
+    private const int ExpiryPauseMs = 100;
+
+    private static readonly Alarm ExpiryAlarm = new(AlarmKind.Expiry, "");
+
+    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, StoredTransaction> _open = new(StringComparer.Ordinal);
+    private readonly TransactionDecision _decision = new();
+
+    // Alarms are moved and never cancelled, which keeps one element for each producer in the heap instead of one for each transaction.
+    private readonly Timers<Alarm> _alarms = new();
+    private Term _coordinatorEpoch;
+
+    private enum AlarmKind
+    {
+        Timeout,
+        Wait,
+        Expiry,
+    }
+
+    /// <summary>What it decides by.</summary>
+    public TransactionSettings Settings { get; set; } = new();
+
+    /// <summary>How many ids it knows.</summary>
+    public int Count => _entries.Count;
+
+    /// <summary>The ids and their states, in no particular order.</summary>
+    public IEnumerable<(string TransactionalId, StoredTransaction Stored)> All => _entries.Select(static pair => (pair.Key, pair.Value.Stored));
+
+    /// <summary>The transactions that are ongoing or lack markers.</summary>
+    public IReadOnlyCollection<StoredTransaction> Open => _open.Values;
+
+    /// <summary>When to call <see cref="DecideNextTimer"/>, in ms of uptime.</summary>
+    public long? NextTimerMs => _alarms.NextMs;
+
+    /// <summary>The state of an id; null when it is unknown.</summary>
+    public StoredTransaction? Find(string transactionalId) => _entries.GetValueOrDefault(transactionalId)?.Stored;
+
+    /// <summary>The only way in which durable state changes.</summary>
+    public void Replay(in TransactionRecord record)
+    {
+        var (id, stored) = record;
+        if (stored is null) _entries.Remove(id);
+        else if (_entries.TryGetValue(id, out var entry)) entry.Stored = stored;
+        else _entries.Add(id, new Entry(stored));
+
+        if (stored is { IsOpen: true }) _open[id] = stored;
+        else _open.Remove(id);
+    }
+
+    /// <summary>Takes over what earlier coordinators left open.</summary>
+    /// <param name="coordinatorEpoch">The term in which the partition is led.</param>
+    /// <param name="now">The time.</param>
+    public TransactionDecision BeginLeading(Term coordinatorEpoch, in Moment now)
+    {
+        _decision.Begin();
+        _coordinatorEpoch = coordinatorEpoch;
+        _alarms.Set(ExpiryAlarm, now.UptimeMs + Settings.ExpiryCheckMs);
+        foreach (var (id, stored) in _open)
+        {
+            if (stored.IsCompleting) OrderMarkers(id, TransactionEndCause.Inherited, now);
+            else SetTimeout(id, stored, now);
+        }
+
+        return _decision;
+    }
+
+    /// <summary>Decides on a request. One that needs the transaction before it to be complete is answered by a later decision.</summary>
+    public TransactionDecision Decide(ITicket ticket, TransactionRequest request, in Moment now)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        _decision.Begin();
+        Serve(ticket, request, now);
+        return _decision;
+    }
+
+    /// <summary>Completes a transaction whose partitions all have committed their marker, and serves the requests that waited for it.</summary>
+    public TransactionDecision DecideMarkersWritten(MarkerOrder order, in Moment now)
+    {
+        ArgumentNullException.ThrowIfNull(order);
+        _decision.Begin();
+        var entry = _entries[order.TransactionalId];
+        Invariant.Check(entry.Stored.IsCompleting && entry.LastMarker == order.Marker);
+        Write(order.TransactionalId, TransactionRules.Complete(entry.Stored), now);
+        foreach (var (ticket, request) in entry.TakeWaiting()) Serve(ticket, request, now);
+        return _decision;
+    }
+
+    /// <summary>Does what the first timer asks for, if its time has come.</summary>
+    public TransactionDecision DecideNextTimer(in Moment now)
+    {
+        _decision.Begin();
+        if (!_alarms.TryTakeDue(now.UptimeMs, out var due)) return _decision;
+        var (kind, id) = due;
+        switch (kind)
+        {
+            case AlarmKind.Timeout when Find(id) is { Status: TransactionStatus.Ongoing } ongoing:
+                Write(id, TransactionRules.Fence(ongoing), now);
+                OrderMarkers(id, TransactionEndCause.TimedOut, now);
+                break;
+            case AlarmKind.Wait when _entries.TryGetValue(id, out var entry):
+                foreach (var (ticket, _) in entry.TakeWaiting()) _decision.Answer(ticket, TransactionAnswer.Refused(ErrorCode.ConcurrentTransactions));
+                break;
+            case AlarmKind.Expiry:
+                ForgetUnused(now);
+                break;
+        }
+
+        return _decision;
+    }
+
+    /// <summary>Gives out the requests that wait, when the leadership ends.</summary>
+    public IReadOnlyList<ITicket> TakeWaiting() => [.. _entries.Values.SelectMany(static entry => entry.TakeWaiting(), static (_, waiting) => waiting.Ticket)];
+
+    private void Serve(ITicket ticket, TransactionRequest request, in Moment now)
+    {
+        var id = request.TransactionalId;
+        var before = Find(id);
+        var step = StepOf(before, request, now.UnixMs);
+        if (step.Next is { } next)
+        {
+            Write(id, next, now);
+            if (next.Status == TransactionStatus.Ongoing && before?.Status != TransactionStatus.Ongoing) SetTimeout(id, next, now);
+        }
+
+        if (step.Cause is { } cause) OrderMarkers(id, cause, now);
+        if (step.Answer is { } answer) _decision.Answer(ticket, answer);
+        else if (_entries[id].Hold(ticket, request)) _alarms.Set(new Alarm(AlarmKind.Wait, id), now.UptimeMs + WaitMsMax);
+    }
+
+    private TransactionStep StepOf(StoredTransaction? stored, TransactionRequest request, long nowMs) => request switch
+    {
+        _ when !TransactionRecordCodec.IsUsableId(request.TransactionalId) => TransactionStep.Refuse(ErrorCode.InvalidRequest),
+        InitProducer init => TransactionRules.Init(stored, init, Settings),
+        _ when stored is null => TransactionStep.Refuse(ErrorCode.InvalidProducerIdMapping),
+        JoinTransaction join => TransactionRules.Join(stored, join, nowMs),
+        EndTransaction { IsProtocolV2: true } end => TransactionRules.EndByProtocolV2(stored, end, nowMs),
+        EndTransaction end => TransactionRules.EndByProtocolV1(stored, end),
+        _ => throw new InvariantBrokenException($"No rule for {request}."),
+    };
+
+    private void Write(string id, StoredTransaction? stored, in Moment now)
+    {
+        var record = new TransactionRecord(id, stored is null ? null : stored with { UpdatedMs = now.UnixMs });
+        _decision.Append(record);
+        Replay(record);
+    }
+
+    /// <summary>Another broker's clock may have stamped the start. However wrong that was, no more than a whole timeout is left.</summary>
+    private void SetTimeout(string id, StoredTransaction ongoing, in Moment now) =>
+        _alarms.Set(new Alarm(AlarmKind.Timeout, id), now.UptimeMs + ongoing.TimeoutMs - Math.Clamp(now.UnixMs - ongoing.StartedMs, 0, ongoing.TimeoutMs));
+
+    private void OrderMarkers(string id, TransactionEndCause cause, in Moment now)
+    {
+        var entry = _entries[id];
+        var (stored, last) = (entry.Stored, entry.LastMarker);
+
+        // By protocol v1 the time is all that tells a partition this marker from a late copy of the one before.
+        var sharesEpochs = new ProducerIdentity(last.ProducerId, last.ProducerEpoch) == stored.Producer;
+        var timestampMs = sharesEpochs ? Math.Max(now.UnixMs, last.TimestampMs + 1) : now.UnixMs;
+        var type = stored.IsCommitted ? ControlRecordType.Commit : ControlRecordType.Abort;
+        entry.LastMarker = new TransactionMarker(type, stored.Producer.Id, stored.Producer.Epoch, _coordinatorEpoch.Value, timestampMs);
+        _decision.Order(new MarkerOrder(id, stored, entry.LastMarker, cause));
+    }
+
+    private void ForgetUnused(in Moment now)
+    {
+        var horizonMs = now.IsDateTrusted ? now.UnixMs - Settings.IdExpirationMs : long.MinValue;
+        var unused = All.Where(row => !row.Stored.IsOpen && row.Stored.UpdatedMs <= horizonMs).Take(ExpiriesMax).ToList();
+        foreach (var (id, _) in unused) Write(id, null, now);
+        _alarms.Set(ExpiryAlarm, now.UptimeMs + (unused.Count == ExpiriesMax ? ExpiryPauseMs : Settings.ExpiryCheckMs));
+    }
+
+    private readonly record struct Alarm(AlarmKind Kind, string TransactionalId);
+
+    private sealed class Entry(StoredTransaction stored)
+    {
+        private List<(ITicket Ticket, TransactionRequest Request)>? _waiting;
+
+        internal StoredTransaction Stored { get; set; } = stored;
+
+        /// <summary>The last that this coordinator has ordered.</summary>
+        internal TransactionMarker LastMarker { get; set; }
+
+        /// <returns>True for the first that waits.</returns>
+        internal bool Hold(ITicket ticket, TransactionRequest request)
+        {
+            (_waiting ??= []).Add((ticket, request));
+            return _waiting.Count == 1;
+        }
+
+        internal List<(ITicket Ticket, TransactionRequest Request)> TakeWaiting()
+        {
+            (var waiting, _waiting) = (_waiting, null);
+            return waiting ?? [];
+        }
+    }
+}
