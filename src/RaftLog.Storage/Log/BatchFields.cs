@@ -27,6 +27,9 @@ internal static class BatchFields
 
     public static long MaxTimestamp(ReadOnlySpan<byte> batch) => BinaryPrimitives.ReadInt64BigEndian(batch[35..]);
 
+    /// <summary>True when compaction has taken all its records, and left the header for its producer's sake.</summary>
+    public static bool IsEmpty(ReadOnlySpan<byte> batch) => BinaryPrimitives.ReadInt32BigEndian(batch[57..]) == 0;
+
     /// <summary>Compares what the batch's CRC does not cover, and the span, with the header; null when all agree.</summary>
     public static string? Disagreement(in EntryHeader header, ReadOnlySpan<byte> batch)
     {
@@ -44,9 +47,8 @@ internal static class BatchFields
     }
 
     /// <summary>True when a data entry's payload is a batch with the entry's coordinates: asserted before it is written.</summary>
-    public static bool Agrees(in LogEntry entry)
+    public static bool Agrees(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
-        var payload = entry.PayloadSpan;
         if (payload.Length < HeaderLength) return false;
         var header = new EntryHeader
         {

@@ -32,10 +32,10 @@ public sealed class BatchLease : IDisposable
         TotalBytes = 0;
     }
 
-    /// <summary>Adds a batch that lies in <paramref name="owner"/>, taking a reference.</summary>
-    internal void Add(ReadOnlyMemory<byte> batch, Payload owner, Offset baseOffset, Offset endOffset)
+    /// <summary>Adds a batch that lies in <paramref name="owner"/>, taking a reference; null for memory that is not pooled.</summary>
+    internal void Add(ReadOnlyMemory<byte> batch, Payload? owner, Offset baseOffset, Offset endOffset)
     {
-        if (_owners.Count == 0 || !ReferenceEquals(_owners[^1], owner))
+        if (owner is not null && (_owners.Count == 0 || !ReferenceEquals(_owners[^1], owner)))
         {
             owner.AddReference();
             _owners.Add(owner);

@@ -27,6 +27,6 @@ public enum DamageKind : byte
     /// </summary>
     UnreadableEnd,
 
-    /// <summary>A witness knows of entries that are lost: no copy has them.</summary>
+    /// <summary>A witness knows of entries that are lost, or a copy was compacted by them: the leader does not have them.</summary>
     Overtaken,
 }

@@ -63,9 +63,12 @@ internal readonly struct EntryHeader
     public long EntryLength => (long)Length + PayloadLength;
 
     /// <summary>Writes the header of <paramref name="entry"/>; returns its CRC, the seed of the next one.</summary>
-    public static uint Write(Span<byte> to, in LogEntry entry, LogIndex syncedIndex, uint chain, uint segmentSeed)
+    public static uint Write(Span<byte> to, in LogEntry entry, LogIndex syncedIndex, uint chain, uint segmentSeed) =>
+        Write(to, entry, entry.PayloadSpan, syncedIndex, chain, segmentSeed);
+
+    /// <summary>Likewise, for an entry whose payload lies elsewhere.</summary>
+    public static uint Write(Span<byte> to, in LogEntry entry, ReadOnlySpan<byte> payload, LogIndex syncedIndex, uint chain, uint segmentSeed)
     {
-        var payload = entry.PayloadSpan;
         var payloadCrc = entry.Kind == EntryKind.Data ? BatchFields.Crc(payload) : Crc32C.Compute(payload);
         BinaryPrimitives.WriteUInt32LittleEndian(to[4..], payloadCrc);
         to[8] = CurrentVersion;

@@ -18,6 +18,9 @@ public sealed record LogOptions
     /// <summary>Bytes of log between two rows of the sparse index (<c>index.interval.bytes</c>).</summary>
     public int IndexIntervalBytes { get; init; } = 4096;
 
+    /// <summary>True when closed segments get rewritten. Each segment then begins behind a snapshot, since a rewrite ends at one.</summary>
+    public bool IsCompacted { get; init; }
+
     /// <summary>What a flush means for this log.</summary>
     public SyncMode SyncMode { get; init; } = SyncMode.Durable;
 

@@ -5,15 +5,19 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>
 /// Reads from the segment files, on any thread, beside the pump and the flusher. A read works on what the log was when it began; when
-/// bytes were replaced under it (a truncation, a reset, a trim), it notices and begins again.
+/// bytes were replaced under it (a truncation, a reset, a trim, a swap), it notices and begins again.
 /// </summary>
 internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions options, PayloadPool pool)
 {
     private const int SmallestReadBytes = 64 << 10;
     private const int LargestReadBytes = 1 << 20;
+    private const int ScanReadBytes = 128 << 10;
 
     private readonly SegmentLookup _lookup = new(state, files, options, pool);
     private readonly DamageSurvey _survey = new(files, pool);
+
+    /// <summary>Where the last scan stopped. The rows of a large segment's index are further apart than a scan goes at a time.</summary>
+    private (long Rewrites, SparseRow Row) _scanned;
 
     /// <summary>What to do with an entry met on the way, or with a place where entries do not read back.</summary>
     /// <param name="reader">Stands at the entry.</param>
@@ -31,6 +35,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             if (from < view.FirstOffset) return LogReadStatus.BelowStart;
             var room = (long)bytesMax;
             var wantOne = atLeastOne;
+            var empty = new EmptyRange(from, endExclusive);
             var finished = TryWalk(
                 view, segment => _lookup.Floor(segment, from), LogState.FindSegment(view.Segments, from), BufferFor(bytesMax), (reader, damage) =>
             {
@@ -43,16 +48,24 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
 
                 var header = reader.Header;
                 if (header.EndOffset <= from || header.RecordSpan == 0) return true;
+                if (header.Kind == EntryKind.Gap) empty.Pass(header.BaseOffset, header.EndOffset, header.Term);
                 if (header.EndOffset > endExclusive) return false;
                 if (header.Kind != EntryKind.Data) return true;
+                empty.Forget();
                 if (header.PayloadLength > room && !wantOne) return false;
                 Load(reader, options.Current.VerifyBatchCrcOnRead);
+                if (BatchFields.IsEmpty(reader.PayloadSpan))
+                {
+                    empty.Pass(header.BaseOffset, header.EndOffset, header.Term);
+                    return true;
+                }
+
                 into.Add(reader.PayloadMemory, reader.Buffer, header.BaseOffset, header.EndOffset);
                 room -= header.PayloadLength;
                 wantOne = false;
                 return room > 0;
             });
-            if (finished) return into.Batches.Count > 0 ? LogReadStatus.Hit : LogReadStatus.Empty;
+            if (finished) return empty.Answer(into, bytesMax, atLeastOne);
             into.Dispose();
         }
     }
@@ -124,6 +137,34 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
     }
 
+    /// <summary>See <see cref="LogRewriter.Scan"/>; for one thread at a time.</summary>
+    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner)
+    {
+        var (next, bytes, hasStopped) = (from, 0L, false);
+        while (true)
+        {
+            var view = TakeView();
+            var resumes = _scanned.Rewrites == view.Rewrites && _scanned.Row.Index == next && next >= view.FirstIndex;
+            var finished = TryWalk(
+                view, segment => resumes ? _scanned.Row : _lookup.Floor(segment, next), LogState.FindSegment(view.Segments, next), ScanReadBytes, (reader, damage) =>
+            {
+                if (damage?.NextIndex > next && damage.Index < end) throw new LogCorruptException(damage);
+                if (damage is not null) return damage.Index < end;
+                if (reader.Header.LastIndex < next) return true;
+                if (reader.Header.Index >= end) return false;
+                Load(reader, checkCrc: true);
+                _scanned = (view.Rewrites, reader.Row);
+                hasStopped = (bytes > 0 && bytes >= bytesMax) || !scanner(reader.Header.ToEntry(null), reader.PayloadSpan);
+                if (hasStopped) return false;
+                bytes += reader.Header.EntryLength;
+                next = reader.Header.NextIndex;
+                return true;
+            });
+            if (hasStopped) return next;
+            if (finished) return end;
+        }
+    }
+
     /// <summary>The first batch on disk with a record at or after <paramref name="timestampMs"/>; null when there is none.</summary>
     public TimestampCandidate? FindTimestamp(long timestampMs, Offset endExclusive)
     {
@@ -143,7 +184,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
                 if (header.EndOffset > endExclusive) return false;
                 Load(reader, checkCrc: false);
                 var max = BatchFields.MaxTimestamp(reader.PayloadSpan);
-                if (max < timestampMs) return true;
+                if (max < timestampMs || BatchFields.IsEmpty(reader.PayloadSpan)) return true;
                 found = new TimestampCandidate(header.BaseOffset, max);
                 return false;
             });
@@ -275,7 +316,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     {
         SparseRow? end;
         lock (state.Gate) end = state.EndOf(segment);
-        return (end, reader.Problem.Length > 0 && !reader.HasEntry ? _lookup.Ceiling(segment, reader.NextIndex) : null);
+        return (end, end is not null && reader.Problem.Length > 0 && !reader.HasEntry ? _lookup.Ceiling(segment, reader.NextIndex) : null);
     }
 
     /// <summary>True when what a read relied on has been replaced or has gone.</summary>

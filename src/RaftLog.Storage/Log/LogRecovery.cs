@@ -133,8 +133,10 @@ internal sealed class LogRecovery(
         return true;
     }
 
+    /// <summary>A decided swap is finished first: it says which segments count.</summary>
     private bool ListSegments()
     {
+        _damage = SegmentSwap.Recover(files, group);
         var sideFiles = new List<string>();
         foreach (var name in Disk.ListFiles(files.Directory))
         {
@@ -142,6 +144,7 @@ internal sealed class LogRecovery(
             else sideFiles.Add(name);
         }
 
+        if (_damage is not null) return false;
         if (_segments.Count > 0) return true;
         var leftOver = sideFiles.Find(static name =>
             !name.EndsWith(SegmentNames.TemporarySuffix, StringComparison.Ordinal)
@@ -194,6 +197,7 @@ internal sealed class LogRecovery(
                 CreatedTimeMs = header.CreatedTimeMs > 0 ? header.CreatedTimeMs : FirstAppendTime(file, chainSeed),
                 ChainSeed = chainSeed,
                 HasLostHeader = header.IsMadeUp,
+                IsRewritten = header.Rewrite is not null,
                 HasSnapshot = hasSnapshot,
                 WrittenBytes = file.Length,
                 LogicalBytes = file.Length,
@@ -241,8 +245,7 @@ internal sealed class LogRecovery(
         if (position + 1 == _segments.Count)
             return checkpoint is { } promise && promise.SyncedIndex >= _segments[position].FirstIndex ? promise.EndOffset : null;
         using var file = Disk.Open(files.LogPath(_segments[position + 1]), DiskOpenMode.Read);
-        var bytes = new byte[SegmentHeader.Length];
-        return SegmentHeader.TryRead(bytes.AsSpan(0, BlockwiseRead.Read(file, bytes, 0, out _)), group, out _, out _)?.BaseOffset;
+        return SegmentHeader.TryRead(file, group, out _, out _)?.BaseOffset;
     }
 
     /// <summary>
@@ -305,10 +308,12 @@ internal sealed class LogRecovery(
                 continue;
             }
 
-            if (next.PreviousBytes != sealedSegment.WrittenBytes)
+            // A rewritten segment speaks for itself: the next header describes a file that was replaced, unless it was begun later.
+            var bytes = _headers[i - 1].Rewrite is { } mark && mark.NextIndex == next.FirstIndex ? mark.Bytes : next.PreviousBytes;
+            if (bytes != sealedSegment.WrittenBytes && next.PreviousBytes != sealedSegment.WrittenBytes)
             {
-                var position = Math.Min(next.PreviousBytes, sealedSegment.WrittenBytes);
-                var problem = $"the next segment follows {next.PreviousBytes} bytes, and there are {sealedSegment.WrittenBytes}";
+                var position = Math.Min(bytes, sealedSegment.WrittenBytes);
+                var problem = $"the next segment follows {bytes} bytes, and there are {sealedSegment.WrittenBytes}";
                 if (!PassOver(new LogDamage(DamageKind.Missing, path, position, sealedSegment.FirstIndex, problem))) return false;
             }
 
@@ -321,6 +326,7 @@ internal sealed class LogRecovery(
 
             (sealedSegment.MaxTimestampMs, sealedSegment.LastAppendTimeMs) = (next.PreviousMaxTimestampMs, next.PreviousLastAppendMs);
             sealedSegment.LastUntimedMs = next.PreviousLastUntimedMs;
+            if (sealedSegment.IsRewritten || (sealedSegment.HasLostHeader && bytes != sealedSegment.WrittenBytes)) NoteTimes(sealedSegment, next);
         }
 
         return true;
@@ -340,7 +346,7 @@ internal sealed class LogRecovery(
             content = SegmentScan.LoadWhole(files, pool, options, segment, file, end, EpochTable.Empty);
         }
 
-        (segment.MaxTimestampMs, segment.LastAppendTimeMs, segment.LastUntimedMs) = (content.MaxTimestampMs, content.LastAppendTimeMs, content.LastUntimedMs);
+        segment.TakeTimes(content);
     }
 
     /// <summary>The first segment needs the snapshot it starts from; of the others the newest readable one saves work.</summary>
@@ -436,6 +442,7 @@ internal sealed class LogRecovery(
         (_content, _damage, _bytesCut) = (scan.Content, scan.Damage, scan.BytesCut);
         _passedOver.AddRange(scan.PassedOver);
         _hasGivenUpEnd = scan.HasGivenUpEnd;
+        if (_hasGivenUpEnd) RewriteNote.Delete(files);
         if (isSound || Tolerance != DamageTolerance.None || _damage is { Kind: DamageKind.UnreadableEnd }) Absorb(_content, last, _active.File);
         if (!isSound) return false;
         if (scan.LostEnd is { } end) GoOnBehind(end);
@@ -453,7 +460,7 @@ internal sealed class LogRecovery(
         if (Tolerance == DamageTolerance.None)
         {
             var content = SegmentScan.LoadContent(files, pool, options, segment, file, useHints: true);
-            if (content.LastIndex + 1 != next.FirstIndex || content.Chain != nextHeader.PreviousChain)
+            if (content.LastIndex + 1 != next.FirstIndex || (content.Chain != nextHeader.PreviousChain && !segment.IsRewritten))
             {
                 return Damaged(
                     DamageKind.BadEntry, files.LogPath(segment), content.Bytes, content.LastIndex,

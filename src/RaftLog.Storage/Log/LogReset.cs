@@ -13,7 +13,7 @@ internal static class LogReset
     private static readonly string[] VoidSuffixes =
     [
         SegmentNames.LogSuffix, SegmentNames.IndexSuffix, SegmentNames.TimeIndexSuffix, SegmentNames.SnapshotSuffix,
-        SegmentNames.StateSuffix, SegmentNames.TemporarySuffix,
+        SegmentNames.StateSuffix, SegmentNames.SwapSuffix, SegmentNames.TemporarySuffix,
     ];
 
     public static SegmentHeader HeaderOf(RaftGroupId group, LogSnapshot snapshot, long createdTimeMs) => new()

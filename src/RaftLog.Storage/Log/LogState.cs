@@ -48,7 +48,7 @@ internal sealed class LogState
     /// <summary>Entries below this index may be read from disk.</summary>
     public LogIndex DiskEnd { get; set; } = new(1);
 
-    /// <summary>Counts truncations and resets, so that a read from disk notices that bytes were replaced under it.</summary>
+    /// <summary>Counts truncations, resets and swaps, so that a read from disk notices that bytes were replaced under it.</summary>
     public long Rewrites { get; set; }
 
     /// <summary>While true, the flusher takes nothing from the queue.</summary>
@@ -56,6 +56,9 @@ internal sealed class LogState
 
     /// <summary>Counts the truncations and resets the pump decided.</summary>
     public long Generation { get; set; }
+
+    /// <summary>Counts the resets alone.</summary>
+    public long Resets { get; set; }
 
     /// <summary>The segment the log has been trimmed to; those before it are to be deleted.</summary>
     public Segment? TrimTarget { get; set; }
@@ -80,6 +83,8 @@ internal sealed class LogState
     }
 
     public Segment ActiveSegment => Segments[^1];
+
+    public bool IsSound => !IsClosed && Failure is null && Damage is null;
 
     /// <summary>The segment that holds <paramref name="index"/>, or the first one.</summary>
     public static int FindSegment(Segment[] segments, LogIndex index)
@@ -111,6 +116,13 @@ internal sealed class LogState
         return new SparseRow(DiskEnd, endOffset, segment.WrittenBytes, 0);
     }
 
+    /// <summary>Where the sources of a merge are (with the gate held); -1 when one of them has gone, or is no longer closed.</summary>
+    public int PositionOf(SegmentMerge merge)
+    {
+        var at = Array.IndexOf(Segments, merge.Sources[0]);
+        return IsSound && at >= 0 && Array.IndexOf(Segments, merge.Next, at) == at + merge.Sources.Count ? at : -1;
+    }
+
     /// <summary>
     /// Adds <paramref name="entry"/> at the logical end (with the gate held); returns the bytes the tail is charged.
     /// </summary>
@@ -128,7 +140,7 @@ internal sealed class LogState
         Invariant.Check(entry.BaseOffset == EndOffset);
         Invariant.Check(entry.Term >= LastTerm);
         Invariant.Check(entry.IndexSpan >= 1 && entry.RecordSpan >= 0);
-        if (entry.Kind == EntryKind.Data) Invariant.Check(BatchFields.Agrees(entry));
+        if (entry.Kind == EntryKind.Data) Invariant.Check(BatchFields.Agrees(entry, entry.PayloadSpan));
         else Invariant.Check(entry.Kind == EntryKind.Gap || (entry.RecordSpan == 0 && entry.Kind is > EntryKind.Data and < EntryKind.Gap));
     }
 

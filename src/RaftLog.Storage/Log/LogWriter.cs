@@ -77,6 +77,27 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
     }
 
+    /// <summary>Puts a sealed draft in the place of its sources; false when these have gone. Never throws: failures go to the observer.</summary>
+    public bool TrySwap(SegmentMerge merge)
+    {
+        try
+        {
+            if (!store.TryBeginSwap(merge)) return false;
+            store.FinishSwap();
+        }
+        catch (DiskException full) when (full.Failure is DiskFailure.Full or DiskFailure.Resources)
+        {
+            // The next flush goes on with it.
+        }
+        catch (Exception exception)
+        {
+            // As in Flush: the seam.
+            Fail(exception);
+        }
+
+        return true;
+    }
+
     /// <summary>Syncs all and writes the active segment's index; only after <see cref="Flush"/> has nothing left.</summary>
     /// <returns>False when something is not durable; the log is as after a crash then.</returns>
     public bool TryFinish()
@@ -115,6 +136,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
     private bool FlushOrThrow()
     {
+        store.FinishSwap();
         if (_isCutOwed)
         {
             store.CutUnfinishedWrite();

@@ -7,7 +7,7 @@ public sealed partial class PartitionLog
 {
     /// <summary>
     /// Borrows whole batches from memory: from the one that holds <paramref name="from"/> on, none that ends after
-    /// <paramref name="endExclusive"/>. Any thread; never blocks.
+    /// <paramref name="endExclusive"/>. Where compaction has left no record, one empty batch leads to the end. Any thread; never blocks.
     /// </summary>
     /// <param name="from">The first offset wanted.</param>
     /// <param name="endExclusive">The high watermark or last stable offset.</param>

@@ -1,4 +1,3 @@
-using System.Numerics;
 using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Log;
@@ -23,6 +22,8 @@ public sealed partial class PartitionLog
                     {
                         NewestTimeMs = segment.NewestTimeMs(nextCreatedMs),
                         HasSnapshot = segment.HasSnapshot,
+                        CreatedTimeMs = segment.CreatedTimeMs,
+                        IsRewritten = segment.IsRewritten,
                     };
                     if (segment.CreatedTimeMs > 0) nextCreatedMs = Math.Min(nextCreatedMs, segment.CreatedTimeMs);
                 }
@@ -74,7 +75,7 @@ public sealed partial class PartitionLog
             if (forgetsAll) return true;
             if (active.LogicalBytes + EntryHeaderBytes + payloadBytes > _options.Current.SegmentBytes) return true;
             if (active.Index is { } index && index.EncodedBytes >= _options.Current.SegmentIndexBytes) return true;
-            return IsOldEnough(active, timestampMs, nowMs);
+            return RollAge.IsReached(active, Group, _options.Current, timestampMs, nowMs);
         }
     }
 
@@ -112,27 +113,6 @@ public sealed partial class PartitionLog
     {
         lock (_state.Gate) Begin(snapshot: null, nowMs);
         _services.Scheduler.Schedule(this);
-    }
-
-    /// <summary>
-    /// A segment spans so much of its records' own time, as in Kafka: what is imported is kept apart by its age. Where records have no time, the
-    /// wall clock counts, also when it has been put back by as much since.
-    /// </summary>
-    private bool IsOldEnough(Segment active, long? timestampMs, long nowMs)
-    {
-        var ageMs = _options.Current.SegmentAge.TotalMilliseconds - JitterMs(active);
-        if (active.FirstTimestampMs is not { } firstMs || firstMs < 0)
-            return active.CreatedTimeMs > 0 && nowMs > 0 && Math.Abs(nowMs - active.CreatedTimeMs) > ageMs;
-        return timestampMs is { } newestMs && (newestMs >= 0 ? newestMs : nowMs) - firstMs > ageMs;
-    }
-
-    /// <summary>Another part of the jitter for each segment, and the same on every replica whose segments begin alike.</summary>
-    private double JitterMs(Segment segment)
-    {
-        var maxMs = (ulong)Math.Min(_options.Current.SegmentJitter.TotalMilliseconds, _options.Current.SegmentAge.TotalMilliseconds);
-        if (maxMs == 0) return 0;
-        var seed = (uint)(Group.TopicId.GetHashCode() ^ Group.Partition);
-        return BitOperations.Crc32C(seed, (ulong)segment.FirstIndex.Value) % maxMs;
     }
 
     /// <summary>Begins the next segment, behind a snapshot or without (with the gate held).</summary>

@@ -46,6 +46,7 @@ public sealed partial class PartitionLog : IFlushable
         _backgroundSync = new BackgroundSync(_writer, _flushGate);
         _tailOwner = new TailCacheBudget.Owner(this);
         _stateFiles = new StateFiles(files, group);
+        Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _flushGate, services.Pool);
         if (found.Damage is not null) _state.Synced = checkpoint; // nothing else may say that the log has lost its end
         if (found.Damage is not null || found.Content is not { } content) return;
         store.Restore(found.Segments, content, found.Active!); // recovered with the content
@@ -65,6 +66,12 @@ public sealed partial class PartitionLog : IFlushable
 
     /// <summary>The group this log belongs to.</summary>
     public RaftGroupId Group { get; }
+
+    /// <summary>The options in force. Any thread.</summary>
+    public LogOptions Options => _options.Current;
+
+    /// <summary>Reads and replaces closed segments, for compaction.</summary>
+    public LogRewriter Rewriter { get; }
 
     /// <summary>The log's folder.</summary>
     public string Directory => _files.Directory;
@@ -378,6 +385,7 @@ public sealed partial class PartitionLog : IFlushable
             _state.AckableIndex = LogIndex.Zero;
             _state.TrimTarget = null;
             _state.Damage = null;
+            _state.Resets++;
             _state.Rewrites++;
             _state.Generation++;
             _state.Queue.Add(new ResetOperation(next, snapshot));
@@ -444,6 +452,7 @@ public sealed partial class PartitionLog : IFlushable
     /// <returns>As <see cref="TakeCheckpoint"/>, covering the whole log unless it is damaged; null when not everything is durable, as after a crash.</returns>
     public LogCheckpoint? Close()
     {
+        Rewriter.End();
         lock (_flushGate) return (!_state.IsClosed && FinishAndClose()) || _state.Damage is not null ? TakeCheckpoint() : null;
     }
 
@@ -453,6 +462,7 @@ public sealed partial class PartitionLog : IFlushable
     /// </summary>
     public void Discard()
     {
+        Rewriter.End();
         lock (_flushGate)
         {
             if (_state.IsClosed) return;

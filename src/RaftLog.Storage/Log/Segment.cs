@@ -21,6 +21,12 @@ internal sealed class Segment
     /// <summary>True when the file's header does not read back: then only the index file, or the first entry, says what the entries are chained to.</summary>
     public bool HasLostHeader { get; init; }
 
+    /// <summary>True when compaction has written it in the place of others.</summary>
+    public bool IsRewritten { get; init; }
+
+    /// <summary>True once its file is durable, and so all of the segment before it.</summary>
+    public bool IsOnDisk => WrittenBytes > 0;
+
     /// <summary>False for the first segment of a log, for one that was begun without a snapshot, and for one whose snapshot file was lost.</summary>
     public bool HasSnapshot { get; set; }
 
@@ -67,6 +73,10 @@ internal sealed class Segment
         MaxTimestampMs = Math.Max(MaxTimestampMs, timestampMs);
         if (timestampMs < 0) LastUntimedMs = entry.AppendTimeMs;
     }
+
+    /// <summary>Takes over the times of what it is found to hold.</summary>
+    public void TakeTimes(SegmentContent content) =>
+        (MaxTimestampMs, LastAppendTimeMs, LastUntimedMs) = (content.MaxTimestampMs, content.LastAppendTimeMs, content.LastUntimedMs);
 
     /// <summary>
     /// What the segment's age is counted from: its newest record, where one without a timestamp is as old as its being written; -1 when that is

@@ -19,4 +19,10 @@ public readonly record struct SegmentBoundary(
 
     /// <summary>True when it begins behind a snapshot, so that the log may be trimmed to it.</summary>
     public bool HasSnapshot { get; init; }
+
+    /// <summary>When this replica began it, in ms since the Unix epoch; 0 when that is not known.</summary>
+    public long CreatedTimeMs { get; init; }
+
+    /// <summary>True when compaction has written it in the place of others.</summary>
+    public bool IsRewritten { get; init; }
 }

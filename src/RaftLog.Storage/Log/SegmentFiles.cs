@@ -14,10 +14,17 @@ internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? fo
     private readonly Lock _gate = new();
     private SharedFile? _active;
     private SharedFile? _recent;
+    private SharedFile? _swapping;
 
     public IDisk Disk => disk;
 
     public string Directory => directory;
+
+    /// <summary>True while a rewritten segment is in use that does not have its lasting name yet.</summary>
+    public bool IsSwapping
+    {
+        get { lock (_gate) return _swapping is not null; }
+    }
 
     public string PathOf(LogIndex firstIndex, string suffix) => $"{directory}/{SegmentNames.Of(firstIndex, suffix)}";
 
@@ -33,6 +40,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? fo
         {
             if (_active?.Segment == segment) return _active.Share();
             if (_recent?.Segment == segment) return _recent.Share();
+            if (_swapping?.Segment == segment) return _swapping.Share();
         }
 
         var opened = new SharedFile(segment, disk.Open(LogPath(segment), DiskOpenMode.Read));
@@ -55,6 +63,14 @@ internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? fo
         replaced?.Dispose();
     }
 
+    /// <summary>Hands over the file of a rewritten segment, which readers cannot open by its name yet; null once they can.</summary>
+    public void SetSwapping(SharedFile? file)
+    {
+        SharedFile? replaced;
+        lock (_gate) (replaced, _swapping) = (_swapping, file);
+        replaced?.Dispose();
+    }
+
     /// <summary>Closes the cached file of a segment that is deleted, or its space would not come back.</summary>
     public void Forget(Segment segment)
     {
@@ -70,6 +86,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? fo
     public void Dispose()
     {
         SetActive(null);
+        SetSwapping(null);
         SharedFile? replaced;
         lock (_gate) (replaced, _recent) = (_recent, null);
         replaced?.Dispose();

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using RaftLog.Primitives;
 using RaftLog.Records;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
@@ -11,7 +12,8 @@ namespace RaftLog.Storage.Log;
 ///   16  topic id (16, big-endian) 32  partition             36  previous term      40  first index
 ///   48  base offset               56  chain seed            60  previous chain     64  created ms
 ///   72  previous segment bytes    80  previous max timestamp                       88  previous last append ms
-///   96  previous last untimed ms  104  1: begun without a snapshot (u8)            105  zeros to 127
+///   96  previous last untimed ms  104  1: begun without a snapshot (u8)            105  1: follows a lost end (u8)
+///  106  zeros; in version 2:      108  times rewritten      112  next index        120  length of this file
 /// </code>
 /// What it says of its predecessor is written after that one was synced, so a sealed segment's length, last chain value and
 /// timestamps are known, and proven, without reading it.
@@ -19,7 +21,8 @@ namespace RaftLog.Storage.Log;
 internal sealed record SegmentHeader
 {
     public const int Length = 128;
-    private const ushort CurrentVersion = 1;
+    private const ushort AppendedVersion = 1;
+    private const ushort RewrittenVersion = 2;
 
     private static ReadOnlySpan<byte> Magic => "RLSEGMNT"u8;
 
@@ -55,18 +58,22 @@ internal sealed record SegmentHeader
     /// <summary>True when the file's own header does not read back: then this one says nothing of the segment before.</summary>
     public bool IsMadeUp { get; init; }
 
+    /// <summary>Null unless compaction has written the segment.</summary>
+    public RewriteMark? Rewrite { get; init; }
+
     /// <summary>What the first entry's CRC is seeded with: binds it to the group, the place and the history.</summary>
     public uint ChainSeed
     {
         get
         {
-            Span<byte> bytes = stackalloc byte[40];
+            Span<byte> bytes = stackalloc byte[44];
             Group.TopicId.TryWriteBytes(bytes, bigEndian: true, out _);
             BinaryPrimitives.WriteInt32LittleEndian(bytes[16..], Group.Partition);
             BinaryPrimitives.WriteUInt32LittleEndian(bytes[20..], PreviousChain);
             BinaryPrimitives.WriteInt64LittleEndian(bytes[24..], FirstIndex.Value);
             BinaryPrimitives.WriteInt64LittleEndian(bytes[32..], CreatedTimeMs);
-            return Crc32C.Compute(bytes);
+            BinaryPrimitives.WriteUInt32LittleEndian(bytes[40..], Rewrite?.Count ?? 0);
+            return Crc32C.Compute(Rewrite is null ? bytes[..40] : bytes);
         }
     }
 
@@ -74,7 +81,7 @@ internal sealed record SegmentHeader
     {
         to[..Length].Clear();
         Magic.CopyTo(to);
-        BinaryPrimitives.WriteUInt16LittleEndian(to[12..], CurrentVersion);
+        BinaryPrimitives.WriteUInt16LittleEndian(to[12..], Rewrite is null ? AppendedVersion : RewrittenVersion);
         BinaryPrimitives.WriteUInt16LittleEndian(to[14..], Length);
         Group.TopicId.TryWriteBytes(to[16..], bigEndian: true, out _);
         BinaryPrimitives.WriteInt32LittleEndian(to[32..], Group.Partition);
@@ -90,7 +97,23 @@ internal sealed record SegmentHeader
         BinaryPrimitives.WriteInt64LittleEndian(to[96..], Math.Max(0, PreviousLastUntimedMs));
         to[104] = IsWithoutSnapshot ? (byte)1 : (byte)0;
         to[105] = FollowsLostEnd ? (byte)1 : (byte)0;
+        if (Rewrite is { } rewrite)
+        {
+            BinaryPrimitives.WriteUInt32LittleEndian(to[108..], rewrite.Count);
+            BinaryPrimitives.WriteInt64LittleEndian(to[112..], rewrite.NextIndex.Value);
+            BinaryPrimitives.WriteInt64LittleEndian(to[120..], rewrite.Bytes);
+        }
+
         BinaryPrimitives.WriteUInt32LittleEndian(to[8..], Crc32C.Compute(to[12..Length]));
+    }
+
+    /// <summary>Reads the header of a file; null with the reason when it has none of <paramref name="group"/>'s.</summary>
+    public static SegmentHeader? TryRead(IDiskFile file, RaftGroupId group, out DamageKind kind, out string problem)
+    {
+        Span<byte> bytes = stackalloc byte[Length];
+        var header = TryRead(bytes[..BlockwiseRead.Read(file, bytes, 0, out var isWhole)], group, out kind, out problem);
+        if (!isWhole) kind = DamageKind.UnreadableEnd;
+        return header;
     }
 
     /// <summary>Reads a header; null with the reason when it is not one of <paramref name="group"/>'s.</summary>
@@ -103,7 +126,7 @@ internal sealed record SegmentHeader
             return Refuse(out problem, "the segment header's CRC differs");
 
         var version = BinaryPrimitives.ReadUInt16LittleEndian(from[12..]);
-        if (version != CurrentVersion)
+        if (version is not (AppendedVersion or RewrittenVersion))
         {
             kind = DamageKind.UnsupportedFormat;
             return Refuse(out problem, $"segment format {version} is not known to this version");
@@ -123,6 +146,7 @@ internal sealed record SegmentHeader
             PreviousLastUntimedMs = BinaryPrimitives.ReadInt64LittleEndian(from[96..]) is > 0 and var untimedMs ? untimedMs : -1,
             IsWithoutSnapshot = from[104] == 1,
             FollowsLostEnd = from[105] == 1,
+            Rewrite = version == RewrittenVersion ? ReadRewrite(from) : null,
         };
         if (header.Group != group)
         {
@@ -132,6 +156,11 @@ internal sealed record SegmentHeader
 
         return header;
     }
+
+    private static RewriteMark ReadRewrite(ReadOnlySpan<byte> from) => new(
+        BinaryPrimitives.ReadUInt32LittleEndian(from[108..]),
+        new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[112..])),
+        BinaryPrimitives.ReadInt64LittleEndian(from[120..]));
 
     private static SegmentHeader? Refuse(out string problem, string reason)
     {

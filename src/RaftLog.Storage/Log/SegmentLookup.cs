@@ -76,6 +76,9 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
         SparseRow? end;
         EpochTable terms;
         lock (state.Gate) (rewrites, end, terms) = (state.Rewrites, state.EndOf(segment), state.Epochs);
+
+        // The segment has gone, and the file may be the one that took its place. The reader begins again.
+        if (end is null) return new SparseIndex();
         var content = SegmentScan.LoadWhole(files, pool, options.Current, segment, file, end, terms);
         lock (state.Gate)
         {

@@ -22,6 +22,12 @@ internal static class SegmentNames
     /// <summary>A file being written; meaningless until renamed.</summary>
     public const string TemporarySuffix = ".tmp";
 
+    /// <summary>A rewritten segment that is being written.</summary>
+    public const string DraftSuffix = SwapSuffix + TemporarySuffix;
+
+    /// <summary>A rewritten segment that is to take the place of those whose indexes it covers.</summary>
+    public const string SwapSuffix = ".swap";
+
     private const int Digits = 20;
 
     public static string Of(LogIndex firstIndex, string suffix) =>

@@ -30,6 +30,9 @@ internal sealed class SegmentStore(
     /// <summary>The segment whose creation a roll has begun.</summary>
     private Segment? _unfinished;
 
+    /// <summary>The rewritten segment that readers have turned to, while the folder may still hold the old ones.</summary>
+    private (Segment Segment, SegmentContent Content)? _swapped;
+
     /// <summary>The last index handed to the file system; changes under the gate.</summary>
     public LogIndex WrittenIndex { get; private set; }
 
@@ -176,7 +179,7 @@ internal sealed class SegmentStore(
         lock (state.Gate)
         {
             sealing.Index = null;
-            (sealing.MaxTimestampMs, sealing.LastAppendTimeMs, sealing.LastUntimedMs) = (content.MaxTimestampMs, content.LastAppendTimeMs, content.LastUntimedMs);
+            sealing.TakeTimes(content);
             sealing.LogicalBytes = content.Bytes;
         }
 
@@ -192,7 +195,7 @@ internal sealed class SegmentStore(
         Invariant.Check(active == truncate.Active);
         if (_file is null) Reopen(active, truncate);
         var content = new KeptPart(files, _pool, options.Current).Of(active, File.File, Content, truncate.From, truncate.EndOffset);
-        if (content.EndOffset != truncate.EndOffset)
+        if (content.EndOffset != truncate.EndOffset || content.LastIndex >= truncate.From)
         {
             throw new LogCorruptException(new LogDamage(
                 DamageKind.BadEntry, files.LogPath(active), content.Bytes, truncate.From, $"the entries to keep end at offset {content.EndOffset}, not {truncate.EndOffset}"));
@@ -250,6 +253,43 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
+    /// Turns the log to a sealed draft, before any old file goes: a reader that misses one then knows why. <see cref="FinishSwap"/> comes next.
+    /// </summary>
+    /// <returns>False when the log no longer holds what the draft was made of.</returns>
+    public bool TryBeginSwap(SegmentMerge merge)
+    {
+        var (segment, sources) = (merge.Draft.Segment, merge.Sources);
+        Invariant.Check(_swapped is null);
+        lock (state.Gate)
+        {
+            var at = state.PositionOf(merge);
+            if (at < 0) return false;
+            files.SetSwapping(merge.Draft.HandOver());
+            state.Segments = [.. state.Segments.AsSpan(0, at), segment, .. state.Segments.AsSpan(at + sources.Count)];
+            if (state.TrimTarget == sources[0]) state.TrimTarget = segment;
+            state.Rewrites++;
+        }
+
+        var position = _created.IndexOf(sources[0]);
+        _created.RemoveRange(position, sources.Count);
+        _created.Insert(position, segment);
+        foreach (var source in sources) files.Forget(source);
+        _swapped = (segment, merge.Draft.Content);
+        return true;
+    }
+
+    /// <summary>Brings the folder in line with a swap that was begun, if there is one. Comes before every other change of names.</summary>
+    public void FinishSwap()
+    {
+        if (_swapped is not var (segment, content)) return;
+        SegmentSwap.CarryOut(files, segment.FirstIndex, content.LastIndex + 1);
+        _swapped = null;
+        files.SetSwapping(null);
+        if (!TryWriteIndex(segment, Encode(segment, content), durably: false)) return;
+        lock (state.Gate) segment.Index = null;
+    }
+
+    /// <summary>
     /// Deletes the segments the log no longer starts with, oldest first and each durably before the next: what a crash leaves is
     /// always a
     /// suffix without a gap. The snapshot the log now starts from has been durable since the roll. Where the suffix begins with segments that never
@@ -259,6 +299,7 @@ internal sealed class SegmentStore(
     /// <returns>How many went.</returns>
     public int Trim(int segmentsMax = int.MaxValue)
     {
+        FinishSwap();
         Segment? target;
         lock (state.Gate) target = state.TrimTarget;
 
@@ -455,6 +496,7 @@ internal sealed class SegmentStore(
         (_file, _content) = (null, null);
         Disk.DeleteFile(files.PathOf(last.FirstIndex, SegmentNames.LogSuffix));
         DeleteHintFiles(last);
+        RewriteNote.Delete(files);
         Disk.DeleteFile(files.PathOf(last.FirstIndex, SegmentNames.SnapshotSuffix));
         Disk.SyncDirectory(files.Directory);
         _created.RemoveAt(_created.Count - 1);
@@ -490,7 +532,7 @@ internal sealed class SegmentStore(
     private void AddPending(Segment segment, SegmentContent content)
     {
         segment.LogicalBytes = content.Bytes;
-        (segment.MaxTimestampMs, segment.LastAppendTimeMs, segment.LastUntimedMs) = (content.MaxTimestampMs, content.LastAppendTimeMs, content.LastUntimedMs);
+        segment.TakeTimes(content);
         var nextSegment = Array.Find(state.Segments, other => other.FirstIndex > segment.FirstIndex);
         for (var i = Math.Max(0, state.Tail.FindIndex(content.LastIndex + 1)); i < state.Tail.Count; i++)
         {

@@ -15,17 +15,21 @@ internal static class TailReader
         var tail = state.Tail;
         var at = tail.FindOffset(from);
         if (at == tail.Count || (at == 0 && tail[0].BaseOffset > from)) return LogReadStatus.NotInMemory;
+        var empty = new EmptyRange(from, endExclusive);
         for (; at < tail.Count; at++)
         {
             ref readonly var entry = ref tail[at];
+            var hasRecords = HasRecords(entry);
+            if (!hasRecords) empty.Pass(entry.BaseOffset, entry.EndOffset, entry.Term);
             if (entry.EndOffset > endExclusive) break;
-            if (entry.Kind != EntryKind.Data || entry.Payload is null) continue;
+            if (!hasRecords || entry.Payload is null) continue;
+            empty.Forget();
             var isFirst = into.Batches.Count == 0;
             if (into.TotalBytes + entry.PayloadLength > bytesMax && !(isFirst && atLeastOne)) break;
             into.Add(entry.Payload.Memory, entry.Payload, entry.BaseOffset, entry.EndOffset);
         }
 
-        return into.Batches.Count > 0 ? LogReadStatus.Hit : LogReadStatus.Empty;
+        return empty.Answer(into, bytesMax, atLeastOne);
     }
 
     /// <summary>See <see cref="PartitionLog.TryReadTailEntries"/>.</summary>
@@ -55,7 +59,7 @@ internal static class TailReader
         {
             ref readonly var entry = ref state.Tail[i];
             if (entry.EndOffset > endExclusive) return null;
-            if (entry.Kind != EntryKind.Data) continue;
+            if (!HasRecords(entry)) continue;
             var max = BatchFields.MaxTimestamp(entry.PayloadSpan);
             if (max >= timestampMs) return new TimestampCandidate(entry.BaseOffset, max);
         }
@@ -80,6 +84,8 @@ internal static class TailReader
 
         return LogIndex.Min(end, last);
     }
+
+    private static bool HasRecords(in LogEntry entry) => entry.Kind == EntryKind.Data && !BatchFields.IsEmpty(entry.PayloadSpan);
 
     private static LogIndex LimitByAverage(LogState state, LogIndex from, LogIndex last, long bytesMax)
     {

@@ -1,0 +1,11 @@
+using RaftLog.Primitives;
+
+namespace RaftLog.Storage.Log;
+
+/// <summary>Judges one batch or command of a segment that is rewritten. Each is asked about once, in the order of the log.</summary>
+/// <param name="entry">The entry, without its payload.</param>
+/// <param name="payload">The payload's bytes, valid during the call only.</param>
+/// <param name="replacement">
+/// For <see cref="EntryVerdict.Replace"/>: a whole batch with the same base offset, leader epoch and last offset delta. Copied before the next call.
+/// </param>
+public delegate EntryVerdict EntryFilter(in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement);

@@ -1,0 +1,134 @@
+using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Storage.Log;
+
+/// <summary>
+/// One pass over closed segments, in steps that block and are as short as the caller likes. Each new segment takes the place of a run of old ones at once,
+/// oldest first: wherever the pass ends, the log is new up to some segment and old from there on. Any thread but the pump.
+/// </summary>
+public sealed class LogRewrite : IDisposable
+{
+    private readonly LogRewriter _log;
+    private readonly LogIndex _end;
+    private readonly EntryFilter _filter;
+    private readonly long _mergeSpanMs;
+    private SegmentMerge? _merge;
+    private RewriteStatus _status;
+
+    internal LogRewrite(LogRewriter log, LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs)
+    {
+        (_log, DoneEnd, _end, _mergeSpanMs) = (log, from, end, mergeSpanMs);
+        _filter = (in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement) =>
+        {
+            replacement = default;
+            return entry.Index < from || entry.Index >= end ? EntryVerdict.Keep : filter(entry, payload, out replacement);
+        };
+    }
+
+    /// <summary>Bytes of old segments that were read so far.</summary>
+    public long BytesRead { get; private set; }
+
+    /// <summary>Bytes of entries that went into new segments so far.</summary>
+    public long BytesWritten { get; private set; }
+
+    /// <summary>The exclusive end of what is durably rewritten.</summary>
+    public LogIndex DoneEnd { get; private set; }
+
+    /// <summary>Reads about <paramref name="bytesMax"/> bytes, at least one entry, and finishes at most one segment. After an exception the pass is over.</summary>
+    /// <exception cref="LogCorruptException">An entry does not read back as written. Its segment stays as it is.</exception>
+    /// <exception cref="StorageFailedException">The disk refused. That alone does not fail the log.</exception>
+    public RewriteStatus Step(long bytesMax)
+    {
+        lock (_log.StepGate)
+        {
+            if (_status != RewriteStatus.More) return _status;
+            _status = RewriteStatus.Overtaken;
+            try
+            {
+                return _status = Advance(bytesMax);
+            }
+            catch (Exception e) when (e is DiskException or LogCorruptException && _merge is { } merge && !_log.Holds(merge))
+            {
+                // The files went while they were read.
+                return _status;
+            }
+            catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
+            {
+                return _status = RewriteStatus.NoRoom;
+            }
+            catch (DiskException e)
+            {
+                throw new StorageFailedException(e.Path, "a segment cannot be rewritten", e);
+            }
+            finally
+            {
+                if (_status != RewriteStatus.More) EndMerge();
+            }
+        }
+    }
+
+    /// <summary>Ends the pass, and deletes the segment that is unfinished. Waits for a step under way.</summary>
+    public void Dispose()
+    {
+        lock (_log.StepGate)
+        {
+            if (_status == RewriteStatus.More) _status = RewriteStatus.Overtaken;
+            EndMerge();
+        }
+    }
+
+    private RewriteStatus Advance(long bytesMax)
+    {
+        if (DoneEnd >= _end) return RewriteStatus.Done;
+        if (_merge is null)
+        {
+            if (_log.FindClosed(DoneEnd) is not var (first, second) || first.FirstIndex >= _end) return RewriteStatus.Overtaken;
+            if (_log.OwesSwap) return RewriteStatus.NoRoom;
+            _merge = _log.NewMerge();
+            _merge.Open(first, second);
+        }
+
+        if (!_log.Holds(_merge)) return RewriteStatus.Overtaken;
+        var readBefore = BytesRead;
+        do
+        {
+            if (TakeEntry(_merge)) continue;
+            if (_merge.Next.FirstIndex >= _end || !_merge.HasRoomForNext(_mergeSpanMs)) return Finish(_merge);
+            if (_log.FindClosed(_merge.Next.FirstIndex) is not var (source, next) || source != _merge.Next) return RewriteStatus.Overtaken;
+            _merge.Open(source, next);
+        }
+        while (BytesRead - readBefore < bytesMax);
+
+        return RewriteStatus.More;
+    }
+
+    private bool TakeEntry(SegmentMerge merge)
+    {
+        var draftBytes = merge.Draft.Content.Bytes;
+        var bytes = merge.Take(_filter);
+        BytesRead += bytes;
+        BytesWritten += merge.Draft.Content.Bytes - draftBytes;
+        return bytes > 0;
+    }
+
+    private RewriteStatus Finish(SegmentMerge merge)
+    {
+        merge.CloseSource();
+        if (merge.HasChanges)
+        {
+            merge.Draft.Seal();
+            if (_log.Swap(merge) is not RewriteStatus.Done and var status) return status;
+        }
+
+        DoneEnd = LogIndex.Min(merge.Next.FirstIndex, _end);
+        EndMerge();
+        return DoneEnd < _end ? RewriteStatus.More : RewriteStatus.Done;
+    }
+
+    private void EndMerge()
+    {
+        _merge?.Dispose();
+        _merge = null;
+    }
+}

@@ -1,0 +1,165 @@
+using System.Buffers;
+using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Storage.Log;
+
+/// <summary>
+/// A segment that is written under a temporary name, to take the place of others. Entries that are left out become gaps. Not thread-safe.
+/// </summary>
+internal sealed class SegmentDraft : IDisposable
+{
+    private const int BufferBytes = 256 << 10;
+
+    /// <summary>Synced in pieces: one sync of a gigabyte would hold up those that producers wait for.</summary>
+    private const int UnsyncedBytesMax = 8 << 20;
+
+    private readonly SegmentFiles _files;
+    private readonly SegmentHeader _header;
+    private readonly RewriteMark _mark;
+    private readonly int _indexIntervalBytes;
+    private readonly byte[] _buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+    private IDiskFile? _file;
+    private int _buffered;
+    private long _writtenBytes = SegmentHeader.Length;
+    private long _syncedBytes;
+    private LogEntry? _gap;
+
+    /// <param name="files">The log's files.</param>
+    /// <param name="first">The first segment that it replaces.</param>
+    /// <param name="header">That segment's header.</param>
+    /// <param name="indexIntervalBytes">Bytes between two rows of the index.</param>
+    public SegmentDraft(SegmentFiles files, Segment first, SegmentHeader header, int indexIntervalBytes)
+    {
+        _mark = new RewriteMark { Count = unchecked((header.Rewrite?.Count ?? 0) + 1) };
+        (_files, _header, _indexIntervalBytes) = (files, header with { Rewrite = _mark }, indexIntervalBytes);
+        Segment = new Segment
+        {
+            FirstIndex = first.FirstIndex,
+            BaseOffset = first.BaseOffset,
+            PreviousTerm = first.PreviousTerm,
+            CreatedTimeMs = first.CreatedTimeMs,
+            HasSnapshot = first.HasSnapshot,
+            ChainSeed = _header.ChainSeed,
+            IsRewritten = true,
+        };
+        Content = new SegmentContent(Segment);
+    }
+
+    public Segment Segment { get; }
+
+    public SegmentContent Content { get; }
+
+    /// <summary>The time of its oldest batch, as retention counts it; null while it has none.</summary>
+    public long? OldestTimeMs { get; private set; }
+
+    private string Path => _files.PathOf(Segment.FirstIndex, SegmentNames.DraftSuffix);
+
+    /// <summary>Made with the first write: a small draft that turns out to change nothing never reaches the disk.</summary>
+    private IDiskFile File => _file ??= _files.Disk.Open(Path, DiskOpenMode.OpenOrCreate);
+
+    public void Add(in LogEntry entry, ReadOnlySpan<byte> payload)
+    {
+        EndGap();
+        Encode(entry, payload);
+    }
+
+    /// <summary>A gap lies within one term, so that the term of each index stays known (Raft §5.3).</summary>
+    public void LeaveOut(in LogEntry entry)
+    {
+        if (_gap is { } gap && gap.Term == entry.Term && (long)gap.IndexSpan + entry.IndexSpan <= int.MaxValue)
+        {
+            _gap = gap with
+            {
+                IndexSpan = gap.IndexSpan + entry.IndexSpan,
+                RecordSpan = gap.RecordSpan + entry.RecordSpan,
+                AppendTimeMs = Math.Max(gap.AppendTimeMs, entry.AppendTimeMs),
+            };
+            return;
+        }
+
+        EndGap();
+        _gap = entry with { Kind = EntryKind.Gap };
+    }
+
+    /// <summary>Makes the file whole and durable, still under its temporary name.</summary>
+    public void Seal()
+    {
+        EndGap();
+        WriteBuffered();
+        Span<byte> header = stackalloc byte[SegmentHeader.Length];
+        (_header with { Rewrite = _mark with { NextIndex = Content.LastIndex + 1, Bytes = Content.Bytes } }).Write(header);
+        File.Write(header, 0);
+
+        // An earlier draft may have left a longer file.
+        File.SetLength(Content.Bytes);
+        File.SyncData();
+        Segment.LogicalBytes = Segment.WrittenBytes = Content.Bytes;
+        Segment.Index = Content.Index;
+        Segment.TakeTimes(Content);
+    }
+
+    /// <summary>The file is the log's from here on.</summary>
+    public SharedFile HandOver()
+    {
+        var shared = new SharedFile(Segment, File);
+        _file = null;
+        return shared;
+    }
+
+    /// <summary>Deletes the file, unless it was handed over. Called once.</summary>
+    public void Dispose()
+    {
+        ArrayPool<byte>.Shared.Return(_buffer);
+        if (_file is null) return;
+        _file.Dispose();
+        try
+        {
+            _files.Disk.DeleteFile(Path);
+        }
+        catch (DiskException)
+        {
+            // The next start deletes it.
+        }
+    }
+
+    private void EndGap()
+    {
+        if (_gap is { } gap) Encode(gap, default);
+        _gap = null;
+    }
+
+    private void Encode(in LogEntry entry, ReadOnlySpan<byte> payload)
+    {
+        // Nobody reads the file before all of it is synced.
+        Span<byte> bytes = stackalloc byte[EntryHeader.Length];
+        EntryHeader.Write(bytes, entry, payload, syncedIndex: entry.Index - 1, Content.Chain, Segment.ChainSeed);
+        var timestampMs = entry.Kind == EntryKind.Data ? BatchFields.MaxTimestamp(payload) : -1;
+        if (entry.Kind == EntryKind.Data) OldestTimeMs = Math.Min(OldestTimeMs ?? long.MaxValue, timestampMs < 0 ? entry.AppendTimeMs : timestampMs);
+        Content.Observe(EntryHeader.Read(bytes), timestampMs, _indexIntervalBytes);
+        Buffer(bytes);
+        Buffer(payload);
+    }
+
+    private void Buffer(ReadOnlySpan<byte> bytes)
+    {
+        while (!bytes.IsEmpty)
+        {
+            if (_buffered == BufferBytes) WriteBuffered();
+            var count = Math.Min(bytes.Length, BufferBytes - _buffered);
+            bytes[..count].CopyTo(_buffer.AsSpan(_buffered));
+            _buffered += count;
+            bytes = bytes[count..];
+        }
+    }
+
+    private void WriteBuffered()
+    {
+        File.Write(_buffer.AsSpan(0, _buffered), _writtenBytes);
+        _writtenBytes += _buffered;
+        _buffered = 0;
+        if (_writtenBytes - _syncedBytes < UnsyncedBytesMax) return;
+        File.SyncData();
+        _syncedBytes = _writtenBytes;
+    }
+}

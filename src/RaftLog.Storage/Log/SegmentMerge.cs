@@ -1,0 +1,112 @@
+using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Storage.Log;
+
+/// <summary>Reads closed segments, one neighbour after the other, and writes what stays of them into one draft. Not thread-safe.</summary>
+internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOptions options, PayloadPool pool) : IDisposable
+{
+    /// <summary>The log is not written while their files are deleted.</summary>
+    private const int SourcesMax = 128;
+
+    private const int ReadBytes = 256 << 10;
+
+    /// <summary>From this size on a source stays open until the swap is over: its blocks are freed when it is closed, and then nobody waits for that.</summary>
+    private const int LargeFileBytes = 8 << 20;
+
+    private readonly List<Segment> _sources = [];
+    private readonly List<IDiskFile> _largeFiles = [];
+    private IDiskFile? _smallFile;
+    private SegmentReader? _reader;
+    private SegmentDraft? _draft;
+    private Segment? _next;
+
+    /// <summary>The segments that the draft stands for, oldest first.</summary>
+    public IReadOnlyList<Segment> Sources => _sources;
+
+    /// <summary>The segment behind them.</summary>
+    public Segment Next => _next!; // set with the first source
+
+    public SegmentDraft Draft => _draft!; // likewise
+
+    /// <summary>False while a swap would gain nothing.</summary>
+    public bool HasChanges { get; private set; }
+
+    private SegmentReader Reader => _reader!; // likewise
+
+    /// <summary>
+    /// True when the next segment belongs into the same draft. How much stays of it is not known yet, so a small draft takes it in any case: otherwise
+    /// each full segment would leave a file of its own, however little is in it.
+    /// </summary>
+    /// <param name="spanMs">How much time the records of a draft may span: retention deletes them when the newest is too old.</param>
+    public bool HasRoomForNext(long spanMs) => _sources.Count < SourcesMax
+        && (Draft.Content.Bytes <= options.SegmentBytes / 4 || Draft.Content.Bytes + Next.WrittenBytes <= options.SegmentBytes)
+        && (Draft.OldestTimeMs is not { } oldestMs || Next.NewestTimeMs(long.MaxValue) - oldestMs <= spanMs);
+
+    /// <summary>Goes on with <paramref name="source"/>, which is followed by <paramref name="next"/>.</summary>
+    public void Open(Segment source, Segment next)
+    {
+        CloseSource();
+        _sources.Add(source);
+        _next = next;
+        HasChanges |= _sources.Count > 1;
+        var path = files.LogPath(source);
+        var file = files.Disk.Open(path, DiskOpenMode.Read);
+        if (source.WrittenBytes >= LargeFileBytes) _largeFiles.Add(file);
+        else _smallFile = file;
+        _reader = new SegmentReader(file, pool, ReadBytes, source.Start, source.PreviousTerm, source.WrittenBytes);
+        if (_draft is not null) return;
+        var header = SegmentHeader.TryRead(file, group, out _, out var problem)
+            ?? throw new LogCorruptException(new LogDamage(DamageKind.BadSegmentHeader, path, 0, source.FirstIndex, problem));
+        _draft = new SegmentDraft(files, source, header, options.IndexIntervalBytes);
+    }
+
+    /// <summary>Takes the next entry of the open source.</summary>
+    /// <returns>Its length in bytes; 0 at the source's end.</returns>
+    /// <exception cref="LogCorruptException">It does not read back. A gap in its place would hide the loss.</exception>
+    public long Take(EntryFilter filter)
+    {
+        var reader = Reader;
+        var step = reader.Next();
+        if (step == ReadStep.End && reader.NextIndex == Next.FirstIndex && reader.NextOffset == Next.BaseOffset) return 0;
+        if (step != ReadStep.Entry || !reader.LoadPayload(checkCrc: true)) throw new LogCorruptException(DescribeDamage());
+        var entry = reader.Header.ToEntry(null);
+        if (entry.Kind is EntryKind.NoOp or EntryKind.Gap) Draft.LeaveOut(entry);
+        else if (entry.Kind == EntryKind.Configuration) Draft.Add(entry, reader.PayloadSpan);
+        else Judge(entry, reader.PayloadSpan, filter);
+        return reader.Header.EntryLength;
+    }
+
+    /// <summary>Lets go of the source that was read last.</summary>
+    public void CloseSource()
+    {
+        _reader?.Dispose();
+        _smallFile?.Dispose();
+        (_reader, _smallFile) = (null, null);
+    }
+
+    public void Dispose()
+    {
+        CloseSource();
+        foreach (var file in _largeFiles) file.Dispose();
+        _draft?.Dispose();
+    }
+
+    private void Judge(in LogEntry entry, ReadOnlySpan<byte> payload, EntryFilter filter)
+    {
+        var verdict = filter(entry, payload, out var replacement);
+        HasChanges |= verdict != EntryVerdict.Keep;
+        if (verdict == EntryVerdict.Replace)
+            Invariant.Check(entry.Kind == EntryKind.Data && BatchFields.Agrees(entry, replacement) && BatchFields.CrcMatches(replacement));
+        if (verdict == EntryVerdict.Drop) Draft.LeaveOut(entry);
+        else Draft.Add(entry, verdict == EntryVerdict.Replace ? replacement : payload);
+    }
+
+    private LogDamage DescribeDamage()
+    {
+        var (source, reader) = (_sources[^1], Reader);
+        if (reader.IsUnsupported) return new LogDamage(DamageKind.UnsupportedFormat, files.LogPath(source), reader.Position, reader.NextIndex, reader.Problem);
+        var end = Next.Start with { Position = source.WrittenBytes };
+        return new DamageSurvey(files, pool).Examine(source, _smallFile ?? _largeFiles[^1], reader, known: null, end).Damage;
+    }
+}
