@@ -216,7 +216,9 @@ internal sealed class FollowerRules(ReplicaState state)
 
     private LogIndex FirstConflict(in LogEntry entry, LogIndex overlap)
     {
-        if (entry.IndexSpan == 1 || state.Log.TermAt(entry.Index) != entry.Term) return LogIndex.Max(entry.Index, state.CommitIndex + 1);
+        // A gap may begin before this log does.
+        var first = LogIndex.Max(entry.Index, state.Log.Boundary);
+        if (entry.IndexSpan == 1 || state.Log.TermAt(first) != entry.Term) return LogIndex.Max(entry.Index, state.CommitIndex + 1);
 
         // Only a gap, which lies within one term: what follows the shared beginning is of a later term.
         return state.Log.LastIndexWithTermAtMost(entry.Term, overlap) + 1;
