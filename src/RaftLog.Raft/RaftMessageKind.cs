@@ -44,4 +44,10 @@ public enum RaftMessageKind : byte
 
     /// <summary>The confirmed read index, or a refusal.</summary>
     ReadIndexResponse = 13,
+
+    /// <summary>A leader asks how far a copy is compacted. Between drivers: the core never sees it.</summary>
+    CleanedRequest = 14,
+
+    /// <summary>The answer to a <see cref="CleanedRequest"/>.</summary>
+    CleanedResponse = 15,
 }

@@ -64,7 +64,7 @@ internal sealed partial class RaftReplica
             }
 
             if (message.Chunk is { } chunk) replica.Borrow(chunk);
-            replica.Node.Step(message, entries);
+            if (!replica.Cleaned.Takes(message)) replica.Node.Step(message, entries);
         }
 
         internal override void Abandon(RaftReplica replica)
@@ -72,15 +72,6 @@ internal sealed partial class RaftReplica
             replica.Care.HeardWhileClosed(message);
             foreach (var entry in entries) entry.Payload?.Release();
             message.Chunk?.Release();
-        }
-    }
-
-    private sealed class PeerUnreachableOperation(NodeId peer) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica) => replica.Node.PeerUnreachable(peer);
-
-        internal override void Abandon(RaftReplica replica)
-        {
         }
     }
 
@@ -110,15 +101,6 @@ internal sealed partial class RaftReplica
             if (replica.Node.IsLoneVoter()) replica.Decisions.Fail(CommandOutcome.StorageError);
             replica._listener.DiskFilled();
         }
-
-        internal override void Abandon(RaftReplica replica)
-        {
-        }
-    }
-
-    private sealed class DamagedOperation(LogDamage damage) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica) => replica.Care.Found(damage);
 
         internal override void Abandon(RaftReplica replica)
         {

@@ -65,6 +65,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Durability = new AckDurability(this, _hardState);
         Care = new DamageCare(this, services, recovered);
         OtherHistory = new OtherHistory(this, services.Logger);
+        Cleaned = new CleanedCopies(this);
         Store.Attach(this);
     }
 
@@ -107,6 +108,9 @@ internal sealed partial class RaftReplica : ILogObserver
 
     /// <summary>From whom it takes nothing.</summary>
     internal OtherHistory OtherHistory { get; }
+
+    /// <summary>How far its log and those of the others are compacted.</summary>
+    internal CleanedCopies Cleaned { get; }
 
     /// <summary>Its place among the groups that get ticks, -1 when it gets none; theirs to write.</summary>
     internal int AwakeSlot { get; set; } = -1;
@@ -208,6 +212,14 @@ internal sealed partial class RaftReplica : ILogObserver
         if (payload is not null) Borrow(payload);
         _log.Replay(entry);
         return result;
+    }
+
+    /// <summary>Closes the segment that is written to, unless it is empty, so that it can be compacted. From an operation, in any role.</summary>
+    internal void Roll()
+    {
+        CheckOnPump();
+        CarryOutReady();
+        if (Health == PartitionHealth.Healthy && Store.LastIndex >= Store.LastSegmentIndex) _log.Roll(freesTheLog: true);
     }
 
     /// <summary>
@@ -367,7 +379,8 @@ internal sealed partial class RaftReplica : ILogObserver
         if (_log.IsFullFor(kind, payload, 0, nowMs, out var freesTheLog)) _log.Roll(freesTheLog);
     }
 
-    private void SendOrHold(ReadOnlySpan<RaftMessage> messages)
+    /// <summary>Sends messages once term and vote are durable.</summary>
+    internal void SendOrHold(ReadOnlySpan<RaftMessage> messages)
     {
         foreach (ref readonly var message in messages)
         {

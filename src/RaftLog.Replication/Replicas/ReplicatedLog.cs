@@ -117,12 +117,13 @@ internal sealed class ReplicatedLog
 
     /// <summary>
     /// Begins another segment. Each snapshot is preceded by at least as many bytes of log, so that all of them together never take more than
-    /// what they describe: where many producers wrote and little is written since, most segments have none.
+    /// what they describe: where many producers wrote and little is written since, most segments have none. Those of a compacted log all have
+    /// one, and lose it when they are merged.
     /// </summary>
     internal void Roll(bool freesTheLog)
     {
         var nowMs = NowMs;
-        if (!freesTheLog && _log.BytesSinceSnapshot < _state.SnapshotBytes)
+        if (!freesTheLog && !_log.Options.IsCompacted && _log.BytesSinceSnapshot < _state.SnapshotBytes)
         {
             _log.RollWithoutSnapshot(nowMs);
             return;
@@ -143,6 +144,7 @@ internal sealed class ReplicatedLog
     /// <param name="replacements">What takes their place: the first says at which offset the log ends.</param>
     internal void Truncate(LogIndex from, ReadOnlySpan<LogEntry> replacements)
     {
+        RequireUncompacted(from);
         if (replacements.IsEmpty)
         {
             _log.TruncateFrom(from);
@@ -215,6 +217,18 @@ internal sealed class ReplicatedLog
         _state.WriteSnapshot(bytes);
         _bytesSinceState = 0;
         return _log.DescribeState(bytes.WrittenMemory);
+    }
+
+    /// <summary>
+    /// Only committed entries are compacted, so a leader that contradicts one was elected after a loss (ADR 0006). It may still have records that went here
+    /// for the sake of those that are lost: no part of this log is its log.
+    /// </summary>
+    private void RequireUncompacted(LogIndex from)
+    {
+        var segments = _log.SegmentBoundaries;
+        var last = Array.FindLastIndex(segments, static segment => segment.IsRewritten);
+        if (last < 0 || last + 1 == segments.Length || from >= segments[last + 1].FirstIndex) return;
+        throw new LogCorruptException(new LogDamage(DamageKind.Overtaken, _log.Directory, 0, from, "the leader lacks entries that were compacted here"));
     }
 
     /// <summary>True when all that is before an entry may go for it, and takes more room than the snapshot that would take its place.</summary>

@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
@@ -76,6 +77,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
 
         _installing = descriptor;
         log.ResetTo(snapshot);
+        replica.Cleaned.End = Offset.Zero;
     }
 
     private interface IRefusable

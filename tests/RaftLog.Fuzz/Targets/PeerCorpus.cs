@@ -60,7 +60,7 @@ internal static class PeerCorpus
     private static void WriteMessage(FrameBuffer buffer, FrameType type, FuzzRandom random, PayloadPool pool)
     {
         var isAppend = type == FrameType.Appends;
-        var kind = isAppend ? RaftMessageKind.AppendEntries : (RaftMessageKind)random.Between(1, 13);
+        var kind = isAppend ? RaftMessageKind.AppendEntries : (RaftMessageKind)random.Between(1, (int)RaftMessageKind.CleanedResponse);
         var chunk = kind == RaftMessageKind.InstallSnapshot ? Bytes(random, pool) : null;
         var message = Row(random).ToMessage(From, To) with
         {
