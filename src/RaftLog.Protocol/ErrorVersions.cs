@@ -33,6 +33,14 @@ public static class ErrorVersions
 
         // KIP-588
         new(ApiKey.InitProducerId, ErrorCode.ProducerFenced, 4, ErrorCode.InvalidProducerEpoch),
+        new(ApiKey.AddPartitionsToTxn, ErrorCode.ProducerFenced, 2, ErrorCode.InvalidProducerEpoch),
+        new(ApiKey.AddOffsetsToTxn, ErrorCode.ProducerFenced, 2, ErrorCode.InvalidProducerEpoch),
+        new(ApiKey.EndTxn, ErrorCode.ProducerFenced, 2, ErrorCode.InvalidProducerEpoch),
+
+        // KIP-890
+        new(ApiKey.Produce, ErrorCode.TransactionAbortable, 11, ErrorCode.InvalidTxnState),
+        new(ApiKey.AddPartitionsToTxn, ErrorCode.TransactionAbortable, 5, ErrorCode.InvalidTxnState),
+        new(ApiKey.TxnOffsetCommit, ErrorCode.TransactionAbortable, 4, ErrorCode.InvalidTxnState),
 
         // KIP-460: the first version knows preferred leaders only, and a partition that has its own as a success.
         new(ApiKey.ElectLeaders, ErrorCode.ElectionNotNeeded, 1, ErrorCode.None),

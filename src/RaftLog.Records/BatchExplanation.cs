@@ -40,7 +40,7 @@ public static class BatchExplanation
             BatchValidationResult.ProducerEpochInvalid => $"A batch with a producer id needs a producer epoch of 0 or more, not {header.ProducerEpoch}.",
             BatchValidationResult.BaseSequenceInvalid => $"A batch with a producer id needs a base sequence of 0 or more, not {header.BaseSequence}.",
             BatchValidationResult.TransactionalWithoutProducerId => "A transactional batch needs a producer id.",
-            BatchValidationResult.TransactionalNotAllowed => "This broker does not offer transactions.",
+            BatchValidationResult.TransactionalNotAllowed => "A transactional batch needs a request with a transactional id that the client may write with, and a cluster whose brokers all support transactions.",
             BatchValidationResult.CompressionInvalid when header.Codec == CompressionCodec.Lz4 =>
                 "The batch's records cannot be decompressed by all clients: Java needs one whole lz4 frame of version 1 with independent blocks, no"
                 + " dictionary and a right header checksum.",

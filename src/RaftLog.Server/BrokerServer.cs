@@ -125,7 +125,7 @@ public sealed class BrokerServer : IAsyncDisposable
     {
         await _node.Host.CareNowAsync();
         await _node.Host.EnforceRetentionAsync(); // a round does so only when its interval is over
-        await _endpoints.SweepGroupsAsync();
+        await _endpoints.SweepCoordinatorsAsync();
     }
 
     /// <summary>What clients can ask for.</summary>

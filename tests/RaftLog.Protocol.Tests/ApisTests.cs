@@ -28,7 +28,7 @@ public sealed class ApisTests
         21 DeleteRecords 0-2 flexible 2
         22 InitProducerId 0-5 flexible 2
         23 OffsetForLeaderEpoch 2-4 flexible 4
-        24 AddPartitionsToTxn 0-3 flexible 3
+        24 AddPartitionsToTxn 0-5 flexible 3
         25 AddOffsetsToTxn 0-4 flexible 3
         26 EndTxn 0-5 flexible 3
         27 WriteTxnMarkers 1-2 flexible 1

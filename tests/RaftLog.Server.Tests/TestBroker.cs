@@ -126,6 +126,7 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
             Blocking = this,
             Quorum = this,
             Groups = Groups,
+            Transactions = TestTransactions.ServiceOf(coordinators, Groups),
             LogDirectories = this,
             Transfers = new LeadershipTransfers(Cluster.SelfId, this, new NoPeerCalls(), TimeProvider.System),
             UncleanElections = new UncleanElections(Cluster, Find, new NoPeerCalls(), TimeProvider.System, NullLogger.Instance),
@@ -228,6 +229,7 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
         }
 
         Connections.Connections.Dispose();
+        Handlers.Transactions.Dispose();
         Groups.Dispose();
         _host.Stop();
         _host.Dispose();

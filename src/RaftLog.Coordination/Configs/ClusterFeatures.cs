@@ -16,8 +16,8 @@ public readonly record struct SupportedFeature(string Name, short LevelMin, shor
 /// One level only: what this cluster may write is gated by RaftLog's own format level, not by Kafka's.</item>
 /// <item><c>group.version</c> is finalized at 1: ConsumerGroupHeartbeat and ConsumerGroupDescribe (KIP-848) are served. A cluster that was
 /// formed before that finalizes it with UpdateFeatures, and until then refuses the former with UNSUPPORTED_VERSION, as Kafka does.</item>
-/// <item><c>transaction.version</c> is absent, which keeps every client on the classic transaction flow; level 2 would switch
-/// franz-go and Java 4 to a protocol whose server side must exist completely.</item>
+/// <item><c>transaction.version</c> is finalized at 2, on which Java 4 and franz-go use protocol v2 (KIP-890). A cluster that was formed below
+/// <see cref="TransactionsLevel"/> finalizes it with UpdateFeatures. Brokers go by the version of each request, and serve both protocols.</item>
 /// <item><c>kraft.version</c> is absent: it gates AddRaftVoter and its kin, which belong to Kafka's quorum.</item>
 /// <item><c>eligible.leader.replicas.version</c>, <c>share.version</c> and <c>streams.version</c> are absent with their APIs.</item>
 /// </list>
@@ -38,6 +38,12 @@ public static class ClusterFeatures
 
     /// <summary>The level of <see cref="GroupVersion"/> a new cluster finalizes: the consumer group protocol of KIP-848.</summary>
     public const short GroupVersionLevel = 1;
+
+    /// <summary><c>transaction.version</c></summary>
+    public const string TransactionVersion = "transaction.version";
+
+    /// <summary>The level of <see cref="TransactionVersion"/> a new cluster finalizes: the protocol of KIP-890.</summary>
+    public const short TransactionVersionLevel = 2;
 
     /// <summary>The oldest RaftLog format level this release can run.</summary>
     public const int FormatLevelMin = 1;
@@ -65,5 +71,5 @@ public static class ClusterFeatures
 
     /// <summary>What this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
-        [new(GroupVersion, 0, GroupVersionLevel), new(MetadataVersion, MetadataVersionLevel, MetadataVersionLevel)];
+        [new(GroupVersion, 0, GroupVersionLevel), new(MetadataVersion, MetadataVersionLevel, MetadataVersionLevel), new(TransactionVersion, 0, TransactionVersionLevel)];
 }

@@ -94,6 +94,15 @@ public sealed record MetadataImage
     /// <summary>Finds a topic by id.</summary>
     public bool TryGetTopic(Guid id, [NotNullWhen(true)] out TopicImage? topic) => TopicsById.TryGetValue(id, out topic);
 
+    /// <summary>The Raft group that has a partition's name now.</summary>
+    public bool TryGetGroup(TopicPartition name, out RaftGroupId group)
+    {
+        group = default;
+        if (!TryGetTopic(name.Topic, out var topic) || (uint)name.Partition >= (uint)topic.Partitions.Length) return false;
+        group = topic.GroupOf(name.Partition);
+        return true;
+    }
+
     /// <summary>Finds a partition by its group.</summary>
     public bool TryGetPartition(RaftGroupId group, [NotNullWhen(true)] out PartitionImage? partition)
     {

@@ -43,6 +43,11 @@ internal enum PeerCallKind : byte
     /// <summary>To the controller: who leads, is in sync and belongs to partitions, as their leaders see it.</summary>
     ReportPartitions = 22,
 
+    /// <summary>
+    /// To the controller: have a quorum confirm that your metadata are the latest. From <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/> on.
+    /// </summary>
+    ConfirmMetadata = 23,
+
     /// <summary>To the controller: a client's whole Kafka request that only the controller can answer.</summary>
     ForwardRequest = 32,
 
@@ -57,4 +62,12 @@ internal enum PeerCallKind : byte
 
     /// <summary>To a leader: append records of mine. Earlier releases refuse it, and the records wait.</summary>
     AppendOwnRecords = 36,
+
+    /// <summary>
+    /// To a coordinator: are these partitions in their transactions, or may they join? From <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/> on.
+    /// </summary>
+    JoinTransactions = 37,
+
+    /// <summary>To a leader: end transactions in these partitions. From <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/> on.</summary>
+    AppendMarkers = 38,
 }

@@ -8,6 +8,7 @@ using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Quotas;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Audit;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers;
 
@@ -33,6 +34,8 @@ internal sealed record HandlerServices
     public required IMetadataQuorum Quorum { get; init; }
 
     public required GroupCoordinator Groups { get; init; }
+
+    public required TransactionService Transactions { get; init; }
 
     public required ILogDirectories LogDirectories { get; init; }
 

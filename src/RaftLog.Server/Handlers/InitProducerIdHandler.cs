@@ -1,6 +1,7 @@
+using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Cluster;
+using RaftLog.Server.Handlers.Transactions;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -9,8 +10,8 @@ namespace RaftLog.Server.Handlers;
 /// <summary>InitProducerId (key 22), versions 0-5.</summary>
 /// <remarks>
 /// A producer without a transactional id gets a new id and epoch 0, whatever id and epoch it brings (v3, KIP-360): it raises its own epoch
-/// by itself. Divergences from Kafka: a transactional id is refused as a whole with TRANSACTIONAL_ID_AUTHORIZATION_FAILED until
-/// transactions exist; every client takes that as fatal and shows it.
+/// by itself. With a transactional id its coordinator decides (KP-42, KP-46). Divergences from Kafka: the request waits while the transaction that
+/// it aborts, or finds ending, is completed.
 /// </remarks>
 internal sealed class InitProducerIdHandler(HandlerServices services)
     : AsyncRequestHandler<InitProducerIdRequest, InitProducerIdResponse>(services.Logger)
@@ -23,27 +24,12 @@ internal sealed class InitProducerIdHandler(HandlerServices services)
     {
         var refusal = Check(context, request);
         if (refusal != ErrorCode.None) return Refuse(context, request, refusal);
-        var (producerId, error) = await NextProducerIdAsync();
+        var (error, producer) = request.TransactionalId is { } id
+            ? await Producers.DecideAsync(services, new InitProducer(id, new ProducerIdentity(request.ProducerId, request.ProducerEpoch), request.TransactionTimeoutMs))
+            : await NewProducerAsync();
         return error == ErrorCode.None
-            ? new InitProducerIdResponse { ProducerId = producerId, ProducerEpoch = 0 }
+            ? new InitProducerIdResponse { ProducerId = producer.Id, ProducerEpoch = producer.Epoch }
             : Refuse(context, request, error);
-    }
-
-    /// <summary>
-    /// Why the controller gave no ids (it moves, its disk is full, it is slow) is nothing a producer can judge: Java's before 4.0 give up for
-    /// good on codes they do not expect here. Kafka answers this one while a broker has no ids, and every client asks again.
-    /// </summary>
-    private async Task<(long ProducerId, ErrorCode Error)> NextProducerIdAsync()
-    {
-        try
-        {
-            var next = await services.Cluster.NextProducerIdAsync(CancellationToken.None);
-            return next.Error is ErrorCode.None or ErrorCode.UnknownServerError ? next : (NoProducerId, ErrorCode.CoordinatorLoadInProgress);
-        }
-        catch (Exception e) when (e is MetadataUnavailableException or TimeoutException)
-        {
-            return (NoProducerId, ErrorCode.CoordinatorLoadInProgress);
-        }
     }
 
     /// <inheritdoc/>
@@ -53,11 +39,17 @@ internal sealed class InitProducerIdHandler(HandlerServices services)
         return new InitProducerIdResponse { ErrorCode = error, ProducerId = NoProducerId, ProducerEpoch = NoProducerEpoch };
     }
 
+    private async Task<TransactionAnswer> NewProducerAsync()
+    {
+        var (producerId, error) = await Producers.NextIdAsync(services.Cluster);
+        return new TransactionAnswer(error, new ProducerIdentity(producerId, 0));
+    }
+
     private ErrorCode Check(RequestContext context, InitProducerIdRequest request)
     {
-        if (request.TransactionalId is { } transactionalId)
-            return transactionalId.Length == 0 ? ErrorCode.InvalidRequest : ErrorCode.TransactionalIdAuthorizationFailed;
-        if (!MayWrite(context)) return ErrorCode.ClusterAuthorizationFailed;
+        if (request.TransactionalId is "") return ErrorCode.InvalidRequest;
+        if (request.TransactionalId is { } id && !Producers.MayUse(services, context, id)) return ErrorCode.TransactionalIdAuthorizationFailed;
+        if (request.TransactionalId is null && !MayWrite(context)) return ErrorCode.ClusterAuthorizationFailed;
         var hasEpoch = request.ProducerEpoch != NoProducerEpoch;
         return context.Version >= 3 && (request.ProducerId != NoProducerId) != hasEpoch ? ErrorCode.InvalidRequest : ErrorCode.None;
     }

@@ -2,6 +2,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Handlers;
 
@@ -37,15 +38,18 @@ internal static class Leadership
     /// <see cref="PartitionView"/>), and this broker when its replica is damaged and no other can succeed it. An answer looks when its turn has
     /// come (<see cref="Requests.RequestContext.RespondInTurn"/>), or it would say what was true before the answers that it waited for.
     /// </remarks>
-    internal static KnownLeader Of(HandlerServices services, MetadataImage image, RaftGroupId group)
+    internal static KnownLeader Of(HandlerServices services, MetadataImage image, RaftGroupId group) => Of(services.Partitions, services.Cluster.SelfId, image, group);
+
+    /// <summary>The same for what a broker itself has to take to a leader.</summary>
+    internal static KnownLeader Of(IPartitionLookup partitions, NodeId self, MetadataImage image, RaftGroupId group)
     {
         var reported = image.TryGetPartition(group, out var partition)
             ? new KnownLeader(partition.Leader, partition.LeaderEpoch)
             : KnownLeader.None;
-        if (!services.Partitions.TryGet(group, out var replica)) return reported;
+        if (!partitions.TryGet(group, out var replica)) return reported;
         var status = replica.Status;
         var known = status.NewestLeaderEpoch > reported.Epoch ? new KnownLeader(status.NewestLeader, status.NewestLeaderEpoch) : reported;
-        var isBroken = known.Leader == services.Cluster.SelfId && status.Health is (PartitionHealth.Failed or PartitionHealth.Damaged);
+        var isBroken = known.Leader == self && status.Health is (PartitionHealth.Failed or PartitionHealth.Damaged);
         return isBroken && !HasSuccessor(image, partition, known.Leader) ? known with { Leader = NodeId.None } : known;
     }
 

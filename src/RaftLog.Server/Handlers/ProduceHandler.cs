@@ -6,8 +6,10 @@ using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Handlers.Transactions;
 using RaftLog.Server.Producing;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers;
 
@@ -15,15 +17,16 @@ namespace RaftLog.Server.Handlers;
 /// <remarks>
 /// Each partition's batch is checked, taken out of the request and posted to its partition before this returns, so that batches of one
 /// connection are appended in the order they came. v7 zstd; v8 record errors; v9 flexible; v10 leader hints (KIP-951); v13 topic ids.
-/// Divergences from Kafka: until transactions exist, a transactional batch is refused with TRANSACTIONAL_ID_AUTHORIZATION_FAILED: Java,
-/// librdkafka and franz-go all take it as fatal and say so, where INVALID_TXN_STATE would have some of them retry. As in Kafka, a transactional
-/// id beside plain batches says nothing.
+/// The first batch of a transaction in a partition is verified with its coordinator; from v12 on, the partition joins the transaction that way
+/// (KIP-890). As in Kafka, a transactional id beside plain batches says nothing. Divergences from Kafka: a transactional id that the client may not
+/// use fails the transactional batches only, and verification cannot be switched off.
 /// </remarks>
 internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<ProduceRequest, ProduceResponse>
 {
     /// <summary>The one client that may write to coordinators' topics, as in Kafka.</summary>
     private const string AdminClientId = "__admin_client";
 
+    private const short JoinsByWritingFromVersion = 12;
     private const short TopicIdsFromVersion = 13;
 
     private static readonly BatchRefusal Unauthorized = Plain(ErrorCode.TopicAuthorizationFailed);
@@ -48,16 +51,25 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
         var operation = new ProduceOperation(context, acks, answers, services);
         var image = _cluster.Image;
         var nowMs = services.NowMs;
+        var verifier = VerifierOf(context, request);
         var slot = 0;
-        foreach (var topic in request.TopicData)
+        try
         {
-            var refusal = RefusalOf(context, request, topic, image, out var found);
-            foreach (var partition in topic.PartitionData)
+            foreach (var topic in request.TopicData)
             {
-                if (refusal is not null) operation.Refused(slot, refusal);
-                else Post(context, found!, partition, acks, operation, answers, slot, nowMs); // not refused, so found
-                slot++;
+                var refusal = RefusalOf(context, request, topic, image, out var found);
+                foreach (var partition in topic.PartitionData)
+                {
+                    if (refusal is not null) operation.Refused(slot, refusal);
+                    else Post(context, found!, partition, acks, verifier, operation, answers, slot, nowMs); // not refused, so found
+                    slot++;
+                }
             }
+        }
+        finally
+        {
+            // Partitions hold their producer's batches until they are answered.
+            verifier?.Posted();
         }
 
         operation.Posted(TimeSpan.FromMilliseconds(Math.Max(request.TimeoutMs, 0)));
@@ -71,6 +83,12 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
         for (var slot = 0; slot < answers.Slots; slot++) answers.Refused(slot, Plain(error));
         return answers.Response;
     }
+
+    /// <summary>Null when the request may have no transactional batches.</summary>
+    private ProduceVerifier? VerifierOf(RequestContext context, ProduceRequest request) =>
+        request.TransactionalId is { Length: > 0 } id && Producers.MayUse(services, context, id)
+            ? new ProduceVerifier(services.Transactions, id, adds: context.Version >= JoinsByWritingFromVersion)
+            : null;
 
     /// <summary>Why nothing of a topic can be written; null when it can.</summary>
     private BatchRefusal? RefusalOf(
@@ -97,6 +115,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
         TopicImage topic,
         ProduceRequest.PartitionProduceData asked,
         AckLevel acks,
+        ProduceVerifier? verifier,
         ProduceOperation operation,
         ProduceAnswers answers,
         int slot,
@@ -122,6 +141,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
             new TopicPartition(topic.Name, asked.Index),
             _cluster.Configs.TopicSettings(_cluster.Image, topic),
             context.Version,
+            topic.IsInternal ? null : verifier,
             nowMs,
             services.DecompressedBytesMax,
             answers.RecordErrorsRoom,

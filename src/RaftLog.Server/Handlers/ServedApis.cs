@@ -1,6 +1,7 @@
 using RaftLog.Protocol;
 using RaftLog.Server.Handlers.Admin;
 using RaftLog.Server.Handlers.ConsumerGroups;
+using RaftLog.Server.Handlers.Transactions;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 using static RaftLog.Protocol.AclOperation;
@@ -16,18 +17,19 @@ internal static class ServedApis
         ApiTable? table = null;
         table = new ApiTable(
         [
-            Concurrent(ApiKey.Produce, new ProduceHandler(services), OnTopic(Write)),
+            Concurrent(ApiKey.Produce, new ProduceHandler(services), OnTopic(Write), TransactionApis.OnId(Write)),
             Concurrent(ApiKey.Fetch, new FetchHandler(services), OnTopic(Read)),
             Concurrent(ApiKey.ListOffsets, new ListOffsetsHandler(services), OnTopic(Describe)),
             Concurrent(ApiKey.Metadata, new MetadataHandler(services), OnTopic(Describe), OnTopic(Create), OnCluster(Create)),
             Concurrent(ApiKey.ApiVersions, new ApiVersionsHandler(services, () => table!)), // set before a request can come
             Concurrent(ApiKey.SaslHandshake, new SaslHandshakeHandler(services)),
             new(ApiKey.SaslAuthenticate, Apis.AdvertisedVersions(ApiKey.SaslAuthenticate), RequestOrder.Exclusive, [], new SaslAuthenticateHandler(services)),
-            Concurrent(ApiKey.InitProducerId, new InitProducerIdHandler(services), OnCluster(IdempotentWrite), OnTopic(Write)),
+            Concurrent(ApiKey.InitProducerId, new InitProducerIdHandler(services), OnCluster(IdempotentWrite), OnTopic(Write), TransactionApis.OnId(Write)),
             Concurrent(ApiKey.OffsetForLeaderEpoch, new OffsetForLeaderEpochHandler(services), OnTopic(Describe)),
             Concurrent(ApiKey.DescribeProducers, new DescribeProducersHandler(services), OnTopic(Read)),
             .. AdminApis.Rows(services),
             .. GroupApis.Rows(services),
+            .. TransactionApis.Rows(services),
         ]);
         return table;
     }

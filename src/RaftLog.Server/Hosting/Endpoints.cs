@@ -19,6 +19,7 @@ using RaftLog.Server.Security;
 using RaftLog.Server.Security.Access;
 using RaftLog.Server.Security.Audit;
 using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Hosting;
 
@@ -35,6 +36,7 @@ internal sealed class Endpoints : IAsyncDisposable
     private ConnectionServices? _connections;
     private IAuthorizer? _authorizer;
     private GroupCoordinator? _groups;
+    private TransactionService? _transactions;
     private DeadlineWheel? _groupDeadlines;
 
     internal Endpoints(
@@ -86,10 +88,13 @@ internal sealed class Endpoints : IAsyncDisposable
             Logger = groupLogger,
         };
         _groups = new GroupCoordinator(coordinators, new GroupLog(groupLogger, metrics.Groups));
+        _transactions = new TransactionService(
+            coordinators with { Logger = loggers.CreateLogger("RaftLog.Server.Transactions") }, _groups, node.PeerCalls, node.Time, metrics.Transactions);
+        _transactions.Register(node.Calls);
         var ends = new PartitionEnds(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, ends.AnswerAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, ends));
-        (var connections, _authorizer) = CreateConnections(node, member, _groups, metrics, loggers);
+        (var connections, _authorizer) = CreateConnections(node, member, _groups, _transactions, metrics, loggers);
         _connections = connections;
         member.Applying += image =>
         {
@@ -110,7 +115,7 @@ internal sealed class Endpoints : IAsyncDisposable
     }
 
     /// <summary>Has the coordinators do what is due, for tests that have set the clock.</summary>
-    internal Task SweepGroupsAsync() => _groups?.SweepAsync() ?? Task.CompletedTask;
+    internal Task SweepCoordinatorsAsync() => Task.WhenAll(_groups?.SweepAsync() ?? Task.CompletedTask, _transactions?.Coordinator.SweepAsync() ?? Task.CompletedTask);
 
     /// <summary>Cuts off the clients that are connected, for tests of clients.</summary>
     internal void CutConnections() => _connections?.Connections.Abort();
@@ -138,12 +143,13 @@ internal sealed class Endpoints : IAsyncDisposable
         foreach (var owned in _owned) owned?.Dispose();
         _connections?.Connections.Dispose();
         if (_connections?.Audit?.Topic is { } topic) await topic.DisposeAsync();
+        _transactions?.Dispose();
         _groups?.Dispose();
         _groupDeadlines?.Dispose();
     }
 
     private static (ConnectionServices Connections, IAuthorizer Authorizer) CreateConnections(
-        BrokerNode node, ClusterMember member, GroupCoordinator groups, BrokerMetrics metrics, ILoggerFactory loggers)
+        BrokerNode node, ClusterMember member, GroupCoordinator groups, TransactionService transactions, BrokerMetrics metrics, ILoggerFactory loggers)
     {
         var requests = new RequestMetricsAdapter(metrics);
         var time = node.Time;
@@ -170,6 +176,7 @@ internal sealed class Endpoints : IAsyncDisposable
             Blocking = node.Blocking,
             Quorum = member.Metadata,
             Groups = groups,
+            Transactions = transactions,
             LogDirectories = node.Partitions,
             Transfers = transfers,
             UncleanElections = elections,

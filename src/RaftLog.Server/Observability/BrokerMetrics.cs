@@ -37,6 +37,7 @@ public sealed class BrokerMetrics
         Storage = new StorageMetrics(factory);
         Raft = new RaftMetrics(factory);
         Groups = new GroupMetrics(factory, Registry, options.PerPartition);
+        Transactions = new TransactionMetrics(factory, Registry);
         State = new StateMetrics(factory, Registry, Topics, options.PerPartition);
 
         // The process: CPU, memory, handles, threads, collections.
@@ -78,6 +79,9 @@ public sealed class BrokerMetrics
 
     /// <summary>Consumer groups.</summary>
     public GroupMetrics Groups { get; }
+
+    /// <summary>Transactions.</summary>
+    internal TransactionMetrics Transactions { get; }
 
     /// <summary>What is read at each scrape: partitions, health, disks.</summary>
     public StateMetrics State { get; }

@@ -19,6 +19,7 @@ internal static class BatchAdmission
     /// <param name="partition">Where they are to go.</param>
     /// <param name="settings">The topic's configs.</param>
     /// <param name="version">The version of the request.</param>
+    /// <param name="verifier">Whom the partition asks about a transactional batch; null when such a batch is refused.</param>
     /// <param name="nowMs">The broker's clock.</param>
     /// <param name="decompressedBytesMax">Cap on what compressed records may come to.</param>
     /// <param name="recordErrorsRoom">How many more bad records the answer can name.</param>
@@ -29,6 +30,7 @@ internal static class BatchAdmission
         TopicPartition partition,
         TopicSettings settings,
         short version,
+        ITransactionVerifier? verifier,
         long nowMs,
         int decompressedBytesMax,
         int recordErrorsRoom,
@@ -37,7 +39,7 @@ internal static class BatchAdmission
     {
         batch = default;
         var records = received.Bytes;
-        var rules = RulesOf(settings, version, nowMs, decompressedBytesMax);
+        var rules = RulesOf(settings, version, allowTransactional: verifier is not null, nowMs, decompressedBytesMax);
         var result = BatchValidator.Validate(records, rules, out summary);
         if (result != BatchValidationResult.Valid) return BatchRefusal.Of(result, records, rules, partition, recordErrorsRoom);
         if (records.Length > settings.SegmentBytes)
@@ -53,12 +55,14 @@ internal static class BatchAdmission
             ProducerId = summary.ProducerId,
             ProducerEpoch = summary.ProducerEpoch,
             BaseSequence = summary.BaseSequence,
+            IsTransactional = summary.IsTransactional,
+            Verifier = summary.IsTransactional ? verifier : null,
             TakesAppendTime = settings.TimestampType == TopicTimestampType.LogAppendTime,
         };
         return null;
     }
 
-    private static BatchValidationRules RulesOf(TopicSettings settings, short version, long nowMs, int decompressedBytesMax) => new()
+    private static BatchValidationRules RulesOf(TopicSettings settings, short version, bool allowTransactional, long nowMs, int decompressedBytesMax) => new()
     {
         BatchBytesMax = settings.MaxMessageBytes,
         DecompressedBytesMax = decompressedBytesMax,
@@ -67,7 +71,7 @@ internal static class BatchAdmission
         NowMs = nowMs,
         TimestampBeforeMaxMs = settings.TimestampBeforeMaxMs,
         TimestampAfterMaxMs = settings.TimestampAfterMaxMs,
-        AllowTransactional = false,
+        AllowTransactional = allowTransactional,
         AllowZstd = version >= ZstdFromVersion,
     };
 

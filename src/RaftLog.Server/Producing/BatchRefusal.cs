@@ -73,7 +73,6 @@ internal sealed record BatchRefusal(ErrorCode Error, string Message)
         BatchValidationResult.CodecUnknown or
         BatchValidationResult.CodecNotAllowed => ErrorCode.UnsupportedCompressionType,
 
-        // The one transactional error that is fatal to every client; see ProduceHandler.
         BatchValidationResult.TransactionalNotAllowed => ErrorCode.TransactionalIdAuthorizationFailed,
         BatchValidationResult.Valid => throw new InvariantBrokenException("A valid batch is not refused."),
         _ => ErrorCode.InvalidRecord,

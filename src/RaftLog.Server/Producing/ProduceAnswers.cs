@@ -18,11 +18,13 @@ internal sealed class ProduceAnswers
     private readonly HandlerServices _services;
     private readonly string _listener;
     private readonly short _version;
+    private readonly bool _isTransactional;
     private int _recordErrors;
 
     internal ProduceAnswers(ProduceRequest request, short version, string listener, HandlerServices services)
     {
         _version = version;
+        _isTransactional = !string.IsNullOrEmpty(request.TransactionalId);
         _listener = listener;
         _services = services;
         foreach (var topic in request.TopicData)
@@ -67,7 +69,8 @@ internal sealed class ProduceAnswers
             return;
         }
 
-        Fail(row, ErrorOf(outcome.Status));
+        // A producer whose batch is not part of its transaction can abort that and go on (KP-53).
+        Fail(row, _isTransactional && outcome.Status == ProduceStatus.InvalidTransactionState ? ErrorCode.TransactionAbortable : ErrorOf(outcome.Status));
         row.ErrorMessage = Explain(slot, outcome.Status);
         if (outcome.Status == ProduceStatus.NotLeader) (_misdirected ??= []).Add(slot);
     }
@@ -135,7 +138,8 @@ internal sealed class ProduceAnswers
         _ => null,
     };
 
-    private static ErrorCode ErrorOf(ProduceStatus status) => status switch
+    /// <summary>What a partition said, in Kafka's terms.</summary>
+    internal static ErrorCode ErrorOf(ProduceStatus status) => status switch
     {
         ProduceStatus.Ok => ErrorCode.None,
         ProduceStatus.NotLeader => ErrorCode.NotLeaderOrFollower,

@@ -22,6 +22,8 @@ internal static class ClusterDecisions
             new FeatureLevelRecord(ClusterFeatures.MetadataVersion, ClusterFeatures.MetadataVersionLevel, image.FeaturesEpoch + 1),
             new FeatureLevelRecord(ClusterFeatures.GroupVersion, ClusterFeatures.GroupVersionLevel, image.FeaturesEpoch + 2),
         ];
+        if (formatLevelMax >= ClusterFeatures.TransactionsLevel)
+            records = records.Add(new FeatureLevelRecord(ClusterFeatures.TransactionVersion, ClusterFeatures.TransactionVersionLevel, image.FeaturesEpoch + 3));
         return new(voters.IsEmpty ? records : records.Add(new MetadataVotersRecord(voters)), MetadataResult.Done);
     }
 
@@ -100,7 +102,7 @@ internal static class ClusterDecisions
     public static Decision<ImmutableArray<FeatureUpdateResult>> UpdateFeatures(
         MetadataImage image, ImmutableArray<FeatureUpdate> updates, bool validateOnly)
     {
-        var results = updates.Select(CheckFeature).ToImmutableArray();
+        var results = updates.Select(update => CheckFeature(image, update)).ToImmutableArray();
         // KIP-584: features are finalized together or not at all.
         if (validateOnly || results.Any(static result => result.Error != ErrorCode.None)) return new([], results);
         var epoch = image.FeaturesEpoch;
@@ -119,8 +121,15 @@ internal static class ClusterDecisions
         return level > image.FormatLevel ? [new FormatLevelRecord(level)] : [];
     }
 
-    private static FeatureUpdateResult CheckFeature(FeatureUpdate update)
+    private static FeatureUpdateResult CheckFeature(MetadataImage image, FeatureUpdate update)
     {
+        if (update is { Name: ClusterFeatures.TransactionVersion, Level: > 0 } && image.FormatLevel < ClusterFeatures.TransactionsLevel)
+        {
+            var behind = image.Brokers.Values.Where(static broker => broker.FormatLevelMax < ClusterFeatures.TransactionsLevel).Select(static broker => broker.Id);
+            var reason = $"not every broker supports transactions. First upgrade or unregister these: {string.Join(", ", behind)}";
+            return new(update.Name, ErrorCode.InvalidUpdateVersion, $"Invalid update version {update.Level} for feature {update.Name}: {reason}.");
+        }
+
         foreach (var feature in ClusterFeatures.Supported)
         {
             if (feature.Name != update.Name) continue;

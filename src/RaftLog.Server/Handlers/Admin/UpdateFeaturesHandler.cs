@@ -9,8 +9,7 @@ namespace RaftLog.Server.Handlers.Admin;
 /// <summary>UpdateFeatures (key 57), versions 0-2.</summary>
 /// <remarks>
 /// All updates or none, so that one error stands for the whole, as in Kafka 4; without one, v0 and v1 list the features. v1 upgrade type and
-/// validate-only. Divergences from Kafka: each feature has one level in this release, so there is nothing that could be downgraded, safely
-/// or not.
+/// validate-only. Divergences from Kafka: no feature changes what is stored, so a lower level is taken whatever the upgrade type.
 /// </remarks>
 internal sealed class UpdateFeaturesHandler(HandlerServices services) : AdminHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>(services)
 {

@@ -1,16 +1,16 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Coordinators;
 using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>FindCoordinator (key 10), versions 0-6.</summary>
 /// <remarks>
-/// The leader of the key's partition of <c>__consumer_offsets</c>, which is created when it is first asked for and waited for. v1 key types;
-/// v3 flexible; v4 several keys (KIP-699); v6 share groups, which are not offered and INVALID_REQUEST. Divergences from Kafka: until
-/// transactions exist, a transactional id has no coordinator and gets TRANSACTIONAL_ID_AUTHORIZATION_FAILED, which every client
-/// takes as fatal and shows.
+/// The leader of the key's partition of <c>__consumer_offsets</c> or <c>__transaction_state</c>, which is created when it is first asked for and
+/// waited for. v1 key types; v3 flexible; v4 several keys (KIP-699); v6 share groups, which are not offered and INVALID_REQUEST. Divergences from
+/// Kafka: none.
 /// </remarks>
 internal sealed class FindCoordinatorHandler(HandlerServices services)
     : AdminHandler<FindCoordinatorRequest, FindCoordinatorResponse>(services)
@@ -18,7 +18,7 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
     private const short SeveralKeysFromVersion = 4;
     private const sbyte GroupKey = 0;
     private const sbyte TransactionKey = 1;
-    private const string NoTransactions = "This broker does not offer transactions.";
+    private const string NoTransactions = "This cluster does not offer transactions until all of its brokers are upgraded.";
 
     /// <summary>How long the topic's creation is waited for: a client that is told to come again does so in a tenth of a second.</summary>
     private static readonly TimeSpan CreationPatience = TimeSpan.FromSeconds(5);
@@ -28,8 +28,8 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
     {
         var keys = KeysOf(context, request);
         var refused = keys.ConvertAll(key => Check(context, request.KeyType, key));
-        List<string> groups = [.. keys.Where((_, i) => refused[i] is null)];
-        var (partitions, error) = await LocateAsync(groups);
+        List<string> allowed = [.. keys.Where((_, i) => refused[i] is null)];
+        var (partitions, error) = await LocateAsync(request.KeyType == TransactionKey ? Services.Transactions.Coordinator : Services.Groups, allowed);
         var rows = new List<FindCoordinatorResponse.Coordinator>(keys.Count);
         var located = 0;
         for (var i = 0; i < keys.Count; i++)
@@ -70,21 +70,22 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
     };
 
     /// <summary>Why a key has no coordinator, whoever may lead; null when it may have one.</summary>
-    private FindCoordinatorResponse.Coordinator? Check(RequestContext context, sbyte keyType, string key)
+    private FindCoordinatorResponse.Coordinator? Check(RequestContext context, sbyte keyType, string key) => keyType switch
     {
-        if (keyType == TransactionKey) return Failed(key, ErrorCode.TransactionalIdAuthorizationFailed, NoTransactions);
-        if (keyType != GroupKey) return Failed(key, ErrorCode.InvalidRequest);
-        return Services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, key)
-            ? null
-            : Failed(key, ErrorCode.GroupAuthorizationFailed);
-    }
+        GroupKey when !Services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, key) => Failed(key, ErrorCode.GroupAuthorizationFailed),
+        TransactionKey when !Services.Transactions.IsOffered => Failed(key, ErrorCode.TransactionalIdAuthorizationFailed, NoTransactions),
+        TransactionKey when !Services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, key) =>
+            Failed(key, ErrorCode.TransactionalIdAuthorizationFailed),
+        GroupKey or TransactionKey => null,
+        _ => Failed(key, ErrorCode.InvalidRequest),
+    };
 
-    private async Task<(IReadOnlyList<RaftGroupId> Partitions, ErrorCode Error)> LocateAsync(List<string> groups)
+    private async Task<(IReadOnlyList<RaftGroupId> Partitions, ErrorCode Error)> LocateAsync(Coordinator coordinator, List<string> keys)
     {
-        if (groups.Count == 0) return ([], ErrorCode.None);
+        if (keys.Count == 0) return ([], ErrorCode.None);
         try
         {
-            return await Services.Groups.LocateAsync(groups).WaitAsync(CreationPatience, Services.Time);
+            return await coordinator.LocateAsync(keys).WaitAsync(CreationPatience, Services.Time);
         }
         catch (TimeoutException)
         {

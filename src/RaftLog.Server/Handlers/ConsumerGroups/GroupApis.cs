@@ -14,7 +14,7 @@ internal static class GroupApis
     [
         Row(ApiKey.OffsetCommit, new OffsetCommitHandler(services), OnGroup(Read), OnTopic(Read)),
         Row(ApiKey.OffsetFetch, new OffsetFetchHandler(services), OnGroup(Describe), OnTopic(Describe)),
-        Row(ApiKey.FindCoordinator, new FindCoordinatorHandler(services), OnGroup(Describe)),
+        Row(ApiKey.FindCoordinator, new FindCoordinatorHandler(services), OnGroup(Describe), new AccessCheck(Describe, AclResource.TransactionalId)),
         Row(ApiKey.JoinGroup, new JoinGroupHandler(services), OnGroup(Read)),
         Row(ApiKey.Heartbeat, new HeartbeatHandler(services), OnGroup(Read)),
         Row(ApiKey.LeaveGroup, new LeaveGroupHandler(services), OnGroup(Read)),

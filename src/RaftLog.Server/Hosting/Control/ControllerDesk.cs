@@ -57,6 +57,8 @@ internal sealed class ControllerDesk(
             var rows = PartitionReportsCodec.Decode(request);
             return ResultCodec.Encode(await decider.DecideAsync(m => m.DecideReportPartitions(from.Node, rows), token));
         });
+        dispatcher.RegisterController(PeerCallKind.ConfirmMetadata, async (_, _, _) =>
+            await group.ConfirmLeadingAsync() ? ReadOnlyMemory<byte>.Empty : throw new MetadataUnavailableException(ErrorCode.NotController));
     }
 
     /// <summary>A new topic's id: random and usable.</summary>

@@ -25,7 +25,7 @@ internal static class AuditedChanges
         UpdateFeaturesRequest r => !r.ValidateOnly,
         OffsetCommitRequest r => r.GenerationIdOrMemberEpoch < 0, // who is no member sets them from outside
         DeleteTopicsRequest or DeleteRecordsRequest or AlterPartitionReassignmentsRequest or ElectLeadersRequest or AlterReplicaLogDirsRequest => true,
-        AlterUserScramCredentialsRequest or CreateAclsRequest or DeleteAclsRequest => true,
+        AlterUserScramCredentialsRequest or CreateAclsRequest or DeleteAclsRequest or WriteTxnMarkersRequest => true,
         DeleteGroupsRequest or OffsetDeleteRequest or UnregisterBrokerRequest or AddRaftVoterRequest or RemoveRaftVoterRequest => true,
         _ => false,
     };
@@ -67,6 +67,8 @@ internal static class AuditedChanges
         (OffsetCommitRequest r, OffsetCommitResponse a) => a.Topics.Select(t => new Row(
             $"group {r.GroupId}", $"offsets of {(t.Name.Length > 0 ? t.Name : t.TopicId.ToString())}", FirstOf(t.Partitions.Select(static p => p.ErrorCode)))),
         (_, AlterReplicaLogDirsResponse a) => a.Results.Select(static t => new Row(Topic(t.TopicName), "", FirstOf(t.Partitions.Select(static p => p.ErrorCode)))),
+        (WriteTxnMarkersRequest r, WriteTxnMarkersResponse a) => r.Markers.Zip(a.Markers).SelectMany(static m => m.Second.Topics.SelectMany(static t => t.Partitions, (t, p) => new Row(
+            Partition(t.Name, p.PartitionIndex), $"{(m.First.TransactionResult ? "commit" : "abort")} the transaction of producer {m.First.ProducerId}", p.ErrorCode))),
         _ => [],
     };
 

@@ -74,6 +74,7 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
             Blocking = this,
             Quorum = this,
             Groups = _groups,
+            Transactions = TestTransactions.ServiceOf(coordinators, _groups),
             LogDirectories = this,
             Transfers = Transfers,
             UncleanElections = new UncleanElections(Cluster, static (_, _, _) => [], new NoPeerCalls(), Time, NullLogger.Instance),

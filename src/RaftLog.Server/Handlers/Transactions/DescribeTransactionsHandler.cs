@@ -1,0 +1,67 @@
+using RaftLog.Coordination.Transactions;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
+using static RaftLog.Protocol.Messages.DescribeTransactionsResponse;
+
+namespace RaftLog.Server.Handlers.Transactions;
+
+/// <summary>DescribeTransactions (key 65), version 0.</summary>
+/// <remarks>
+/// KIP-664. Topics that the client may not describe are left out. Divergences from Kafka: while markers are written, all partitions are named, also
+/// those that have theirs; an id that is asked for twice is answered once.
+/// </remarks>
+internal sealed class DescribeTransactionsHandler(HandlerServices services)
+    : AsyncRequestHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(services.Logger)
+{
+    /// <summary>How many ids are looked up at once: a long request is not to fill the coordinators' mailboxes.</summary>
+    private const int LookupsMax = 256;
+
+    /// <inheritdoc/>
+    protected override async Task<DescribeTransactionsResponse> AnswerAsync(RequestContext context, DescribeTransactionsRequest request)
+    {
+        var response = new DescribeTransactionsResponse();
+        foreach (var ids in request.TransactionalIds.Distinct().Chunk(LookupsMax))
+        {
+            foreach (var (id, (stored, error)) in ids.Zip(await Task.WhenAll(ids.Select(id => FindAsync(context, id)))))
+                response.TransactionStates.Add(stored is null ? Failed(context, id, error) : RowOf(context, id, stored));
+        }
+
+        return response;
+    }
+
+    /// <inheritdoc/>
+    protected override DescribeTransactionsResponse Refuse(RequestContext context, DescribeTransactionsRequest request, ErrorCode error) =>
+        new() { TransactionStates = request.TransactionalIds.ConvertAll(id => Failed(context, id, error)) };
+
+    private static TransactionStateRow Failed(RequestContext context, string id, ErrorCode error)
+    {
+        context.Note(error);
+        return new TransactionStateRow { TransactionalId = id, ErrorCode = error };
+    }
+
+    private async Task<(StoredTransaction? Stored, ErrorCode Error)> FindAsync(RequestContext context, string id)
+    {
+        if (!services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id)) return (null, ErrorCode.TransactionalIdAuthorizationFailed);
+        if (id.Length == 0) return (null, ErrorCode.InvalidRequest);
+        var found = await services.Transactions.Coordinator.FindAsync(id);
+        return found is (null, ErrorCode.None) ? (null, ErrorCode.TransactionalIdNotFound) : found;
+    }
+
+    private TransactionStateRow RowOf(RequestContext context, string id, StoredTransaction stored) => new()
+    {
+        TransactionalId = id,
+        TransactionState = stored.Status.ToString(),
+        TransactionTimeoutMs = stored.TimeoutMs,
+        TransactionStartTimeMs = stored.StartedMs,
+        ProducerId = stored.Producer.Id,
+        ProducerEpoch = stored.Producer.Epoch,
+        Topics =
+        [
+            .. stored.Partitions.GroupBy(static partition => partition.Topic, static partition => partition.Partition)
+                .Where(topic => services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Key, OnRefusal.LeaveOut))
+                .Select(static topic => new TopicData { Topic = topic.Key, Partitions = [.. topic] }),
+        ],
+    };
+}

@@ -1,0 +1,37 @@
+using RaftLog.Coordination.Transactions;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Requests;
+
+namespace RaftLog.Server.Handlers.Transactions;
+
+/// <summary>EndTxn (key 26), versions 0-5.</summary>
+/// <remarks>
+/// Answered when the decision is committed; the markers follow (KP-45). v2 PRODUCER_FENCED; v3 flexible; v4 TRANSACTION_ABORTABLE; v5 protocol v2
+/// (KIP-890). Divergences from Kafka: a repeated request succeeds while the markers are still being written; in v5, committing a transaction that has
+/// timed out is TRANSACTION_ABORTABLE, after which the producer can go on.
+/// </remarks>
+internal sealed class EndTxnHandler(HandlerServices services) : AsyncRequestHandler<EndTxnRequest, EndTxnResponse>(services.Logger)
+{
+    private const short ProtocolV2FromVersion = 5;
+
+    /// <inheritdoc/>
+    protected override async Task<EndTxnResponse> AnswerAsync(RequestContext context, EndTxnRequest request)
+    {
+        if (!Producers.MayUse(services, context, request.TransactionalId)) return Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
+        var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
+        var end = new EndTransaction(request.TransactionalId, producer, request.Committed, context.Version >= ProtocolV2FromVersion);
+
+        // By protocol v1 a request is decided at once or never: after a wait for the controller it could meet a later transaction.
+        var (error, next) = await (end.IsProtocolV2 ? Producers.DecideAsync(services, end) : services.Transactions.Coordinator.DecideAsync(end));
+        if (error != ErrorCode.None) return Refuse(context, request, error);
+        return end.IsProtocolV2 ? new EndTxnResponse { ProducerId = next.Id, ProducerEpoch = next.Epoch } : new EndTxnResponse();
+    }
+
+    /// <inheritdoc/>
+    protected override EndTxnResponse Refuse(RequestContext context, EndTxnRequest request, ErrorCode error)
+    {
+        context.Note(error);
+        return new EndTxnResponse { ErrorCode = error };
+    }
+}

@@ -1,0 +1,44 @@
+using RaftLog.Coordination.Transactions;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
+
+namespace RaftLog.Server.Handlers.Transactions;
+
+/// <summary>ListTransactions (key 66), versions 0-2.</summary>
+/// <remarks>
+/// The ids that this broker coordinates; clients ask every broker (KIP-664). v1 filter by duration (KIP-994); v2 by a pattern of ids (KIP-1152).
+/// Divergences from Kafka: none.
+/// </remarks>
+internal sealed class ListTransactionsHandler(HandlerServices services) : AsyncRequestHandler<ListTransactionsRequest, ListTransactionsResponse>(services.Logger)
+{
+    /// <inheritdoc/>
+    protected override async Task<ListTransactionsResponse> AnswerAsync(RequestContext context, ListTransactionsRequest request)
+    {
+        // A pattern takes its time to compile, which is not for a socket's thread.
+        await Task.Yield();
+        if (!TransactionFilter.TryCreate(request, out var filter)) return Refuse(context, request, ErrorCode.InvalidRegularExpression);
+        var response = new ListTransactionsResponse { UnknownStateFilters = [.. filter.UnknownStates] };
+        var nowMs = services.NowMs;
+        foreach (var (ids, error) in await services.Transactions.Coordinator.ListAsync())
+        {
+            // What another broker leads by now, that one lists. A shard that is loading would leave its ids out.
+            if (error is not (ErrorCode.None or ErrorCode.NotCoordinator)) return Refuse(context, request, error);
+            foreach (var (id, stored) in ids ?? [])
+            {
+                if (filter.Passes(id, stored, nowMs) && services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnRefusal.LeaveOut))
+                    response.TransactionStates.Add(new() { TransactionalId = id, ProducerId = stored.Producer.Id, TransactionState = stored.Status.ToString() });
+            }
+        }
+
+        return response;
+    }
+
+    /// <inheritdoc/>
+    protected override ListTransactionsResponse Refuse(RequestContext context, ListTransactionsRequest request, ErrorCode error)
+    {
+        context.Note(error);
+        return new ListTransactionsResponse { ErrorCode = error };
+    }
+}

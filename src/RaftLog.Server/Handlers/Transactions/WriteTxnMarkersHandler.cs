@@ -1,0 +1,67 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Records;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
+using static RaftLog.Protocol.Messages.WriteTxnMarkersResponse;
+
+namespace RaftLog.Server.Handlers.Transactions;
+
+/// <summary>WriteTxnMarkers (key 27), versions 1-2.</summary>
+/// <remarks>
+/// An operator aborts a transaction in a partition, past its coordinator (KIP-664). v2 transaction version. Divergences from Kafka: coordinators do not
+/// use this API, so a commit is INVALID_REQUEST, and an abort where the producer has nothing open INVALID_TXN_STATE.
+/// </remarks>
+internal sealed class WriteTxnMarkersHandler(HandlerServices services) : AdminHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(services)
+{
+    /// <inheritdoc/>
+    protected override async Task<WriteTxnMarkersResponse> AnswerAsync(RequestContext context, WriteTxnMarkersRequest request)
+    {
+        var isAllowed = Services.Authorizer.Allows(context, AclOperation.ClusterAction, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.AskForOther)
+            || AllowsCluster(context, AclOperation.Alter);
+        if (!isAllowed) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!Services.Transactions.IsOffered) return Refuse(context, request, ErrorCode.UnsupportedForMessageFormat);
+
+        var response = ResponseOf(request, ErrorCode.None);
+        foreach (var (asked, result) in request.Markers.Zip(response.Markers))
+        {
+            foreach (var (topic, row) in result.Topics.SelectMany(static topic => topic.Partitions, static (topic, row) => (topic.Name, row)))
+            {
+                row.ErrorCode = await AbortAsync(asked, new TopicPartition(topic, row.PartitionIndex));
+                context.Note(row.ErrorCode);
+            }
+        }
+
+        return response;
+    }
+
+    /// <inheritdoc/>
+    protected override WriteTxnMarkersResponse Refuse(RequestContext context, WriteTxnMarkersRequest request, ErrorCode error)
+    {
+        context.Note(error);
+        return ResponseOf(request, error);
+    }
+
+    private static WriteTxnMarkersResponse ResponseOf(WriteTxnMarkersRequest request, ErrorCode error) => new()
+    {
+        Markers = request.Markers.ConvertAll(marker => new WritableTxnMarkerResult
+        {
+            ProducerId = marker.ProducerId,
+            Topics = marker.Topics.ConvertAll(topic => new WritableTxnMarkerTopicResult
+            {
+                Name = topic.Name,
+                Partitions = topic.PartitionIndexes.ConvertAll(index => new WritableTxnMarkerPartitionResult { PartitionIndex = index, ErrorCode = error }),
+            }),
+        }),
+    };
+
+    private async Task<ErrorCode> AbortAsync(WriteTxnMarkersRequest.WritableTxnMarker asked, TopicPartition partition)
+    {
+        if (asked.TransactionResult || asked.ProducerId < 0 || asked.ProducerEpoch < 0) return ErrorCode.InvalidRequest;
+        if (!Services.Cluster.Image.TryGetGroup(partition, out var group)) return ErrorCode.UnknownTopicOrPartition;
+        var marker = new TransactionMarker(ControlRecordType.Abort, asked.ProducerId, asked.ProducerEpoch, asked.CoordinatorEpoch, Services.NowMs);
+        return await Services.Transactions.Markers.AppendAsync(group, marker, MarkerKind.Forced);
+    }
+}

@@ -1,0 +1,122 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Transactions;
+using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Records;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Coordinators;
+using RaftLog.Server.Handlers;
+using RaftLog.Server.Observability;
+using RaftLog.Server.Producing;
+
+namespace RaftLog.Server.Transactions;
+
+/// <summary>Takes markers to the leaders of their partitions, and appends those that arrive. Any thread.</summary>
+/// <remarks>
+/// Nothing here is durable: the coordinator's record is, and its successor begins anew. Partitions recognise a marker that they have, so whatever
+/// is in doubt is sent again.
+/// </remarks>
+internal sealed class MarkerDelivery
+{
+    /// <summary>Longer than any election: operators are told.</summary>
+    private static readonly TimeSpan Overdue = TimeSpan.FromSeconds(30);
+
+    private readonly CoordinatorServices _services;
+    private readonly GroupCoordinator _groups;
+    private readonly TimeProvider _time;
+    private readonly TransactionMetrics _metrics;
+    private readonly BatchedCalls<MarkerRow> _calls;
+
+    internal MarkerDelivery(CoordinatorServices services, GroupCoordinator groups, IPeerCalls peers, TimeProvider time, TransactionMetrics metrics)
+    {
+        (_services, _groups, _time, _metrics) = (services, groups, time, metrics);
+        _calls = new BatchedCalls<MarkerRow>(services.Cluster.SelfId, peers, time, AppendAllAsync);
+    }
+
+    /// <summary>Has the calls of other brokers answered.</summary>
+    internal void Register(PeerCallDispatcher dispatcher) => _calls.Register(dispatcher);
+
+    /// <summary>Tries until each partition has committed the marker or is deleted. False when the marker was no longer wanted before that.</summary>
+    internal async Task<bool> DeliverAsync(MarkerOrder order, Func<bool> isWanted)
+    {
+        IEnumerable<TopicPartition> lacking = order.Transaction.Partitions;
+        var isTold = false;
+        for (var attempts = new Attempts(_time); isWanted(); await attempts.PauseAsync())
+        {
+            var failures = await AttemptAsync(order, lacking);
+            if (failures.Count == 0)
+            {
+                _metrics.Completed(attempts.Elapsed);
+                return true;
+            }
+
+            _metrics.MarkersRetried();
+            lacking = failures.SelectMany(static failure => failure.Partitions);
+            if (isTold || attempts.Elapsed < Overdue) continue;
+            isTold = true;
+            Log.MarkersOverdue(_services.Logger, LoggedId.Of(order.TransactionalId), string.Join(", ", lacking.Take(10)), failures[0].Error.ProtocolName());
+        }
+
+        return false;
+    }
+
+    /// <summary>Appends a marker to a partition that this broker leads; none once it is committed, now or earlier.</summary>
+    internal async Task<ErrorCode> AppendAsync(RaftGroupId id, TransactionMarker marker, MarkerKind kind)
+    {
+        if (!_services.Partitions.TryGet(id, out var partition)) return ErrorCode.NotLeaderOrFollower;
+        var appended = partition.AppendMarkerAsync(marker, kind);
+        return ProduceAnswers.ErrorOf((await appended).Status);
+    }
+
+    private async Task<ErrorCode> AppendAllAsync(MarkerRow row) =>
+        Array.Find(await Task.WhenAll(row.Partitions.Select(id => AppendAsync(id, row.Marker, row.Kind))), static error => error != ErrorCode.None);
+
+    /// <summary>One call to each leader, all at once.</summary>
+    private async Task<List<(IEnumerable<TopicPartition> Partitions, ErrorCode Error)>> AttemptAsync(MarkerOrder order, IEnumerable<TopicPartition> partitions)
+    {
+        var image = _services.Cluster.Image;
+        var kind = order.Transaction.RaisedEpoch ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch;
+        var known = new List<(TopicPartition Name, RaftGroupId Id)>();
+        var unknown = new List<TopicPartition>();
+        foreach (var name in partitions)
+        {
+            if (image.TryGetGroup(name, out var id)) known.Add((name, id));
+            else unknown.Add(name);
+        }
+
+        var calls = new List<(IEnumerable<TopicPartition> Partitions, Task<ErrorCode> Outcome)>();
+        foreach (var led in known.GroupBy(partition => Leadership.Of(_services.Partitions, _services.Cluster.SelfId, image, partition.Id).Leader))
+        {
+            var row = new MarkerRow(order.Marker, kind, [.. led.Select(static partition => partition.Id)]);
+            calls.Add((led.Select(static partition => partition.Name), _calls.AskAsync(led.Key, row)));
+        }
+
+        if (unknown.Count > 0) calls.Add((unknown, ConfirmDeletedAsync(unknown)));
+        var failures = new List<(IEnumerable<TopicPartition>, ErrorCode)>();
+        foreach (var (names, outcome) in calls)
+        {
+            if (await outcome is var error and not ErrorCode.None) failures.Add((names, error));
+        }
+
+        return failures;
+    }
+
+    /// <summary>A partition that this broker does not know may be newer than its metadata. Left without its marker, it would hold readers back for ever.</summary>
+    private async Task<ErrorCode> ConfirmDeletedAsync(List<TopicPartition> partitions)
+    {
+        try
+        {
+            await _services.Cluster.CallControllerAsync(PeerCallKind.ConfirmMetadata, default, CancellationToken.None);
+        }
+        catch (MetadataUnavailableException e)
+        {
+            return e.Error;
+        }
+
+        var image = _services.Cluster.Image;
+        return partitions.Exists(partition => image.TryGetGroup(partition, out _)) ? ErrorCode.LeaderNotAvailable : ErrorCode.None;
+    }
+}
