@@ -73,9 +73,6 @@ public sealed class GroupMachine
     /// <summary>How many offsets are stored.</summary>
     public int OffsetsCount => _context.Offsets.Count;
 
-    /// <summary>Where the oldest record of an open transaction lies; null when none is open. What lies after it is still needed.</summary>
-    public Offset? FirstOpenTransaction => _context.Offsets.FirstOpen;
-
     /// <summary>When to call <see cref="DecideNextTimer"/>, in ms of uptime; null for never. May be too early, never too late.</summary>
     public long? NextTimerMs => _toExpire.Count > 0 ? long.MinValue : _context.Timers.NextMs;
 
@@ -194,7 +191,18 @@ public sealed class GroupMachine
     public GroupDecision DecideOffsetCommit(in GroupCaller caller, OffsetCommitRequest request, in Moment now)
     {
         var decision = _context.Decision.Begin();
-        _offsets.DecideCommit(caller, request, now);
+        _offsets.DecideCommit(caller, request, isTransactional: false, now);
+        return decision;
+    }
+
+    /// <summary>
+    /// TxnOffsetCommit, asked and answered in the form of <see cref="DecideOffsetCommit"/>. Its records belong in a transactional batch, and are
+    /// replayed with <see cref="ReplayInTransaction"/>.
+    /// </summary>
+    public GroupDecision DecideTransactionalCommit(in GroupCaller caller, OffsetCommitRequest request, in Moment now)
+    {
+        var decision = _context.Decision.Begin();
+        _offsets.DecideCommit(caller, request, isTransactional: true, now);
         return decision;
     }
 

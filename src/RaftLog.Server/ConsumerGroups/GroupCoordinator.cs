@@ -1,5 +1,7 @@
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Records;
+using RaftLog.Replication.Partitions;
 using RaftLog.Server.Coordinators;
 
 namespace RaftLog.Server.ConsumerGroups;
@@ -14,6 +16,17 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
     {
         var topics = new SharedTopicView();
         return new CoordinatorKind(TopicNames.ConsumerOffsets, "consumer groups", shard => new HostedGroups(shard, services, topics, observer));
+    }
+
+    /// <summary>
+    /// <see cref="Partition.AppendMarkerAsync"/> for a partition of <c>__consumer_offsets</c>, whose markers must all come this way. When it says
+    /// that the marker is committed, the transaction's offsets count or are gone.
+    /// </summary>
+    internal Task<ProduceOutcome> WriteMarkerAsync(Partition partition, TransactionMarker marker, MarkerKind kind)
+    {
+        var call = new MarkerCall(partition, marker, kind);
+        Post(partition.Id, call);
+        return call.Outcome;
     }
 
     /// <summary>Has the offsets of deleted topics forgotten. Only what was there and is gone by a committed record counts as deleted.</summary>

@@ -14,6 +14,9 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     private readonly GroupMachine _machine = new(Guid.NewGuid, observer);
     private ShardRewrite? _rewrite;
 
+    /// <summary>Where offsets of transactions and markers come in.</summary>
+    internal OffsetTransactions Transactions => field ??= new OffsetTransactions(shard, this);
+
     /// <inheritdoc/>
     internal override int Count => _machine.GroupsCount;
 
@@ -60,28 +63,37 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     internal override void End(ErrorCode error)
     {
         foreach (var ticket in _machine.TakeWaiting()) ((ShardCall)ticket).Fail(error);
+        Transactions.End(error);
     }
 
     /// <summary>Serves a request.</summary>
     internal void Serve(GroupCall call, in Moment now) => Apply(call.Decide(_machine, now), now);
 
+    /// <summary>Serves offsets whose transaction is verified.</summary>
+    internal void Serve(TransactionalCommit commit)
+    {
+        var now = services.Now;
+        Apply(commit.Decide(_machine, now), now, commit);
+    }
+
     /// <summary>Ends the offsets of topics that were deleted.</summary>
     internal void ForgetTopics(IReadOnlyDictionary<Guid, string> deleted) => Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
 
     /// <summary>Appends records, and replays them.</summary>
-    internal void Append(IReadOnlyList<GroupRecord> records, in Moment now)
+    internal void Append(IReadOnlyList<GroupRecord> records, in Moment now, ITransactionWriter? writer = null)
     {
         foreach (var record in records)
         {
             var (key, value) = GroupRecordCodec.Write(record);
-            shard.Append(key, value, now.UnixMs);
-            _machine.Replay(record, shard.Floor);
+            shard.Append(key, value, now.UnixMs, writer);
+            if (writer is null) _machine.Replay(record, shard.Floor);
+            else _machine.ReplayInTransaction(record, shard.Floor, writer.ProducerId);
         }
     }
 
-    private void Apply(GroupDecision decision, in Moment now)
+    private void Apply(GroupDecision decision, in Moment now, ITransactionWriter? writer = null)
     {
-        Append(decision.Records, now);
+        Append(decision.Records, now, writer);
         foreach (var (ticket, response) in decision.Answers)
         {
             if (decision.AnswersAtOnce) ((ShardCall)ticket).Answer(response);

@@ -42,7 +42,6 @@ internal sealed class ShardRewrite(CoordinatorShard shard, HostedGroups groups, 
         if (_isUnderWay || _isTrimming) return;
         if (!HasManyRecords() && !HasManyBytes()) return;
         _target = shard.Partition.Status.LastStableOffset;
-        if (machine.FirstOpenTransaction is { } open) _target = Offset.Min(_target, open);
         if (_target <= shard.Partition.Status.LogStartOffset) return;
         _isUnderWay = true;
         (_bytesLast, _recordsLast) = (0, 0);

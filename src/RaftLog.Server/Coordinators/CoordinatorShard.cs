@@ -3,6 +3,7 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Records;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Time;
 
@@ -46,6 +47,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private HostedMachine? _machine;
     private ShardLoader? _loader;
     private Term _term;
+    private Offset? _unreadFrom;
     private Offset _floor;
     private int _servedTerm = -1;
     private readonly List<TaskCompletionSource> _awaitingService = [];
@@ -152,12 +154,28 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         call.Serve(_machine!, _services.Now); // active
     }
 
-    /// <summary>Appends a record, which the machine replays at once. What is appended in one drain travels as one batch.</summary>
-    internal void Append(byte[] key, byte[]? value, long timestampMs)
+    /// <summary>
+    /// Appends a record, which the machine replays at once. What is appended in one drain travels as one batch; the records of a
+    /// <paramref name="writer"/> get one of their own.
+    /// </summary>
+    internal void Append(byte[] key, byte[]? value, long timestampMs, ITransactionWriter? writer = null)
     {
-        if (_open is { Count: > 0 } open && open.Bytes + key.Length + (value?.Length ?? 0) > BatchBytesMax) Flush();
-        _open ??= new AppendBatch(this);
+        if (_open is { } open && (open.Writer != writer || open.Bytes + key.Length + (value?.Length ?? 0) > BatchBytesMax)) Flush();
+        _open ??= new AppendBatch(this, writer);
         _open.Add(key, value, timestampMs);
+    }
+
+    /// <summary>
+    /// Offers the partition a marker, behind all records so far. <paramref name="judged"/> hears on the drain that it is committed, or why it was
+    /// left out; nothing, if the machine ends first.
+    /// </summary>
+    internal void AppendMarker(in TransactionMarker marker, MarkerKind kind, Action<ProduceOutcome> judged)
+    {
+        Flush();
+        var append = new MarkerAppend(this);
+        append.Committed = () => judged(append.Outcome);
+        _inFlight.Add(append);
+        _partition.AppendMarker(marker, kind, append, 0, _term);
     }
 
     /// <summary>Answers a call once everything appended so far is committed, and a quorum has shown that this broker still led after the decision.</summary>
@@ -202,7 +220,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     }
 
     /// <summary>An append is committed, or has failed.</summary>
-    internal void Completed(AppendBatch batch)
+    internal void Completed(PendingAppend batch)
     {
         if (!_inFlight.Answered(batch))
         {
@@ -211,15 +229,22 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             return;
         }
 
-        if (batch.Outcome.Status != ProduceStatus.Ok)
+        if (batch.HasFailed)
         {
+            (batch as AppendBatch)?.Writer?.Refused(batch.Outcome.Status);
             LetGo(ErrorOf(batch.Outcome.Status), ReasonOf(batch.Outcome.Status, _partition.Status));
+            return;
+        }
+
+        if (HasMissedRecords(_partition.Status))
+        {
+            ReconcileNow();
             return;
         }
 
         while (_inFlight.TryTakeOldest(out var oldest))
         {
-            _floor = Offset.Max(_floor, oldest.Outcome.BaseOffset + oldest.Count);
+            _floor = Offset.Max(_floor, oldest.Outcome.BaseOffset);
             Deliver(oldest.Answers);
             oldest.Committed?.Invoke();
         }
@@ -320,14 +345,19 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         var status = _partition.Status;
         var isServable = !_isStopped && IsServable(status);
         if (State != ShardState.Idle && (!isServable || status.LeaderEpoch != _term)) LetGo(ErrorCode.NotCoordinator, ReasonOf(status));
+        if (State != ShardState.Idle && HasMissedRecords(status)) LetGo(ErrorCode.CoordinatorLoadInProgress, reason: null);
         if (State == ShardState.Idle && isServable && _inFlight.AllAnswered) BeginLoading(status);
         if (State == ShardState.Idle && (_isStopped || !status.IsLeader)) AnswerThoseAwaitingService();
         Volatile.Write(ref _servedTerm, State == ShardState.Idle ? -1 : _term.Value);
     }
 
+    /// <summary>An append that failed on a full disk is still in the log, behind the end of the next load, and is committed when there is room.</summary>
+    private bool HasMissedRecords(in PartitionStatus status) => status.HighWatermark > _unreadFrom;
+
     private void BeginLoading(in PartitionStatus status)
     {
         _term = status.LeaderEpoch;
+        _unreadFrom = status.LogEndOffset > status.HighWatermark ? status.HighWatermark : null;
         var machine = _kind.NewMachine(this);
         if (status.LogStartOffset >= status.HighWatermark)
         {
@@ -362,6 +392,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     {
         ProduceStatus.NotEnoughReplicas => "too few of the partition's replicas are in sync to store changes; clients try again",
         ProduceStatus.Overloaded => "changes come faster than they can be stored; clients try again",
+        ProduceStatus.InvalidProducerEpoch or ProduceStatus.InvalidTransactionState => "the partition refused the records of a transaction; it reads them again",
         _ => ReasonOf(status),
     };
 
@@ -380,7 +411,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     {
         Volatile.Write(ref _loader, null);
         _machine?.End(error);
-        foreach (var batch in _inFlight.All.Append(_open).OfType<AppendBatch>())
+        foreach (var batch in _inFlight.All.Append(_open).OfType<PendingAppend>())
         {
             foreach (var answer in batch.Answers) ((ShardCall)answer.Ticket).Fail(error);
         }
@@ -411,7 +442,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         _awaitingService.Clear();
     }
 
-    private AppendBatch? LastPending() => _open ?? _inFlight.Newest;
+    private PendingAppend? LastPending() => _open ?? _inFlight.Newest;
 
     private void Flush()
     {

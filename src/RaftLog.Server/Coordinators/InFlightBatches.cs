@@ -12,16 +12,16 @@ namespace RaftLog.Server.Coordinators;
 /// </remarks>
 internal sealed class InFlightBatches
 {
-    private readonly Queue<AppendBatch> _batches = new();
-    private AppendBatch? _newest;
+    private readonly Queue<PendingAppend> _batches = new();
+    private PendingAppend? _newest;
     private int _unanswered;
     private int _life;
 
     /// <summary>The batches of this life, oldest first.</summary>
-    internal IEnumerable<AppendBatch> All => _batches;
+    internal IEnumerable<PendingAppend> All => _batches;
 
     /// <summary>The one appended last in this life; null when none is on its way.</summary>
-    internal AppendBatch? Newest => _newest;
+    internal PendingAppend? Newest => _newest;
 
     /// <summary>Bytes of this life that are on their way.</summary>
     internal long Bytes { get; private set; }
@@ -30,7 +30,7 @@ internal sealed class InFlightBatches
     internal bool AllAnswered => _unanswered == 0;
 
     /// <summary>A batch is about to be appended.</summary>
-    internal void Add(AppendBatch batch)
+    internal void Add(PendingAppend batch)
     {
         batch.Life = _life;
         _batches.Enqueue(batch);
@@ -41,7 +41,7 @@ internal sealed class InFlightBatches
 
     /// <summary>The partition has answered a batch.</summary>
     /// <returns>False when it is one of an earlier life.</returns>
-    internal bool Answered(AppendBatch batch)
+    internal bool Answered(PendingAppend batch)
     {
         _unanswered--;
         batch.IsAnswered = true;
@@ -49,7 +49,7 @@ internal sealed class InFlightBatches
     }
 
     /// <summary>Takes the oldest batch, once it has been answered.</summary>
-    internal bool TryTakeOldest([NotNullWhen(true)] out AppendBatch? batch)
+    internal bool TryTakeOldest([NotNullWhen(true)] out PendingAppend? batch)
     {
         if (!_batches.TryPeek(out batch) || !batch.IsAnswered) return false;
         _batches.Dequeue();

@@ -15,7 +15,7 @@ internal sealed class UnconfirmedAnswers(CoordinatorShard shard, Partition parti
     private Round? _open;
 
     /// <summary>Holds an answer back until <see cref="Confirm"/> and, after that, until <paramref name="after"/> is committed.</summary>
-    internal void Add(in TicketAnswer answer, AppendBatch? after)
+    internal void Add(in TicketAnswer answer, PendingAppend? after)
     {
         _open ??= new Round(shard);
         _open.Answers.Add(answer);
@@ -51,7 +51,7 @@ internal sealed class UnconfirmedAnswers(CoordinatorShard shard, Partition parti
         internal List<TicketAnswer> Answers { get; } = [];
 
         /// <summary>The last batch that one of them may speak of; null when everything was committed.</summary>
-        internal AppendBatch? After { get; set; }
+        internal PendingAppend? After { get; set; }
 
         /// <summary>Whether a quorum took this broker for the leader after the answers were decided.</summary>
         internal bool IsConfirmed { get; private set; }

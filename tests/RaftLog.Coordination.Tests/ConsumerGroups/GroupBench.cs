@@ -38,7 +38,7 @@ internal sealed class GroupBench : IGroupObserver
     internal const string Group = "g";
     internal const long StartUnixMs = 1_700_000_000_000;
 
-    private readonly List<(byte[] Key, byte[]? Value)> _log = [];
+    private readonly BenchLog _log = new();
     private int _ids;
 
     internal GroupBench(CoordinatorSettings? settings = null)
@@ -66,7 +66,7 @@ internal sealed class GroupBench : IGroupObserver
 
     internal Moment Now => new(StartUnixMs + UptimeMs + JumpMs, UptimeMs) { IsDateTrusted = JumpMs == 0 };
 
-    internal IReadOnlyList<(byte[] Key, byte[]? Value)> Log => _log;
+    internal IReadOnlyList<(byte[] Key, byte[]? Value)> Log => _log.Records;
 
     internal List<GroupRebalanceReason> Rebalances { get; } = [];
 
@@ -194,7 +194,8 @@ internal sealed class GroupBench : IGroupObserver
         Now)).Is<LeaveGroupResponse>();
 
     internal ErrorCode Commit(
-        long offset, string memberId = "", int generation = -1, string? instanceId = null, short version = 8, string metadata = "", string topic = "t", int partition = 0, long retentionMs = -1)
+        long offset, string memberId = "", int generation = -1, string? instanceId = null, short version = 8, string metadata = "",
+        string topic = "t", int partition = 0, long retentionMs = -1, long? producerId = null)
     {
         var request = new OffsetCommitRequest
         {
@@ -213,8 +214,17 @@ internal sealed class GroupBench : IGroupObserver
                 },
             ],
         };
-        var response = Ask(caller => Machine.DecideOffsetCommit(caller, request, Now), version).Is<OffsetCommitResponse>();
+        var response = Ask(
+            caller => producerId is null ? Machine.DecideOffsetCommit(caller, request, Now) : Machine.DecideTransactionalCommit(caller, request, Now),
+            version,
+            producerId).Is<OffsetCommitResponse>();
         return Assert.Single(Assert.Single(response.Topics).Partitions).ErrorCode;
+    }
+
+    internal void EndTransaction(long producerId, bool commits)
+    {
+        _log.AddMarker(producerId, commits);
+        Machine.ReplayTransactionEnd(producerId, commits);
     }
 
     internal OffsetFetchResponse.Group Fetch(List<OffsetFetchRequest.TopicsRow>? topics, bool requireStable = false, string group = Group) =>
@@ -235,22 +245,23 @@ internal sealed class GroupBench : IGroupObserver
     internal DescribeGroupsResponse.DescribedGroup Describe(short version = 6, string group = Group) =>
         Ask(caller => Machine.DecideDescribe(caller, group), version).Is<DescribeGroupsResponse.DescribedGroup>();
 
-    internal Asked Ask(Func<GroupCaller, GroupDecision> decide, short version = 9)
+    internal Asked Ask(Func<GroupCaller, GroupDecision> decide, short version = 9, long? producerId = null)
     {
         var asked = new Asked();
-        Apply(decide(new GroupCaller(asked, version, "client", "/10.0.0.7")));
+        Apply(decide(new GroupCaller(asked, version, "client", "/10.0.0.7")), producerId);
         RunDueTimers();
         return asked;
     }
 
     /// <summary>Appends and replays a decision, and answers.</summary>
-    internal void Apply(GroupDecision decision)
+    internal void Apply(GroupDecision decision, long? producerId = null)
     {
         foreach (var record in decision.Records)
         {
             var (key, value) = GroupRecordCodec.Write(record);
-            _log.Add((key, value));
-            Machine.Replay(record, new Offset(_log.Count - 1));
+            _log.Add(key, value, producerId);
+            if (producerId is { } id) Machine.ReplayInTransaction(record, new Offset(_log.Count - 1), id);
+            else Machine.Replay(record, new Offset(_log.Count - 1));
         }
 
         foreach (var answer in decision.Answers.ToArray()) ((Asked)answer.Ticket).Answer(answer.Response);
@@ -259,7 +270,7 @@ internal sealed class GroupBench : IGroupObserver
     /// <summary>Takes over a record another broker wrote.</summary>
     internal void Take(byte[] key, byte[]? value)
     {
-        _log.Add((key, value));
+        _log.Add(key, value);
         Machine.Replay(GroupRecordCodec.Read(key, value)!, new Offset(_log.Count - 1)); // ours
     }
 
@@ -276,13 +287,15 @@ internal sealed class GroupBench : IGroupObserver
         UptimeMs = end;
     }
 
-    /// <summary>Another broker leads: it has the log and nothing else. Who waited is told nothing.</summary>
+    /// <summary>Another broker leads: it has the log, however far compacted, and nothing else. Who waited is told nothing.</summary>
     internal void Failover()
     {
         var before = StoredBytes(Machine);
         Machine.TakeWaiting();
         var topics = Topics;
-        Machine = Load();
+        var third = _log.Count / 3;
+        foreach (var (from, end) in new[] { (0, 0), (0, third), (0, _log.Count), (2 * third, _log.Count) }) Assert.Equal(before, StoredBytes(Load(from, end)));
+        Machine = Load(third, 2 * third);
         Topics = topics;
         Assert.Equal(before, StoredBytes(Machine));
         Machine.BeginLeading(Now);
@@ -290,16 +303,10 @@ internal sealed class GroupBench : IGroupObserver
     }
 
     /// <summary>A machine made from the log alone.</summary>
-    internal GroupMachine Load()
+    internal GroupMachine Load(int compactedFrom = 0, int compactedEnd = 0)
     {
         var machine = new GroupMachine(NewId, this) { Settings = Settings };
-        for (var i = 0; i < _log.Count; i++)
-        {
-            var record = GroupRecordCodec.Read(_log[i].Key, _log[i].Value);
-            Assert.NotNull(record);
-            machine.Replay(record, new Offset(i));
-        }
-
+        _log.ReplayInto(machine, compactedFrom, compactedEnd);
         return machine;
     }
 

@@ -1,8 +1,5 @@
 using RaftLog.Coordination.ConsumerGroups;
-using RaftLog.Coordination.ConsumerGroups.Offsets;
-using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
@@ -117,40 +114,6 @@ public sealed class OffsetTests
         Assert.Equal(["a", "b"], all.Topics.Select(static topic => topic.Name));
         Assert.Equal([3L, 2L], all.Topics[0].Partitions.Select(static row => row.CommittedOffset));
         Assert.Empty(bench.Fetch([]).Topics);
-    }
-
-    [Fact]
-    public void An_offset_an_open_transaction_is_about_to_commit_is_unstable_to_who_asks_for_stable_ones()
-    {
-        var bench = new GroupBench();
-        bench.Commit(1);
-        var pending = new OffsetRecord(GroupBench.Group, "t", 0, new CommittedOffset(10, 1, "tx", 5));
-
-        bench.Machine.ReplayInTransaction(pending, new Offset(100), producerId: 7);
-
-        Assert.Equal((-1L, ErrorCode.UnstableOffsetCommit), (bench.FetchOne(requireStable: true).CommittedOffset, bench.FetchOne(requireStable: true).ErrorCode));
-        Assert.Equal(1, bench.FetchOne().CommittedOffset);
-        Assert.Equal(new Offset(100), bench.Machine.FirstOpenTransaction);
-
-        bench.Machine.ReplayTransactionEnd(7, isCommitted: true);
-        Assert.Equal((10L, ErrorCode.None), (bench.FetchOne(requireStable: true).CommittedOffset, bench.FetchOne(requireStable: true).ErrorCode));
-        Assert.Null(bench.Machine.FirstOpenTransaction);
-    }
-
-    [Fact]
-    public void An_aborted_transaction_commits_nothing_and_a_later_commit_wins_over_an_earlier_transaction()
-    {
-        var bench = new GroupBench();
-        var pending = new OffsetRecord(GroupBench.Group, "t", 0, new CommittedOffset(10, 1, "tx", 5));
-        bench.Machine.ReplayInTransaction(pending, new Offset(0), producerId: 7);
-        bench.Machine.ReplayTransactionEnd(7, isCommitted: false);
-        Assert.Equal(-1, bench.FetchOne(requireStable: true).CommittedOffset);
-
-        bench.Machine.ReplayInTransaction(pending, new Offset(1), producerId: 8);
-        bench.Machine.Replay(new OffsetRecord(GroupBench.Group, "t", 0, new CommittedOffset(11, 1, "", 6)), new Offset(2));
-        bench.Machine.ReplayTransactionEnd(8, isCommitted: true);
-
-        Assert.Equal(11, bench.FetchOne().CommittedOffset);
     }
 
     [Fact]

@@ -1,8 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using RaftLog.Coordination;
-using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -212,20 +210,6 @@ public sealed class GroupShardTests
             Assert.True(clock.Elapsed < TimeSpan.FromSeconds(30), "it never did");
             await timer.WaitForNextTickAsync();
         }
-    }
-
-    private sealed class FetchCall(string group) : GroupCall
-    {
-        private readonly TaskCompletionSource<OffsetFetchResponse.Group> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        internal Task<OffsetFetchResponse.Group> Task => _answer.Task;
-
-        internal override GroupDecision Decide(GroupMachine machine, in Moment now) =>
-            machine.DecideOffsetFetch(new GroupCaller(this, 8, "", ""), new OffsetFetchRequest.Group { GroupId = group, Topics = null }, requireStable: false);
-
-        internal override void Answer(object response) => _answer.TrySetResult((OffsetFetchResponse.Group)response);
-
-        internal override void Fail(ErrorCode error) => _answer.TrySetResult(new OffsetFetchResponse.Group { GroupId = group, ErrorCode = error });
     }
 
     /// <summary>Takes work that may block and begins it when it is told to.</summary>

@@ -51,9 +51,9 @@ public sealed class InFlightBatchesTests
         return batch;
     }
 
-    private List<AppendBatch> TakeAll()
+    private List<PendingAppend> TakeAll()
     {
-        var taken = new List<AppendBatch>();
+        var taken = new List<PendingAppend>();
         while (_inFlight.TryTakeOldest(out var batch)) taken.Add(batch);
         return taken;
     }

@@ -128,6 +128,9 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     {
         // An administrator, while nobody reads.
         if (committer.GenerationOrEpoch < 0 && _members.Count == 0) return ErrorCode.None;
+
+        // A producer that names no consumer (before KIP-447) is fenced by its transactional id alone.
+        if (committer is { IsTransactional: true, GenerationOrEpoch: < 0, MemberId: "", InstanceId: null }) return ErrorCode.None;
         if (Find(committer.MemberId) is not { } member) return ErrorCode.UnknownMemberId;
 
         // Earlier versions call the epoch a generation, and their clients would not understand what becomes of it.

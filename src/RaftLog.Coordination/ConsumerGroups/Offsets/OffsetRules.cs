@@ -10,10 +10,13 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
 {
     private const long None = -1;
 
-    internal void DecideCommit(in GroupCaller caller, OffsetCommitRequest request, in Moment now)
+    internal void DecideCommit(in GroupCaller caller, OffsetCommitRequest request, bool isTransactional, in Moment now)
     {
-        var error = CheckCommit(caller.Version, request);
-        if (error == ErrorCode.None) Touch(request, now);
+        var error = CheckCommit(caller.Version, request, isTransactional);
+
+        // A producer knows one word for a consumer that is behind its group (KIP-447). That it lives does not show that the consumer does.
+        if (isTransactional && error is ErrorCode.StaleMemberEpoch or ErrorCode.GroupIdNotFound) error = ErrorCode.IllegalGeneration;
+        if (!isTransactional && error == ErrorCode.None) Touch(request, now);
         var expiresAtMs = request.RetentionTimeMs < 0 ? None : now.UnixMs + request.RetentionTimeMs;
         var response = new OffsetCommitResponse();
         var committed = 0;
@@ -101,11 +104,11 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         context.Decision.Answer(caller.Ticket, response);
     }
 
-    /// <summary>The records that end every offset of a group; how many.</summary>
+    /// <summary>The records that end every offset of a group, also those of open transactions; how many.</summary>
     internal int ForgetAll(string groupId)
     {
         var forgotten = 0;
-        foreach (var (topic, partition, _) in context.Offsets.Of(groupId))
+        foreach (var (_, topic, partition) in context.Offsets.KeysOf(groupId))
         {
             context.Decision.Append(new OffsetRecord(groupId, topic, partition, null));
             forgotten++;
@@ -128,14 +131,10 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     internal void DecideTopicsDeleted(IReadOnlyDictionary<Guid, string> topics)
     {
         var names = topics.Values.ToHashSet(StringComparer.Ordinal);
-        foreach (var groupId in context.Offsets.Groups)
+        foreach (var key in context.Offsets.Groups.SelectMany(context.Offsets.KeysOf).Where(key => names.Contains(key.Topic)))
         {
-            foreach (var (topic, partition, stored) in context.Offsets.Of(groupId))
-            {
-                var id = stored.Committed.TopicId;
-                if (id == Guid.Empty ? names.Contains(topic) : topics.ContainsKey(id))
-                    context.Decision.Append(new OffsetRecord(groupId, topic, partition, null));
-            }
+            if (context.Offsets.AllOf(key).All(offset => offset.TopicId == Guid.Empty || topics.ContainsKey(offset.TopicId)))
+                context.Decision.Append(new OffsetRecord(key.GroupId, key.Topic, key.Partition, null));
         }
     }
 
@@ -162,9 +161,10 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
 
     private bool IsExpired(Group group, string topic, int partition, CommittedOffset committed, in Moment now)
     {
+        if (context.Offsets.IsUnstable(group.Id, topic, partition)) return false;
         if (IsOfFormerTopic(topic, committed)) return true;
         if (group.ExpiresFrom(committed) is not { } fromMs) return false;
-        if (group.IsSubscribedTo(topic) || context.Offsets.IsUnstable(group.Id, topic, partition)) return false;
+        if (group.IsSubscribedTo(topic)) return false;
         return committed.ExpiresAtMs >= 0 ? now.UnixMs >= committed.ExpiresAtMs : now.UnixMs - fromMs >= context.Settings.OffsetsRetentionMs;
     }
 
@@ -175,12 +175,12 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     private bool IsOfFormerTopic(string name, CommittedOffset committed) =>
         committed.TopicId != Guid.Empty && context.Topics.TryGet(name, out var present) && present.Id != committed.TopicId;
 
-    private ErrorCode CheckCommit(short version, OffsetCommitRequest request)
+    private ErrorCode CheckCommit(short version, OffsetCommitRequest request, bool isTransactional)
     {
         if (context.TryFind(request.GroupId, out var group))
         {
             return group.CheckOffsetCommit(
-                new OffsetCommitter(version, request.MemberId, request.GroupInstanceId, request.GenerationIdOrMemberEpoch), request.Topics);
+                new OffsetCommitter(version, request.MemberId, request.GroupInstanceId, request.GenerationIdOrMemberEpoch, isTransactional), request.Topics);
         }
 
         // A client that is no member may commit to a group that does not exist. That creates the group.
@@ -214,7 +214,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
 
     private void Forget(string groupId, string topic, int partition)
     {
-        if (context.Offsets.Find(groupId, topic, partition) is null) return;
+        if (!context.Offsets.AllOf(new OffsetKey(groupId, topic, partition)).Any()) return;
         context.Decision.Append(new OffsetRecord(groupId, topic, partition, null));
         context.Observer.OffsetsRemoved(groupId, 1);
     }

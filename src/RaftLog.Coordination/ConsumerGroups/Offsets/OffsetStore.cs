@@ -7,17 +7,15 @@ namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 /// The committed offsets of every group of one coordinator, and those that open transactions will commit. Durable state: changed by the
 /// replay of records only.
 /// </summary>
+/// <remarks>Of the records of a key that were not aborted the last counts, wherever its marker lies. That is the one that compaction keeps.</remarks>
 internal sealed class OffsetStore
 {
     private readonly Dictionary<string, Dictionary<string, Dictionary<int, StoredOffset>>> _groups = new(StringComparer.Ordinal);
-    private readonly Dictionary<long, Dictionary<OffsetKey, StoredOffset>> _open = [];
-    private readonly Dictionary<OffsetKey, int> _openByKey = [];
+    private readonly PendingOffsets _pending = new();
+    private long _replayed;
 
     /// <summary>How many offsets are stored.</summary>
     internal int Count { get; private set; }
-
-    /// <summary>Where the oldest record of an open transaction lies; null when none is open.</summary>
-    internal Offset? FirstOpen => _open.Count == 0 ? null : new Offset(_open.Values.SelectMany(static rows => rows.Values).Min(static row => row.WrittenAt.Value));
 
     /// <summary>A committed offset; null when there is none.</summary>
     internal CommittedOffset? Find(string groupId, string topic, int partition) =>
@@ -26,13 +24,13 @@ internal sealed class OffsetStore
             : null;
 
     /// <summary>Whether a transaction that is still open is about to commit this offset.</summary>
-    internal bool IsUnstable(string groupId, string topic, int partition) => _openByKey.ContainsKey(new OffsetKey(groupId, topic, partition));
+    internal bool IsUnstable(string groupId, string topic, int partition) => _pending.Has(new OffsetKey(groupId, topic, partition));
 
     /// <summary>Whether the group has any offset, committed or about to be.</summary>
-    internal bool Has(string groupId) => _groups.ContainsKey(groupId) || _openByKey.Keys.Any(key => key.GroupId == groupId);
+    internal bool Has(string groupId) => _groups.ContainsKey(groupId) || _pending.Has(groupId);
 
     /// <summary>Whether an open transaction is about to commit offsets of the group.</summary>
-    internal bool HasUnstable(string groupId) => _openByKey.Count > 0 && _openByKey.Keys.Any(key => key.GroupId == groupId);
+    internal bool HasUnstable(string groupId) => _pending.Has(groupId);
 
     /// <summary>Everything a group has committed, by topic (ordinal) and partition.</summary>
     internal IEnumerable<(string Topic, int Partition, StoredOffset Stored)> Of(string groupId)
@@ -44,39 +42,49 @@ internal sealed class OffsetStore
         }
     }
 
-    /// <summary>The groups that have committed offsets.</summary>
-    internal IEnumerable<string> Groups => _groups.Keys;
+    /// <summary>The groups that have offsets, committed or about to be.</summary>
+    internal IEnumerable<string> Groups => _groups.Keys.Union(_pending.Groups, StringComparer.Ordinal);
+
+    /// <summary>What a group has offsets for, committed or about to be.</summary>
+    internal IEnumerable<OffsetKey> KeysOf(string groupId) =>
+        Of(groupId).Select(row => new OffsetKey(groupId, row.Topic, row.Partition)).Union(_pending.KeysOf(groupId));
+
+    /// <summary>All that a tombstone for the key would end: the committed offset, and those of open transactions.</summary>
+    internal IEnumerable<CommittedOffset> AllOf(OffsetKey key)
+    {
+        if (TryGet(key, out var stored)) yield return stored.Committed;
+        foreach (var pending in _pending.Of(key)) yield return pending.Committed;
+    }
 
     /// <summary>Takes in a record.</summary>
     /// <param name="record">The record.</param>
     /// <param name="writtenAt">Where it lies in the log, or an offset before that.</param>
     internal void Replay(OffsetRecord record, Offset writtenAt)
     {
-        if (record.Committed is { } committed) Put(new OffsetKey(record.GroupId, record.Topic, record.Partition), new StoredOffset(committed, writtenAt));
-        else Remove(record.GroupId, record.Topic, record.Partition);
+        var key = new OffsetKey(record.GroupId, record.Topic, record.Partition);
+        if (record.Committed is { } committed)
+        {
+            Put(key, new StoredOffset(committed, ++_replayed, writtenAt));
+            return;
+        }
+
+        Remove(record.GroupId, record.Topic, record.Partition);
+        _pending.Remove(key);
     }
 
     /// <summary>Takes in a record of a transactional batch: it counts once the transaction has committed.</summary>
     internal void ReplayInTransaction(OffsetRecord record, Offset writtenAt, long producerId)
     {
         if (record.Committed is not { } committed) return;
-        if (!_open.TryGetValue(producerId, out var rows)) _open.Add(producerId, rows = []);
-        var key = new OffsetKey(record.GroupId, record.Topic, record.Partition);
-        if (!rows.ContainsKey(key)) _openByKey[key] = _openByKey.GetValueOrDefault(key) + 1;
-        rows[key] = new StoredOffset(committed, writtenAt);
+        _pending.Put(producerId, new OffsetKey(record.GroupId, record.Topic, record.Partition), new StoredOffset(committed, ++_replayed, writtenAt));
     }
 
     /// <summary>A transaction has ended: its offsets count, unless something later was committed meanwhile, or are forgotten.</summary>
     internal void ReplayTransactionEnd(long producerId, bool isCommitted)
     {
-        if (!_open.Remove(producerId, out var rows)) return;
-        foreach (var (key, stored) in rows)
+        foreach (var (key, stored) in _pending.Take(producerId))
         {
-            if (_openByKey[key] == 1) _openByKey.Remove(key);
-            else _openByKey[key]--;
-            if (!isCommitted) continue;
-            if (TryGet(key, out var present) && present.WrittenAt > stored.WrittenAt) continue;
-            Put(key, stored);
+            if (isCommitted && (!TryGet(key, out var present) || present.Place < stored.Place)) Put(key, stored);
         }
     }
 
@@ -104,9 +112,7 @@ internal sealed class OffsetStore
         topics.Remove(topic);
         if (topics.Count == 0) _groups.Remove(groupId);
     }
-
-    private readonly record struct OffsetKey(string GroupId, string Topic, int Partition);
 }
 
-/// <summary>A committed offset and where its record lies in the log, or an offset before that.</summary>
-internal readonly record struct StoredOffset(CommittedOffset Committed, Offset WrittenAt);
+/// <summary>A committed offset, its place among the records replayed, and where its record lies in the log, or an offset before that.</summary>
+internal readonly record struct StoredOffset(CommittedOffset Committed, long Place, Offset WrittenAt);

@@ -1,6 +1,5 @@
 using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
-using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Requests;
@@ -25,91 +24,23 @@ internal sealed class OffsetCommitHandler(HandlerServices services) : GroupHandl
             return;
         }
 
+        var commit = new ScreenedCommit(Services, context, request, hasTopicIds: context.Version >= TopicIdsFromVersion);
         Ask(
             context,
             request.GroupId,
-            Accepted(context, request, out var outcomes),
+            commit.Accepted,
             static (GroupMachine machine, in GroupCaller caller, OffsetCommitRequest asked, in Moment now) => machine.DecideOffsetCommit(caller, asked, now),
-            answer => Merge(request, outcomes, answer),
-            isNeeded: outcomes.Contains(ErrorCode.None));
+            commit.Merge,
+            isNeeded: commit.Accepted.Topics.Count > 0);
     }
 
     /// <inheritdoc/>
-    protected override OffsetCommitResponse Refuse(RequestContext context, OffsetCommitRequest request, ErrorCode error)
-    {
-        var outcomes = new ErrorCode[request.Topics.Sum(static topic => topic.Partitions.Count)];
-        Array.Fill(outcomes, error);
-        return Merge(request, outcomes, null);
-    }
+    protected override OffsetCommitResponse Refuse(RequestContext context, OffsetCommitRequest request, ErrorCode error) =>
+        ScreenedCommit.Refusal(request, error);
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(OffsetCommitResponse response) => response.Topics
         .SelectMany(static topic => topic.Partitions)
         .Select(static row => row.ErrorCode)
         .FirstOrDefault(static error => error != ErrorCode.None);
-
-    /// <summary>The outcomes of what was refused here, and those the coordinator gave to the rest, in the order asked.</summary>
-    private static OffsetCommitResponse Merge(OffsetCommitRequest request, ErrorCode[] outcomes, OffsetCommitResponse? decided)
-    {
-        var rest = decided?.Topics.SelectMany(static topic => topic.Partitions).GetEnumerator();
-        var response = new OffsetCommitResponse();
-        var place = 0;
-        foreach (var topic in request.Topics)
-        {
-            var rows = new OffsetCommitResponse.Topic { Name = topic.Name, TopicId = topic.TopicId };
-            foreach (var partition in topic.Partitions)
-            {
-                var outcome = outcomes[place++];
-                if (outcome == ErrorCode.None && rest is not null && rest.MoveNext()) outcome = rest.Current.ErrorCode;
-                rows.Partitions.Add(new OffsetCommitResponse.Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = outcome });
-            }
-
-            response.Topics.Add(rows);
-        }
-
-        return response;
-    }
-
-    /// <summary>The part of the request that the coordinator decides about; the outcomes of the others, partition by partition.</summary>
-    private OffsetCommitRequest Accepted(RequestContext context, OffsetCommitRequest request, out ErrorCode[] outcomes)
-    {
-        var image = Services.Cluster.Image;
-        var errors = new List<ErrorCode>();
-        var accepted = new OffsetCommitRequest
-        {
-            GroupId = request.GroupId,
-            GenerationIdOrMemberEpoch = request.GenerationIdOrMemberEpoch,
-            MemberId = request.MemberId,
-            GroupInstanceId = request.GroupInstanceId,
-            RetentionTimeMs = request.RetentionTimeMs,
-        };
-        foreach (var topic in request.Topics)
-        {
-            var error = Find(context, image, topic, out var found);
-            var rows = new OffsetCommitRequest.Topic { Name = found?.Name ?? topic.Name, TopicId = found?.Id ?? topic.TopicId };
-            foreach (var partition in topic.Partitions)
-            {
-                var outcome = error == ErrorCode.None && (uint)partition.PartitionIndex >= (uint)found!.Partitions.Length // no error, so found
-                    ? ErrorCode.UnknownTopicOrPartition
-                    : error;
-                errors.Add(outcome);
-                if (outcome == ErrorCode.None) rows.Partitions.Add(partition);
-            }
-
-            if (rows.Partitions.Count > 0) accepted.Topics.Add(rows);
-        }
-
-        outcomes = [.. errors];
-        return accepted;
-    }
-
-    private ErrorCode Find(RequestContext context, MetadataImage image, OffsetCommitRequest.Topic asked, out TopicImage? topic)
-    {
-        var isKnown = context.Version >= TopicIdsFromVersion
-            ? image.TryGetTopic(asked.TopicId, out topic)
-            : image.TryGetTopic(asked.Name, out topic);
-        if (!isKnown && context.Version >= TopicIdsFromVersion) return ErrorCode.UnknownTopicId;
-        if (!AllowsTopic(context, AclOperation.Read, topic?.Name ?? asked.Name)) return ErrorCode.TopicAuthorizationFailed;
-        return isKnown ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition;
-    }
 }

@@ -1,0 +1,34 @@
+using RaftLog.Coordination;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.Coordinators;
+
+namespace RaftLog.Server.ConsumerGroups;
+
+/// <summary>Offsets that a producer sends to its transaction, and where the answer goes.</summary>
+internal abstract class TransactionalCommit(string transactionalId, long producerId, short producerEpoch) : ShardCall, ITransactionWriter
+{
+    public string TransactionalId => transactionalId;
+
+    public long ProducerId => producerId;
+
+    public short ProducerEpoch => producerEpoch;
+
+    /// <inheritdoc/>
+    public void Refused(ProduceStatus status)
+    {
+        if (status == ProduceStatus.InvalidProducerEpoch) Fail(ErrorCode.InvalidProducerEpoch);
+        else if (status == ProduceStatus.InvalidTransactionState) Fail(ErrorCode.InvalidTxnState);
+    }
+
+    /// <summary>Asks the transaction's coordinator whether it will send a marker to the group's partition. Neither blocks nor throws.</summary>
+    internal abstract Task<ErrorCode> VerifyAsync(TopicPartition partition);
+
+    /// <summary>Has the machine decide. On the shard's drain.</summary>
+    internal abstract GroupDecision Decide(GroupMachine machine, in Moment now);
+
+    /// <inheritdoc/>
+    internal sealed override void Serve(HostedMachine machine, in Moment now) => ((HostedGroups)machine).Transactions.Commit(this);
+}
