@@ -27,6 +27,9 @@ public ref struct RecordEnumerator
     /// <summary>Why the walk ended early; <see cref="RecordFault.None"/> after the last record.</summary>
     public RecordFault Fault { get; private set; }
 
+    /// <summary>Where in the block the next record begins.</summary>
+    internal readonly int Position => _at;
+
     /// <summary>Moves to the next record; false at the end or at the first fault.</summary>
     public bool MoveNext()
     {
