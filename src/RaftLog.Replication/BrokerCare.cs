@@ -6,7 +6,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// The broker's periodic work: room on the disk, the clock, retention, replicas that are still to be refilled. One timer starts a round, which runs
+/// The broker's periodic work: room on the disk, the clock, retention, compaction, replicas that are still to be refilled. One timer starts a round, which runs
 /// on an I/O thread because it may block; a round that is still running is not overtaken.
 /// </summary>
 internal sealed class BrokerCare : IIoJob, IDisposable
@@ -82,6 +82,7 @@ internal sealed class BrokerCare : IIoJob, IDisposable
             WriteCheckpointWhenDue();
             _host.ReopenWhatIsDue();
             _host.RetryDeletions();
+            _services.Cleaner.Care();
             if (_services.Calendar.GetElapsedTime(_lastRetention) < _host.RetentionInterval) return Task.CompletedTask;
             _lastRetention = _services.Calendar.GetTimestamp();
             return EnforceRetentionAsync();

@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Replication.Compaction;
 
 namespace RaftLog.Replication;
 
@@ -19,4 +20,14 @@ public interface IReplicationObserver
 
     /// <summary>A snapshot has taken the place of a replica's log.</summary>
     void SnapshotReceived();
+
+    /// <summary>A pass of compaction over a log is complete.</summary>
+    void Compacted(in CompactionReport report)
+    {
+    }
+
+    /// <summary>A pass of compaction was given up, and will be tried again.</summary>
+    void CompactionFailed()
+    {
+    }
 }

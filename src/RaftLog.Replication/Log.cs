@@ -76,6 +76,15 @@ internal static partial class Log
     [LoggerMessage(2018, LogLevel.Warning, "{Partition} went on from another broker's replica after its majority was lost: what this broker had of it is set aside in the folder 'quarantine', and the leader sends it everything again. Look there for records that are missing. When you need none, delete this partition's folder there, and no other")]
     internal static partial void HistorySetAside(ILogger logger, TopicPartition partition);
 
+    [LoggerMessage(2100, LogLevel.Information, "{Partition} is compacted up to offset {End} on this broker: {Records} records and {Bytes} bytes went in {DurationMs} ms")]
+    internal static partial void Compacted(ILogger logger, TopicPartition partition, Offset end, long records, long bytes, long durationMs);
+
+    [LoggerMessage(2101, LogLevel.Warning, "{Partition} could not be compacted on this broker, which keeps the records and tries again in {Pause}: {Reason}")]
+    internal static partial void CompactionFailed(ILogger logger, TopicPartition partition, TimeSpan pause, string reason);
+
+    [LoggerMessage(2102, LogLevel.Critical, "Compaction of {Partition} met an error that it does not expect. Please report this")]
+    internal static partial void CompactionBroke(ILogger logger, TopicPartition partition, Exception exception);
+
     [LoggerMessage(2010, LogLevel.Information, "The wall clock is trusted again: it is {Now}, and retention by age resumes")]
     internal static partial void ClockIsTrusted(ILogger logger, DateTimeOffset now);
 }

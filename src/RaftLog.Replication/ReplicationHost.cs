@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Peers;
@@ -60,6 +61,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _services = new ReplicationServices
         {
             Watch = _watch,
+            Cleaner = new Cleaner(environment, () => Partitions, _logger),
             Observer = environment.Observer,
             Refill = RefillSoon,
             ReopenLater = ReopenLater,
@@ -97,6 +99,9 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
 
     /// <summary>Partitions that go on from one replica because their majority is lost for good.</summary>
     public Survivors Survivors { get; }
+
+    /// <summary>Compacts the logs.</summary>
+    public Cleaner Cleaner => _services.Cleaner;
 
     /// <summary>Looks at the disk, the clock and what is too old at once, and not within a second; for tests that have changed one of them.</summary>
     public Task CareNowAsync() => _care.RunAsync();
@@ -249,6 +254,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         ArgumentNullException.ThrowIfNull(partition);
         partition.Settings = settings;
         partition.Replica.Durability.Configure(settings.ToLogOptions(), !settings.SyncsBeforeAck);
+        partition.Compaction.Look(mayOrder: true);
     }
 
     /// <summary>
@@ -313,6 +319,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         lock (_replaceLock) _isStopped = true;
         _ticks.Dispose();
         _care.Dispose();
+        Cleaner.Stop();
         _deletions.Stop();
         foreach (var drain in _drains) drain.Completion.TrySetResult(CountLedWithOthers());
         if (_environment.Options.ClosesInParallel) Parallel.ForEach(AllReplicas(), CloseOne);

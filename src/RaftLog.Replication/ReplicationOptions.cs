@@ -1,4 +1,5 @@
 using RaftLog.Raft;
+using RaftLog.Replication.Compaction;
 
 namespace RaftLog.Replication;
 
@@ -52,6 +53,9 @@ public sealed record ReplicationOptions
 
     /// <summary>How often retention looks for segments that may go.</summary>
     public TimeSpan RetentionInterval { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>What is spent on compaction, until <see cref="Compaction.Cleaner.Options"/> says otherwise.</summary>
+    public CleanerOptions Cleaner { get; init; } = new();
 
     /// <summary>How often free disk space, the clock and checkpoints are looked after.</summary>
     public TimeSpan CareInterval { get; init; } = TimeSpan.FromSeconds(1);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Records;
+using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Log;
 
@@ -57,6 +58,7 @@ public sealed class Partition : IReplicaListener
         _reporter = new PartitionReporter(this, Replica, services.Reports);
         _trims = new PartitionTrims(this, Replica, state, services);
         _producers = new PartitionProducers(Replica, state.Producers, state.Transactions, services);
+        Compaction = new PartitionCompaction(this, Replica, state, services);
         _lags = new LagShare(Replica, services.Lags);
         _watchers = new PartitionWatchers(this);
         AdvanceTransactions();
@@ -115,6 +117,11 @@ public sealed class Partition : IReplicaListener
     /// acks=all where the default is two.
     /// </summary>
     public int InSyncReplicasMin => Math.Min(Settings.MinInSyncReplicas, _reporter.ReplicaCount);
+
+    /// <summary>How far this replica has compacted its log.</summary>
+    public CompactionProgress CompactionProgress => Compaction.Progress;
+
+    internal PartitionCompaction Compaction { get; }
 
     /// <summary>How many idempotent producers are remembered, as of the last round of the pump.</summary>
     internal int ProducerCount => _producers.Count;
@@ -273,6 +280,7 @@ public sealed class Partition : IReplicaListener
         _hasMoved = true;
         _produces.Committed(index);
         _trims.DropSegments();
+        Compaction.Committed();
     }
 
     void IReplicaListener.Ticked()

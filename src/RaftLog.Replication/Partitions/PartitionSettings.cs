@@ -1,3 +1,4 @@
+using RaftLog.Replication.Compaction;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
@@ -16,6 +17,9 @@ public sealed record PartitionSettings
 
     /// <summary>False for compacted topics, whose old records stay.</summary>
     public bool DeletesOldSegments { get; init; } = true;
+
+    /// <summary>When the log is compacted; null when it is not, also while some broker of the cluster could not read the outcome.</summary>
+    public CompactionSettings? Compaction { get; init; }
 
     /// <summary>A segment's size in bytes at which the next one is started.</summary>
     public int SegmentBytes { get; init; } = 1 << 30;
@@ -39,6 +43,7 @@ public sealed record PartitionSettings
         SegmentAge = Duration(SegmentMs),
         SegmentJitter = Duration(SegmentJitterMs),
         IndexIntervalBytes = IndexIntervalBytes,
+        IsCompacted = Compaction is not null,
         SyncMode = SyncsBeforeAck ? SyncMode.Durable : SyncMode.Memory,
     };
 

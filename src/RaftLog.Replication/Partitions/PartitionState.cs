@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using RaftLog.Primitives;
 using RaftLog.Records;
+using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
@@ -19,6 +20,7 @@ internal sealed class PartitionState : IReplicatedState
     private const byte SnapshotVersion = 1;
     private const byte SnapshotVersionWithSections = 2;
     private const byte TransactionsSection = 1;
+    private const byte CompactionSection = 2;
     private const int SectionHeadBytes = 1 + 4;
 
     private readonly Queue<(LogIndex Index, Offset Start)> _uncommittedStarts = new();
@@ -35,6 +37,8 @@ internal sealed class PartitionState : IReplicatedState
 
     internal PartitionTransactions Transactions { get; }
 
+    internal CompactionOrders Compaction { get; } = new();
+
     /// <summary>The first readable offset by committed trims; the log itself may start later or earlier.</summary>
     internal Offset LogStartOffset { get; private set; }
 
@@ -49,6 +53,9 @@ internal sealed class PartitionState : IReplicatedState
                 if (header.IsControl) Transactions.ReplayMarker(entry, payload);
                 else if (header.IsTransactional) Transactions.ReplayBatch(entry, header, stampedMs);
                 else Producers.Append(entry, header.ProducerId, header.ProducerEpoch, header.BaseSequence, stampedMs);
+                break;
+            case EntryKind.Command when CompactionOrder.IsOne(payload):
+                Transactions.SettleBefore(Compaction.Replay(entry.LastIndex, payload).End);
                 break;
             case EntryKind.Command:
                 var start = TrimCommand.Read(payload);
@@ -65,7 +72,7 @@ internal sealed class PartitionState : IReplicatedState
 
     /// <inheritdoc/>
     public bool ForgetsAll(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
-        kind == EntryKind.Command && TrimCommand.Read(payload) >= endOffset && endOffset > _appendedStart;
+        kind == EntryKind.Command && !CompactionOrder.IsOne(payload) && TrimCommand.Read(payload) >= endOffset && endOffset > _appendedStart;
 
     /// <summary>
     /// What a batch said of its producer goes with its records, and retention moves the log's start again that a lost trim had moved.
@@ -75,6 +82,7 @@ internal sealed class PartitionState : IReplicatedState
     /// <inheritdoc/>
     public void Committed(LogIndex index)
     {
+        Compaction.Committed(index);
         while (_uncommittedStarts.TryPeek(out var pending) && pending.Index <= index)
         {
             LogStartOffset = Offset.Max(LogStartOffset, pending.Start);
@@ -83,13 +91,13 @@ internal sealed class PartitionState : IReplicatedState
     }
 
     /// <inheritdoc/>
-    public long SnapshotBytes => Producers.SnapshotBytes + Transactions.Aborted.SnapshotBytes;
+    public long SnapshotBytes => Producers.SnapshotBytes + Transactions.Aborted.SnapshotBytes + Compaction.Last.Length;
 
     /// <inheritdoc/>
     public void WriteSnapshot(IBufferWriter<byte> output)
     {
         var span = output.GetSpan(9);
-        span[0] = Producers.HasTransactions ? SnapshotVersionWithSections : SnapshotVersion;
+        span[0] = Producers.HasTransactions || !Compaction.Last.IsEmpty ? SnapshotVersionWithSections : SnapshotVersion;
         BinaryPrimitives.WriteInt64LittleEndian(span[1..], _appendedStart.Value);
         output.Advance(9);
         Producers.WriteTo(output);
@@ -98,6 +106,10 @@ internal sealed class PartitionState : IReplicatedState
             BeginSection(output, TransactionsSection, Transactions.Aborted.SnapshotBytes);
             Transactions.Aborted.WriteTo(output);
         }
+
+        if (Compaction.Last.IsEmpty) return;
+        BeginSection(output, CompactionSection, Compaction.Last.Length);
+        output.Write(Compaction.Last.Span);
     }
 
     /// <inheritdoc/>
@@ -106,6 +118,7 @@ internal sealed class PartitionState : IReplicatedState
         Producers.Clear();
         _uncommittedStarts.Clear();
         Transactions.Clear();
+        Compaction.Clear();
         _appendedStart = default;
         if (snapshot.IsEmpty) return;
         if (snapshot.Length < 9 || snapshot[0] is not (SnapshotVersion or SnapshotVersionWithSections))
@@ -135,6 +148,7 @@ internal sealed class PartitionState : IReplicatedState
             if (length < 0 || length > sections.Length - SectionHeadBytes) throw new InvalidDataException("The partition's snapshot is shorter than its contents.");
             var section = sections.Slice(SectionHeadBytes, length);
             if (sections[0] == TransactionsSection) Transactions.Restore(lastIndex, section);
+            else if (sections[0] == CompactionSection) Compaction.Replay(lastIndex, section);
             else throw new InvalidDataException($"Section {sections[0]} of the partition's snapshot was written by another version of RaftLog.");
             sections = sections[(SectionHeadBytes + length)..];
         }

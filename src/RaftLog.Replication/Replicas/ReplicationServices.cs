@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Peers;
 using RaftLog.Storage.Log;
@@ -72,6 +73,9 @@ internal sealed class ReplicationServices
 
     /// <summary>Which brokers live, and who sleeps.</summary>
     internal required PeerWatch Watch { get; init; }
+
+    /// <summary>Who compacts logs.</summary>
+    internal required Cleaner Cleaner { get; init; }
 
     /// <summary>Who gets ticks.</summary>
     internal AwakeReplicas Awake { get; } = new();

@@ -1,0 +1,248 @@
+using RaftLog.Records;
+using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Tests.Brokers;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Tests.Compaction;
+
+/// <summary>Three replicas of a compacted partition, on a fake clock.</summary>
+public sealed class CompactedPartitionTests : IDisposable
+{
+    private const int DeleteRetentionMs = 3000;
+    private static readonly PartitionSettings Compacted = new()
+    {
+        DeletesOldSegments = false,
+        Compaction = new() { MaxLagMs = 200, DeleteRetentionMs = DeleteRetentionMs },
+    };
+
+    private readonly TestCluster _cluster = new(options: new() { CareInterval = TimeSpan.FromMilliseconds(100), Cleaner = new() { Interval = TimeSpan.Zero } });
+
+    private Partition Leader => _cluster.Leader()!.Partition();
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Fact]
+    public void An_idle_partition_keeps_the_latest_of_each_key_and_then_sleeps_for_good()
+    {
+        Open(Compacted);
+        Write("a=1 b=1 c=1");
+        Write("a=2");
+        Write("b=2 a=3");
+
+        AllComeToHold("2:c=1 4:b=2 5:a=3");
+        _cluster.RunUntil(() => _cluster.Nodes.All(node => node.Host!.SleepingCount == 1), 3000, "sleep");
+        _cluster.ForgetTraffic();
+        _cluster.Run(2 * DeleteRetentionMs);
+
+        Assert.Equal("node heartbeat", Assert.Single(_cluster.Traffic).Key);
+        Assert.Equal((0, 6), (Leader.Status.LogStartOffset.Value, Leader.Status.HighWatermark.Value));
+    }
+
+    [Fact]
+    public void A_tombstone_goes_after_its_time_unless_it_is_the_last_record()
+    {
+        Open(Compacted);
+        Write("a=1 b=1 c=1 a= b=");
+
+        AllComeToHold("2:c=1 3:a= 4:b=");
+
+        Assert.InRange(AllComeToHold("2:c=1 4:b=").TotalMilliseconds, DeleteRetentionMs - 100, DeleteRetentionMs + 1000);
+    }
+
+    [Fact]
+    public void A_tombstone_waits_for_a_replica_that_is_away()
+    {
+        Open(Compacted);
+        Write("a=1");
+        AllComeToHold("0:a=1");
+        _cluster[3].Kill();
+        Write("a= b=1");
+
+        _cluster.Run(3 * DeleteRetentionMs);
+        Assert.Equal("1:a= 2:b=1", Holds(_cluster[1]));
+        _cluster[3].Start();
+
+        AllComeToHold("2:b=1");
+    }
+
+    [Fact]
+    public void A_tombstone_waits_for_a_replica_whose_cleaner_is_paused()
+    {
+        Open(Compacted);
+        var cleaner = _cluster[3].Host!.Cleaner;
+        cleaner.Options = cleaner.Options with { IsPaused = true };
+        Write("a=1 a= b=1");
+
+        _cluster.Run(3 * DeleteRetentionMs);
+        Assert.Equal(("1:a= 2:b=1", "0:a=1 1:a= 2:b=1", 1), (Holds(_cluster[1]), Holds(_cluster[3]), cleaner.PendingCount));
+        cleaner.Options = cleaner.Options with { IsPaused = false };
+
+        AllComeToHold("2:b=1");
+    }
+
+    [Fact]
+    public void After_a_restart_nothing_is_done_twice_and_the_time_of_tombstones_runs_on()
+    {
+        Open(Compacted);
+        Write("a=1 a= b=1");
+        AllComeToHold("1:a= 2:b=1");
+        _cluster.Run(DeleteRetentionMs - 1000);
+
+        foreach (var node in _cluster.Nodes) node.Kill();
+        foreach (var node in _cluster.Nodes) node.Start();
+
+        Assert.All(_cluster.Nodes, node => Assert.Equal(3, node.Partition().CompactionProgress.End.Value));
+        Assert.InRange(AllComeToHold("2:b=1").TotalMilliseconds, 900, DeleteRetentionMs - 100);
+    }
+
+    [Fact]
+    public void An_open_transaction_holds_compaction_back_and_its_records_go_when_it_aborts()
+    {
+        Open(Compacted);
+        Write("a=1");
+        Write("a=2", Producer(0) with { IsTransactional = true });
+        Write("b=1 b=2");
+        _cluster.Run(2000);
+        Assert.Equal("0:a=1 1:a=2 2:b=1 3:b=2", Holds(_cluster[1]));
+
+        End(ControlRecordType.Abort);
+        AllComeToHold("0:a=1 3:b=2 4:marker");
+        Write("c=1", Producer(1) with { IsTransactional = true });
+        End(ControlRecordType.Commit);
+
+        AllComeToHold("0:a=1 3:b=2 5:c=1 6:marker");
+    }
+
+    [Fact]
+    public void A_replica_that_caught_up_through_a_compacted_log_recognises_every_retry()
+    {
+        Open(Compacted);
+        _cluster[3].Kill();
+        for (var sequence = 0; sequence < 8; sequence++) Write("a=1", Producer(sequence));
+        Write("a=2");
+        AllComeToHold("8:a=2");
+        _cluster[3].Start();
+        AllComeToHold("8:a=2");
+
+        _ = Leader.TransferLeadershipAsync(_cluster[3].Id);
+        _cluster.RunUntil(() => _cluster[3].Partition().Status.CanServe, 3000, "the handover");
+
+        for (var sequence = 3; sequence < 8; sequence++) Assert.Equal(sequence, Write("a=1", Producer(sequence)));
+        Assert.Equal(9, Write("a=3", Producer(8)));
+    }
+
+    [Fact]
+    public void Compaction_follows_the_policy_and_keeps_records_without_keys()
+    {
+        Open(new PartitionSettings());
+        Write("a=1 =x a=2 =");
+        _cluster.Run(1000);
+        Assert.Equal("0:a=1 1:=x 2:a=2 3:=", Holds(_cluster[1]));
+
+        Configure(Compacted);
+        AllComeToHold("1:=x 2:a=2 3:=");
+        Configure(new PartitionSettings());
+        Write("a=3");
+        _cluster.Run(2 * DeleteRetentionMs);
+
+        Assert.Equal("1:=x 2:a=2 3:= 4:a=3", Holds(_cluster[1]));
+    }
+
+    [Fact]
+    public void With_both_policies_the_latest_record_of_a_key_goes_when_it_is_too_old()
+    {
+        Open(Compacted with { DeletesOldSegments = true, RetentionMs = 5000 });
+        Write("a=1 a=2");
+        _cluster.Run(4000);
+        Write("b=1 b=2");
+        AllComeToHold("1:a=2 3:b=2");
+        _cluster.Run(1500);
+
+        _ = _cluster[1].Host!.EnforceRetentionAsync();
+        Write("b=3");
+
+        AllComeToHold("4:b=3");
+    }
+
+    [Fact]
+    public void Replicas_with_little_memory_or_a_throttle_come_to_the_same_bytes_later()
+    {
+        Open(Compacted with { SegmentBytes = 2048 });
+        _cluster[2].Host!.Cleaner.Options = new CleanerOptions { KeyMapBytes = 128 };
+        _cluster[3].Host!.Cleaner.Options = new CleanerOptions { BytesPerSecond = 4000 };
+        for (var i = 0; i < 60; i++) Write($"{i % 20}={i}");
+
+        var taken = AllComeToHold(string.Join(' ', Enumerable.Range(40, 20).Select(i => $"{i}:{i % 20}={i}")));
+
+        // 8 KB are read twice.
+        Assert.InRange(taken.TotalSeconds, 3, 8);
+    }
+
+    private static RecordBatchOptions Producer(int sequence) => new() { ProducerId = 7, ProducerEpoch = 0, BaseSequence = sequence };
+
+    private static string Holds(TestNode node) => string.Join(' ', BatchesOf(node).SelectMany(TextRecords.Of));
+
+    private static List<byte[]> BatchesOf(TestNode node)
+    {
+        var (log, batches) = (node.Partition().Replica.Store, new List<byte[]>());
+        for (var next = node.Partition().Status.LogStartOffset; next < log.EndOffset;)
+        {
+            using var lease = new BatchLease();
+            if (log.TryReadTail(next, log.EndOffset, 1 << 20, atLeastOne: true, lease) == LogReadStatus.NotInMemory) log.Read(next, log.EndOffset, 1 << 20, atLeastOne: true, lease);
+            Assert.NotEmpty(lease.Batches);
+            batches.AddRange(lease.Batches.Select(batch => batch.Span.ToArray()));
+            next = lease.EndOffset;
+        }
+
+        return batches;
+    }
+
+    private void Open(PartitionSettings settings)
+    {
+        _cluster.Open(settings: settings);
+        _cluster.RunUntil(() => _cluster[1].Partition().Status.CanServe, 3000, "a leader");
+    }
+
+    private void Configure(PartitionSettings settings)
+    {
+        foreach (var node in _cluster.Nodes) ReplicationHost.Configure(node.Partition(), settings);
+    }
+
+    private long Write(string text, RecordBatchOptions? options = null)
+    {
+        options ??= RecordBatchOptions.Plain;
+        var records = text.Split(' ');
+        var batch = new ProducedBatch
+        {
+            Payload = _cluster.Payloads.Copy(TextRecords.ToBatch(records, options, _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds())),
+            RecordSpan = records.Length,
+            ProducerId = options.ProducerId,
+            ProducerEpoch = options.ProducerEpoch,
+            BaseSequence = options.BaseSequence,
+            IsTransactional = options.IsTransactional,
+        };
+        return Append(answers => Leader.Produce(batch, AckLevel.Quorum, answers, 0));
+    }
+
+    private void End(ControlRecordType type) =>
+        Append(answers => Leader.AppendMarker(new(type, 7, 0, 0, _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds()), MarkerKind.KeepsEpoch, answers, 0));
+
+    private long Append(Action<Answers> append)
+    {
+        var answers = new Answers();
+        append(answers);
+        _cluster.RunUntil(() => answers.Has(0), 2000, "an answer");
+        Assert.Equal(ProduceStatus.Ok, answers[0].Status);
+        return answers[0].BaseOffset.Value;
+    }
+
+    /// <summary>Lets time pass until the replicas that are up hold these records, in the same bytes; returns how long that took.</summary>
+    private TimeSpan AllComeToHold(string records)
+    {
+        var up = _cluster.Nodes.Where(node => node.IsUp).ToList();
+        var taken = _cluster.RunUntil(() => up.TrueForAll(node => Holds(node) == records), 10_000, records);
+        Assert.All(up, node => Assert.Equal(BatchesOf(up[0]), BatchesOf(node)));
+        return taken;
+    }
+}

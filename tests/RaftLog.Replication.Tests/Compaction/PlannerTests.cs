@@ -1,0 +1,80 @@
+using RaftLog.Replication.Compaction;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Tests.Compaction;
+
+/// <summary>Five segments of the same size, the last one open: each holds 100 offsets and was written in a second, from 1,000 ms on.</summary>
+public sealed class PlannerTests
+{
+    private static readonly SegmentBoundary[] Segments =
+        [.. Enumerable.Range(0, 5).Select(i => new SegmentBoundary(new(i + 1), new(i * 100), 1000, 0, (i + 2) * 1000) { CreatedTimeMs = (i + 1) * 1000 })];
+
+    private static readonly CompactionSettings Settings = new() { DeleteRetentionMs = 1000 };
+
+    [Theory]
+    [InlineData(0, 1.0, 400L)]
+    [InlineData(200, 0.5, 400L)]
+    [InlineData(210, 0.5, null)]
+    [InlineData(300, 0.25, 400L)]
+    [InlineData(400, 0.0, null)]
+    public void Closed_segments_are_compacted_once_enough_of_them_is_new(long cleanEnd, double ratio, long? end) =>
+        Assert.Equal(end, Next(Settings with { MinDirtyRatio = ratio }, Done(cleanEnd), 6000)?.End.Value);
+
+    [Fact]
+    public void Nothing_is_compacted_beyond_the_last_stable_offset() => Assert.Equal(200, Next(Settings, Done(0), 6000, stable: 299)?.End.Value);
+
+    [Theory]
+    [InlineData(6000L, 200L)]
+    [InlineData(5999L, 100L)]
+    [InlineData(null, null)]
+    public void Young_records_are_safe(long? nowMs, long? end) => Assert.Equal(end, Next(Settings with { MinLagMs = 3000 }, Done(0), nowMs)?.End.Value);
+
+    [Theory]
+    [InlineData(6999, null)]
+    [InlineData(7000, 400L)]
+    public void Overdue_records_do_not_wait_for_the_ratio(long nowMs, long? end) =>
+        Assert.Equal(end, Next(Settings with { MaxLagMs = 3000 }, Done(300), nowMs)?.End.Value);
+
+    [Fact]
+    public void The_time_of_tombstones_runs_from_when_all_replicas_have_compacted()
+    {
+        Assert.Null(Next(Settings, Done(400), 9000, tombstone: 350, cleanedByAll: 0));
+        var marked = Next(Settings, Done(400), 10_000, tombstone: 350)!;
+
+        Assert.Equal(new CleanMark(new(400), 10_000), Assert.Single(marked.Marks));
+        Assert.Null(Next(Settings, marked, 10_999, tombstone: 350));
+        Assert.Null(Next(Settings, marked, nowMs: null, tombstone: 350));
+        Assert.Equal(400, Next(Settings, marked, 11_000, tombstone: 350)?.Horizon.Value);
+    }
+
+    [Fact]
+    public void The_last_record_outlasts_its_time_until_another_follows()
+    {
+        var marked = Done(400) with { Marks = [new(new(400), 0)] };
+
+        Assert.Null(Next(Settings, marked, 9000, stable: 400, tombstone: 399));
+        Assert.Equal(400, Next(Settings, marked, 9000, stable: 401, tombstone: 399)?.Horizon.Value);
+    }
+
+    [Fact]
+    public void Few_marks_make_no_tombstone_go_early_and_none_much_later()
+    {
+        var order = Done(1_000_000);
+        for (var nowMs = 1; nowMs < 5000; nowMs++)
+        {
+            var progress = new CompactionProgress(order.End, order.Horizon) { Expiring = (order.Horizon, order.End - 1) };
+            order = new CompactionPlanner(Settings, Segments, order.End, nowMs).Next(order, progress, cleanedByAll: new(nowMs))!;
+
+            Assert.InRange(order.Marks.Length, 1, CompactionPlanner.MarksMax);
+            Assert.InRange(order.Horizon.Value, nowMs - 1070, Math.Max(0, nowMs - 1000));
+        }
+    }
+
+    private static CompactionOrder Done(long end) => CompactionOrder.None with { End = new(end) };
+
+    private static CompactionOrder? Next(CompactionSettings settings, CompactionOrder last, long? nowMs, long stable = 500, long? tombstone = null, long cleanedByAll = 400)
+    {
+        var progress = new CompactionProgress(last.End, last.Horizon) { Expiring = tombstone is { } at ? (new(at), new(at)) : null };
+        return new CompactionPlanner(settings, Segments, new(stable), nowMs).Next(last, progress, new(cleanedByAll));
+    }
+}
