@@ -83,6 +83,18 @@ public static class BrokerConfigs
     /// <summary><c>listener.security.protocol.map</c></summary>
     public const string ListenerSecurityProtocolMap = "listener.security.protocol.map";
 
+    /// <summary><c>log.cleaner.backoff.ms</c></summary>
+    public const string LogCleanerBackoffMs = "log.cleaner.backoff.ms";
+
+    /// <summary><c>log.cleaner.dedupe.buffer.size</c></summary>
+    public const string LogCleanerDedupeBufferSize = "log.cleaner.dedupe.buffer.size";
+
+    /// <summary><c>log.cleaner.io.max.bytes.per.second</c></summary>
+    public const string LogCleanerIoMaxBytesPerSecond = "log.cleaner.io.max.bytes.per.second";
+
+    /// <summary><c>log.cleaner.threads</c></summary>
+    public const string LogCleanerThreads = "log.cleaner.threads";
+
     /// <summary><c>log.dir</c></summary>
     public const string LogDir = "log.dir";
 
@@ -175,7 +187,7 @@ public static class BrokerConfigs
     public static ConfigRegistry Registry { get; } =
         new([
             .. TopicDefaults(), .. CoarserUnits(), .. Identity(), .. Topics(), .. Limits(), .. Coordinators(), .. ConsumerGroups(), .. Replication(),
-            .. TuningConfigs.Definitions(),
+            .. Cleaner(), .. TuningConfigs.Definitions(),
         ]);
 
     /// <summary>The first broker synonym of every topic config that has one.</summary>
@@ -221,6 +233,14 @@ public static class BrokerConfigs
         Int(DefaultReplicationFactor, 1, "How many replicas a new topic gets when the request leaves it to the broker.", 1, short.MaxValue),
         Boolean("auto.leader.rebalance.enable", true, "Whether leadership moves back to preferred replicas by itself."),
         Long(LogRetentionCheckIntervalMs, 300_000, "How often segments that may go by age or size are looked for, in ms; at most once a second.", 1),
+    ];
+
+    private static ConfigDefinition[] Cleaner() =>
+    [
+        Long(LogCleanerBackoffMs, 15_000, "How often leaders look for something to compact, in ms; at most once a second.", 0).Dynamic(),
+        Long(LogCleanerDedupeBufferSize, 134_217_728, "The most memory that compaction takes for keys, in bytes; it counts as 1 MiB at least and 2 GiB at most.").Dynamic(),
+        Double(LogCleanerIoMaxBytesPerSecond, "1.7976931348623157E308", "Bytes per second that compaction reads and writes at most, together; 0 or less for no limit.").Dynamic(),
+        Int(LogCleanerThreads, 1, "0 pauses compaction on a broker. With any other number, it compacts one log at a time.", 0).Dynamic(),
     ];
 
     private static ConfigDefinition[] Limits() =>

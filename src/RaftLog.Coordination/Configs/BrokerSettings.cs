@@ -70,6 +70,18 @@ public sealed record BrokerSettings
     /// <summary><c>leader.replication.throttled.rate</c>; null when it is not set.</summary>
     public required long? LeaderReplicationThrottledRate { get; init; }
 
+    /// <summary><c>log.cleaner.backoff.ms</c></summary>
+    public required long LogCleanerBackoffMs { get; init; }
+
+    /// <summary><c>log.cleaner.dedupe.buffer.size</c></summary>
+    public required long LogCleanerDedupeBufferSize { get; init; }
+
+    /// <summary><c>log.cleaner.io.max.bytes.per.second</c></summary>
+    public required double LogCleanerIoMaxBytesPerSecond { get; init; }
+
+    /// <summary><c>log.cleaner.threads</c></summary>
+    public required int LogCleanerThreads { get; init; }
+
     /// <summary><c>log.retention.check.interval.ms</c></summary>
     public required long LogRetentionCheckIntervalMs { get; init; }
 
@@ -133,6 +145,10 @@ public sealed record BrokerSettings
             GroupMaxSize = Int(BrokerConfigs.GroupMaxSize),
             GroupMinSessionTimeoutMs = Int(BrokerConfigs.GroupMinSessionTimeoutMs),
             LeaderReplicationThrottledRate = Long(BrokerConfigs.LeaderReplicationThrottledRate) is < long.MaxValue and var rate ? rate : null,
+            LogCleanerBackoffMs = Long(BrokerConfigs.LogCleanerBackoffMs),
+            LogCleanerDedupeBufferSize = Long(BrokerConfigs.LogCleanerDedupeBufferSize),
+            LogCleanerIoMaxBytesPerSecond = double.Parse(value(BrokerConfigs.LogCleanerIoMaxBytesPerSecond), CultureInfo.InvariantCulture),
+            LogCleanerThreads = Int(BrokerConfigs.LogCleanerThreads),
             LogRetentionCheckIntervalMs = Long(BrokerConfigs.LogRetentionCheckIntervalMs),
             MaxConnections = Int(BrokerConfigs.MaxConnections),
             MaxConnectionsPerIp = Int(BrokerConfigs.MaxConnectionsPerIp),

@@ -38,12 +38,8 @@ internal static class TuningConfigs
 
     private static ConfigDefinition[] Cleaner() =>
     [
-        Long("log.cleaner.backoff.ms", 15_000, StoredOnly, 0),
-        Long("log.cleaner.dedupe.buffer.size", 134_217_728, StoredOnly),
         Double("log.cleaner.io.buffer.load.factor", "0.9", StoredOnly),
         Int("log.cleaner.io.buffer.size", 524_288, StoredOnly, 0),
-        Double("log.cleaner.io.max.bytes.per.second", "1.7976931348623157E308", StoredOnly),
-        Int("log.cleaner.threads", 1, StoredOnly, 0),
     ];
 
     private static ConfigDefinition[] Coordinators() =>

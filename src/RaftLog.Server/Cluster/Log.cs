@@ -14,8 +14,8 @@ internal static partial class Log
     [LoggerMessage(4302, LogLevel.Information, "Deleted topic {Topic} (partitions: {Partitions}, replicas: {Replicas}), asked for by {Who}")]
     internal static partial void TopicDeleted(ILogger logger, string topic, int partitions, int replicas, string who);
 
-    [LoggerMessage(4303, LogLevel.Warning, "Topic {Topic} asks for compaction (cleanup.policy=compact), which RaftLog does not do yet: {Instead}")]
-    internal static partial void NoCompaction(ILogger logger, string topic, string instead);
+    [LoggerMessage(4303, LogLevel.Warning, "Topic {Topic} asks for compaction (cleanup.policy=compact), which begins when all brokers run a release that has it. Until then, {Instead}")]
+    internal static partial void CompactionWaits(ILogger logger, string topic, string instead);
 
     [LoggerMessage(4304, LogLevel.Warning, "Topic {Topic} has {Replicas} replicas, and no other broker is there to hold its witnesses: a partition that loses {Half} of its replicas stops until one is back. The next broker that joins the cluster gets the witnesses")]
     internal static partial void NoWitness(ILogger logger, string topic, int replicas, int half);

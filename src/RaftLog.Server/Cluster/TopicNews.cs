@@ -26,7 +26,7 @@ internal sealed class TopicNews(ILogger logger, ConfigLookup configs)
         if (!after.TryGetTopic(name, out var topic)) return;
         Log.TopicCreated(logger, name, topic.Partitions.Length, topic.ReplicationFactor, askedBy);
         TellOfWitnesses(after, topic.Name, topic.Partitions);
-        if (IsToBeCompacted(after, topic)) TellOfCompaction(after, topic);
+        if (AwaitsCompaction(after, topic)) TellOfCompaction(after, topic);
     }
 
     /// <summary>A topic may have more partitions than before.</summary>
@@ -46,13 +46,13 @@ internal sealed class TopicNews(ILogger logger, ConfigLookup configs)
     /// <summary>A topic's configs may have changed.</summary>
     internal void Altered(MetadataImage before, MetadataImage after, string name)
     {
-        if (!after.TryGetTopic(name, out var topic) || !IsToBeCompacted(after, topic)) return;
-        if (!before.TryGetTopic(topic.Id, out var old) || !IsToBeCompacted(before, old)) TellOfCompaction(after, topic);
+        if (!after.TryGetTopic(name, out var topic) || !AwaitsCompaction(after, topic)) return;
+        if (!before.TryGetTopic(topic.Id, out var old) || !AwaitsCompaction(before, old)) TellOfCompaction(after, topic);
     }
 
-    /// <summary>Coordinators' topics are kept small by their coordinators (docs/groups.md).</summary>
-    private bool IsToBeCompacted(MetadataImage image, TopicImage topic) =>
-        !topic.IsInternal && configs.TopicSettings(image, topic).CleanupPolicy.HasFlag(CleanupPolicy.Compact);
+    /// <summary>Some broker could not read a compacted log. Until it can, coordinators keep their topics small themselves (docs/groups.md).</summary>
+    private bool AwaitsCompaction(MetadataImage image, TopicImage topic) =>
+        image.FormatLevel < ClusterFeatures.CompactionLevel && !topic.IsInternal && configs.TopicSettings(image, topic).CleanupPolicy.HasFlag(CleanupPolicy.Compact);
 
     /// <summary>Partitions that were created without the witness that they need (ADR 0012). Below its format level none is expected.</summary>
     private void TellOfWitnesses(MetadataImage image, string topic, IEnumerable<PartitionImage> created)
@@ -61,10 +61,10 @@ internal sealed class TopicNews(ILogger logger, ConfigLookup configs)
         Log.NoWitness(logger, topic, partition.Replicas.Length, partition.Replicas.Length / 2);
     }
 
-    private void TellOfCompaction(MetadataImage image, TopicImage topic) => Log.NoCompaction(
+    private void TellOfCompaction(MetadataImage image, TopicImage topic) => Log.CompactionWaits(
         logger,
         topic.Name,
         configs.TopicSettings(image, topic).DropsSegmentsByRetention
             ? "old records are deleted by retention.ms and retention.bytes, also the latest of a key"
-            : "every record is kept, and the topic grows until records or the topic are deleted");
+            : "every record is kept");
 }

@@ -59,7 +59,7 @@ internal sealed class BrokerNode
             Loggers = loggers,
             Checkpoints = storage.Checkpoints,
             Checkpoint = storage.Checkpoint,
-            Observer = new ReplicationObserver(metrics.Raft),
+            Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction),
             Options = new ReplicationOptions
             {
                 ElectionTimeout = options.Cluster.ElectionTimeout,
@@ -67,6 +67,7 @@ internal sealed class BrokerNode
                 FreeDiskBytesMin = options.Storage.MinFreeDisk,
             },
         });
+        metrics.Compaction.Watch(Host.Cleaner);
         Peers = _network is null ? null : new PeerBook(Identity.Node, options.Cluster, _network, Host);
         _formation = new ClusterFormation(directory, options.Cluster, PeerCalls, time, Logger, static () => KafkaUuid.NewTypeable().ToKafkaString());
         _formation.Register(Calls);

@@ -12,6 +12,7 @@ public sealed class KafkaConfigRules : IKafkaConfigRules
     private static readonly string[] Others =
     [
         BrokerConfigs.NumPartitions, BrokerConfigs.DefaultReplicationFactor, BrokerConfigs.LogRetentionCheckIntervalMs, BrokerConfigs.ProducerIdExpirationMs,
+        BrokerConfigs.LogCleanerBackoffMs, BrokerConfigs.LogCleanerDedupeBufferSize, BrokerConfigs.LogCleanerIoMaxBytesPerSecond, BrokerConfigs.LogCleanerThreads,
     ];
 
     /// <inheritdoc/>

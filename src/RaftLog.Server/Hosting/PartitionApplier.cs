@@ -394,7 +394,7 @@ internal sealed class PartitionApplier
             topic.GroupOf(partition.Index),
             new TopicPartition(topic.Name, partition.Index),
             [.. partition.FirstVoters.Select(v => new Member(v.Node, v.NodeUuid))],
-            PartitionSettingsOf(_configs.TopicSettings(image, topic)),
+            PartitionSettingsOf(_configs.TopicSettings(image, topic), image.FormatLevel),
             partition.State.IsReported ? new RaftConfiguration { Voters = MembersOf(partition.State.Voters), Learners = MembersOf(partition.State.Learners) } : null,
             partition.State.ConfigurationIndex);
     }
@@ -434,6 +434,7 @@ internal sealed class PartitionApplier
 
     private static bool ConfigsDiffer(MetadataImage before, MetadataImage image) =>
         !ReferenceEquals(before.TopicsById, image.TopicsById)
+        || before.FormatLevel != image.FormatLevel
         || !ReferenceEquals(before.BrokerConfigs, image.BrokerConfigs)
         || !ReferenceEquals(before.DefaultBrokerConfigs, image.DefaultBrokerConfigs);
 
@@ -443,6 +444,7 @@ internal sealed class PartitionApplier
         _host.LimitCatchUp(broker.LeaderReplicationThrottledRate);
         _host.ExpireProducersAfter(TimeSpan.FromMilliseconds(broker.ProducerIdExpirationMs));
         _host.RetentionInterval = TimeSpan.FromMilliseconds(Math.Min(broker.LogRetentionCheckIntervalMs, int.MaxValue));
+        _host.Cleaner.Options = CompactionConfigs.OfBroker(broker);
     }
 
     private void ConfigurePartitions(MetadataImage image)
@@ -450,17 +452,18 @@ internal sealed class PartitionApplier
         foreach (var partition in _host.Partitions)
         {
             if (!image.TryGetTopic(partition.Id.TopicId, out var topic)) continue;
-            var settings = PartitionSettingsOf(_configs.TopicSettings(image, topic));
+            var settings = PartitionSettingsOf(_configs.TopicSettings(image, topic), image.FormatLevel);
             if (settings != partition.Settings) ReplicationHost.Configure(partition, settings);
         }
     }
 
-    private static PartitionSettings PartitionSettingsOf(TopicSettings topic) => new()
+    private static PartitionSettings PartitionSettingsOf(TopicSettings topic, int formatLevel) => new()
     {
         MinInSyncReplicas = topic.MinInsyncReplicas,
         RetentionMs = topic.RetentionMs,
         RetentionBytes = topic.RetentionBytes,
         DeletesOldSegments = topic.DropsSegmentsByRetention,
+        Compaction = CompactionConfigs.OfTopic(topic, formatLevel),
         SegmentBytes = topic.SegmentBytes,
         SegmentMs = topic.SegmentMs,
         SegmentJitterMs = topic.SegmentJitterMs,

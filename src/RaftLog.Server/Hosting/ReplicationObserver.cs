@@ -1,11 +1,12 @@
 using RaftLog.Primitives;
 using RaftLog.Replication;
+using RaftLog.Replication.Compaction;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>Feeds the metrics of elections and commits.</summary>
-internal sealed class ReplicationObserver(RaftMetrics metrics) : IReplicationObserver
+/// <summary>Feeds the metrics of elections, commits and compaction.</summary>
+internal sealed class ReplicationObserver(RaftMetrics metrics, CompactionMetrics compaction) : IReplicationObserver
 {
     /// <inheritdoc/>
     public void LeaderChanged(RaftGroupId group, NodeId leader, Term term) => metrics.LeaderChanged();
@@ -21,4 +22,10 @@ internal sealed class ReplicationObserver(RaftMetrics metrics) : IReplicationObs
 
     /// <inheritdoc/>
     public void SnapshotReceived() => metrics.SnapshotReceived();
+
+    /// <inheritdoc/>
+    public void Compacted(in CompactionReport report) => compaction.Completed(report);
+
+    /// <inheritdoc/>
+    public void CompactionFailed() => compaction.Failed();
 }

@@ -35,6 +35,7 @@ public sealed class BrokerMetrics
         Audit = new AuditMetrics(factory);
         Topics = new TopicMetrics(factory);
         Storage = new StorageMetrics(factory);
+        Compaction = new CompactionMetrics(factory, Registry);
         Raft = new RaftMetrics(factory);
         Groups = new GroupMetrics(factory, Registry, options.PerPartition);
         Transactions = new TransactionMetrics(factory, Registry);
@@ -73,6 +74,9 @@ public sealed class BrokerMetrics
 
     /// <summary>Appends and flushes.</summary>
     public StorageMetrics Storage { get; }
+
+    /// <summary>The cleaner's work.</summary>
+    public CompactionMetrics Compaction { get; }
 
     /// <summary>Elections and commits.</summary>
     public RaftMetrics Raft { get; }

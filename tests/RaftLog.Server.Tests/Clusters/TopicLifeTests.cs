@@ -1,3 +1,4 @@
+using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -60,9 +61,9 @@ public sealed class TopicLifeTests
     }
 
     [Fact]
-    public async Task A_topic_that_asks_for_compaction_is_told_once_what_happens_instead()
+    public async Task Below_its_format_level_a_topic_that_asks_for_compaction_is_told_once_what_happens_instead()
     {
-        await using var cluster = await TestCluster.FormedAsync(1);
+        await using var cluster = await TestCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
 
         await client.CreateTopicAsync("plain");

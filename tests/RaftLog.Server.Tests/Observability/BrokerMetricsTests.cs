@@ -36,6 +36,7 @@ public class BrokerMetricsTests
             "raftlog_raft_follower_lag_entries", "raftlog_raft_snapshot_sent_total", "raftlog_raft_snapshot_received_total",
             "raftlog_partitions_moving", "raftlog_peer_messages_dropped_total",
             "raftlog_storage_append_duration_seconds", "raftlog_storage_fsync_duration_seconds", "raftlog_storage_fsyncs_total", "raftlog_storage_segments",
+            "raftlog_compaction_runs_total", "raftlog_compaction_reclaimed_bytes_total", "raftlog_compaction_failures_total", "raftlog_compaction_pending_partitions",
             "process_cpu_seconds_total", "process_open_handles", "dotnet_collection_count_total", "dotnet_gc_heap_total_allocated_bytes_total",
         ];
         foreach (var name in promised)

@@ -1,0 +1,50 @@
+using Prometheus;
+using RaftLog.Replication.Compaction;
+
+namespace RaftLog.Server.Observability;
+
+/// <summary>What the cleaner has done, and what it has still to do.</summary>
+public sealed class CompactionMetrics
+{
+    private readonly Counter _runs;
+    private readonly Counter _failures;
+    private readonly Counter _seconds;
+    private readonly Counter _read;
+    private readonly Counter _written;
+    private readonly Counter _reclaimed;
+    private readonly Counter _removed;
+    private readonly Gauge _keyMap;
+    private volatile Cleaner? _cleaner;
+
+    internal CompactionMetrics(MetricFactory factory, CollectorRegistry registry)
+    {
+        _runs = factory.CreateCounter("raftlog_compaction_runs_total", "Passes of compaction over a log that were completed.");
+        _failures = factory.CreateCounter("raftlog_compaction_failures_total", "Passes that were given up, for a full disk or a damaged log.");
+        _seconds = factory.CreateCounter("raftlog_compaction_seconds_total", "Time that completed passes took. At a rate near 1, the cleaner is always at work.");
+        _read = factory.CreateCounter("raftlog_compaction_read_bytes_total", "Bytes that completed passes read.");
+        _written = factory.CreateCounter("raftlog_compaction_written_bytes_total", "Bytes that completed passes wrote.");
+        _reclaimed = factory.CreateCounter("raftlog_compaction_reclaimed_bytes_total", "Bytes of batches that completed passes removed.");
+        _removed = factory.CreateCounter("raftlog_compaction_removed_records_total", "Records and markers that completed passes removed.");
+        _keyMap = factory.CreateGauge("raftlog_compaction_key_map_bytes", "Memory that the last pass had for keys; at most log.cleaner.dedupe.buffer.size.");
+        var pending = factory.CreateGauge("raftlog_compaction_pending_partitions", "Replicas here that have not yet compacted as far as their leader ordered.");
+        registry.AddBeforeCollectCallback(() => pending.Set(_cleaner?.PendingCount ?? 0));
+    }
+
+    /// <summary>Says whom to ask at each scrape.</summary>
+    internal void Watch(Cleaner cleaner) => _cleaner = cleaner;
+
+    internal void Completed(in CompactionReport report)
+    {
+        _seconds.Inc(report.Duration.TotalSeconds);
+        _read.Inc(report.BytesRead);
+        _written.Inc(report.BytesWritten);
+
+        // A batch that is compressed again may grow.
+        _reclaimed.Inc(Math.Max(0, report.BytesRemoved));
+        _removed.Inc(report.RecordsRemoved);
+        _keyMap.Set(report.KeyMapBytes);
+        _runs.Inc();
+    }
+
+    internal void Failed() => _failures.Inc();
+}
