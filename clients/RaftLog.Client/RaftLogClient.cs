@@ -86,7 +86,7 @@ public sealed class RaftLogClient : IAsyncDisposable
         options.Check();
         var keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer));
         var values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer));
-        var limits = new FetchLimits(options.FetchWaitMax, options.FetchBytesMax, options.PartitionBytesMax);
+        var limits = new FetchLimits(options.FetchWaitMax, options.FetchBytesMax, options.PartitionBytesMax, options.Isolation);
         var reader = new Reader<TKey, TValue>(this, topic, limits, keys, values);
         Adopt(reader);
         return reader;

@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace RaftLog.Client;
 
-/// <summary>Records of one partition, in order and without a gap. All of it is the program's to keep.</summary>
+/// <summary>Records of one partition, in order and with none left out. Their offsets have gaps where there were transactions or compaction. All of it is the program's to keep.</summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<TKey, TValue>>

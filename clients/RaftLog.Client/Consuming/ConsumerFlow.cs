@@ -147,7 +147,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         var moved = partitions.Where(p => p.Id.Topic == topic).ToDictionary(static p => p.Id.Partition);
         if (moved.Count == 0) return;
-        var offsets = await OffsetLookup.FindAsync(_client, topic, position, ct, [.. moved.Keys]).ConfigureAwait(false);
+        var offsets = await OffsetLookup.FindAsync(_client, topic, position, ct, [.. moved.Keys], _settings.Limits.Isolation).ConfigureAwait(false);
         foreach (var (partition, offset) in offsets)
         {
             if (moved.TryGetValue(partition, out var owned)) owned.MoveTo(offset);
@@ -304,7 +304,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         GroupPartition[] added = [.. target.Partitions.Where(p => !_owned.ContainsKey(p.Name))];
         if (added.Length > 0)
         {
-            var started = await _offsets.StartAsync(added, _settings.StartAt, ct).ConfigureAwait(false);
+            var started = await _offsets.StartAsync(added, _settings.StartAt, _settings.Limits.Isolation, ct).ConfigureAwait(false);
             _owned = _owned.Values.Concat(started).ToDictionary(static p => p.Id.Name);
         }
 

@@ -39,4 +39,7 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(110, LogLevel.Warning, "Group {Group}: topic {Topic} does not exist. It is read when it does")]
     internal static partial void NoTopic(ILogger logger, string group, string topic);
+
+    [LoggerMessage(111, LogLevel.Warning, "Group {Group}: this consumer waits for an open transaction that has offsets of its partitions. If the producer is gone, that lasts until the transaction's time is over")]
+    internal static partial void WaitsForTransaction(ILogger logger, string group);
 }

@@ -59,6 +59,9 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// <summary>Called after partitions went to others because the group did not hear from this consumer. Nothing can be committed any more.</summary>
     public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsLost { get; set; }
 
+    /// <summary>Which records of transactions are read. By default those that are committed.</summary>
+    public Isolation Isolation { get; set; }
+
     /// <summary>How long a broker waits for new records before it answers without any. By default 500 milliseconds.</summary>
     public TimeSpan FetchWaitMax { get; set; } = TimeSpan.FromMilliseconds(500);
 
@@ -82,6 +85,7 @@ public sealed record ConsumerOptions<TKey, TValue>
         if (!Enum.IsDefined(AckMode)) throw new ArgumentOutOfRangeException(nameof(AckMode), AckMode, "There is no such mode.");
         ArgumentNullException.ThrowIfNull(StartAt);
         if (StartAt.Offsets is not null) throw new ArgumentException("StartAt is for partitions that nothing is known of. To start at offsets, call SeekAsync in OnPartitionsAssigned.", nameof(StartAt));
+        if (!Enum.IsDefined(Isolation)) throw new ArgumentOutOfRangeException(nameof(Isolation), Isolation, "There is no such isolation.");
         ArgumentOutOfRangeException.ThrowIfLessThan(FetchBytesMax, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(PartitionBytesMax, 1);
         RaftLogClientOptions.CheckPositive(FetchWaitMax, nameof(FetchWaitMax));
@@ -91,7 +95,7 @@ public sealed record ConsumerOptions<TKey, TValue>
         {
             Group = AlterGroup(new GroupSettings(GroupId, [.. Topics.Distinct(StringComparer.Ordinal)], InstanceId, ProcessingTimeMax)),
             Partitions = Partitions is null ? null : [.. Partitions.Distinct()],
-            Limits = new FetchLimits(FetchWaitMax, FetchBytesMax, PartitionBytesMax),
+            Limits = new FetchLimits(FetchWaitMax, FetchBytesMax, PartitionBytesMax, Isolation),
             AckMode = AckMode,
             StartAt = StartAt,
             CommitInterval = CommitInterval,

@@ -7,6 +7,7 @@ namespace RaftLog.Client.Consuming;
 /// <summary>Stores and finds how far a group is. One commit at a time, so that an older one never comes last. Thread-safe.</summary>
 internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings, Coordinator coordinator, IMembership membership) : IDisposable
 {
+    private const short FirstStableVersion = 7;
     private const string SharedGroupRemedy =
         "Others share topics as this group, and only they may commit. Give a consumer that chose its partitions a GroupId of its own.";
 
@@ -15,7 +16,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
 
     /// <summary>Where to start: behind what the group has committed, or at a position where it has nothing.</summary>
     /// <exception cref="RaftLogException">The coordinator or a leader did not say for as long as a call is tried.</exception>
-    internal async Task<List<OwnedPartition>> StartAsync(IReadOnlyCollection<GroupPartition> partitions, Position startAt, CancellationToken ct)
+    internal async Task<List<OwnedPartition>> StartAsync(IReadOnlyCollection<GroupPartition> partitions, Position startAt, Isolation isolation, CancellationToken ct)
     {
         var committed = await FetchAsync(partitions, ct).ConfigureAwait(false);
         var started = new List<OwnedPartition>(partitions.Count);
@@ -24,7 +25,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             // Who leads them is asked soon, and only topics that somebody has looked up have leaders.
             await client.Metadata.GetTopicAsync(topic.Key, mayCreate: false, ct).ConfigureAwait(false);
             var isNew = topic.Where(p => committed.GetValueOrDefault(p.Name, -1) < 0).Select(static p => p.Partition).ToList();
-            var starts = isNew.Count == 0 ? [] : await OffsetLookup.FindAsync(client, topic.Key, startAt, ct, isNew).ConfigureAwait(false);
+            var starts = isNew.Count == 0 ? [] : await OffsetLookup.FindAsync(client, topic.Key, startAt, ct, isNew, isolation).ConfigureAwait(false);
             foreach (var partition in topic)
             {
                 var known = committed.GetValueOrDefault(partition.Name, -1);
@@ -119,7 +120,26 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         }
     }
 
-    private async Task<Dictionary<TopicPartition, long>> FetchAsync(IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct)
+    /// <summary>What the group has committed. Waits for transactions that have offsets of these partitions: their records would be worked on twice (KIP-447).</summary>
+    /// <exception cref="RaftLogException">The coordinator did not say for as long as a call is tried.</exception>
+    internal async Task<Dictionary<TopicPartition, long>> FetchAsync(IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct)
+    {
+        while (true)
+        {
+            try
+            {
+                return await FetchStableAsync(partitions, ct).ConfigureAwait(false);
+            }
+            catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnstableOffsetCommit)
+            {
+                // A transaction may have more time than a call, and ends by itself.
+                ConsumerLog.WaitsForTransaction(_log, settings.GroupId);
+                await Task.Delay(client.Options.RetryBackoff, client.Options.TimeProvider, ct).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<Dictionary<TopicPartition, long>> FetchStableAsync(IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct)
     {
         var request = new OffsetFetchRequest
         {
@@ -136,6 +156,8 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             Problem problem;
             try
             {
+                var connection = await coordinator.ConnectAsync(client.Calls, client.Options.RequestTimeout, patience, ct).ConfigureAwait(false);
+                request.RequireStable = connection.Versions.TryChoose(ApiKey.OffsetFetch, out var version, out _) && version >= FirstStableVersion;
                 using var answer = await coordinator.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(client.Calls, request, client.Options.RequestTimeout, ct, patience).ConfigureAwait(false);
                 var rows = answer.Body.Topics.SelectMany(static t => t.Partitions, static (t, p) => (Partition: new TopicPartition(t.Name, p.PartitionIndex), Row: p)).ToList();
                 var code = answer.Body.ErrorCode != ErrorCode.None

@@ -117,7 +117,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     private async Task<Answer<FetchResponse>> FetchAsync(BrokerAddress leader, Part[] parts, CancellationToken ct)
     {
         var limits = settings.Limits;
-        var request = new FetchRequest { MaxWaitMs = (int)limits.WaitMax.TotalMilliseconds, MinBytes = 1, MaxBytes = limits.BytesMax, SessionEpoch = -1 };
+        var request = limits.NewRequest();
         foreach (var topic in parts.GroupBy(static p => p.Passage.Partition.Id.Topic))
         {
             var row = new FetchRequest.FetchTopic { Topic = topic.Key };
@@ -154,7 +154,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
                 if (!TryFind(fetch.Cursors, topic.Topic, row.PartitionIndex, ref hint, out var part)) continue;
                 if (part.Passage.IsOver || !ReferenceEquals(part.Passage.Cursor, part.Cursor)) continue;
                 var problem = row.ErrorCode == ErrorCode.None
-                    ? Take(part, row.Records.Bytes, fetch.Leader)
+                    ? Take(part, row, fetch.Leader)
                     : new Problem(row.ErrorCode, fetch.Leader.ToString(), $"{part.Passage.Partition.Id.Name} at offset {part.Cursor.Next}: {row.ErrorCode.DefaultMessage()}");
                 if (problem is null) _worksElsewhere = true;
                 else if (problem.Code != ErrorCode.OffsetOutOfRange || !await TryMoveAsync(part, reader).ConfigureAwait(false)) Block(part.Passage, problem, ct);
@@ -164,10 +164,10 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         if (_blocked.Count == 0) _patience = null;
     }
 
-    private Problem? Take(in Part part, ReadOnlyMemory<byte> records, BrokerAddress leader)
+    private Problem? Take(in Part part, FetchResponse.PartitionData answer, BrokerAddress leader)
     {
         _batches.Clear();
-        var problem = part.Cursor.Take(records, _batches, leader);
+        var problem = part.Cursor.Take(answer, _batches, leader);
         foreach (var batch in _batches) _ready.Enqueue(new ReadyBatch(part.Passage, part.Cursor, batch));
         return problem;
     }
@@ -201,7 +201,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         if (at >= start)
         {
             if (at <= await FindAsync(Position.End).ConfigureAwait(false)) return false;
-            start = await FindAsync(settings.StartAt).ConfigureAwait(false);
+            start = await FindAsync(settings.StartAt, settings.Limits.Isolation).ConfigureAwait(false);
         }
 
         // The program may have moved the consumer meanwhile.
@@ -210,8 +210,8 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         partition.MoveTo(start);
         return true;
 
-        async Task<long> FindAsync(Position position) =>
-            (await OffsetLookup.FindAsync(client, partition.Id.Topic, position, ct, [partition.Id.Partition]).ConfigureAwait(false))[partition.Id.Partition];
+        async Task<long> FindAsync(Position position, Isolation isolation = Isolation.ReadUncommitted) =>
+            (await OffsetLookup.FindAsync(client, partition.Id.Topic, position, ct, [partition.Id.Partition], isolation).ConfigureAwait(false))[partition.Id.Partition];
     }
 
     /// <summary>Leaves a partition alone until the metadata is renewed.</summary>

@@ -9,7 +9,7 @@ internal static class OffsetLookup
     /// <summary>The offset that a position has in each partition of a topic, or in some of them.</summary>
     /// <exception cref="RaftLogException">There is no such topic, or a partition had no leader for as long as a call is tried.</exception>
     internal static async Task<Dictionary<int, long>> FindAsync(
-        RaftLogClient client, string topic, Position position, CancellationToken ct, List<int>? partitions = null)
+        RaftLogClient client, string topic, Position position, CancellationToken ct, List<int>? partitions = null, Isolation isolation = Isolation.ReadUncommitted)
     {
         var view = await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
         var wanted = partitions ?? [.. Enumerable.Range(0, view.Partitions.Length)];
@@ -19,17 +19,17 @@ internal static class OffsetLookup
             var all = new Dictionary<int, long>(position.Offsets);
             List<int> rest = position.Others is null ? [] : [.. wanted.Where(p => !all.ContainsKey(p))];
             if (rest.Count == 0) return all;
-            foreach (var (partition, offset) in await FindAsync(client, topic, position.Others!, ct, rest).ConfigureAwait(false)) // there is a rest
+            foreach (var (partition, offset) in await FindAsync(client, topic, position.Others!, ct, rest, isolation).ConfigureAwait(false)) // there is a rest
                 all.TryAdd(partition, offset);
             return all;
         }
 
-        var found = await AskAsync(client, topic, wanted, position.Timestamp, ct).ConfigureAwait(false);
+        var found = await AskAsync(client, topic, wanted, position.Timestamp, isolation, ct).ConfigureAwait(false);
 
         // No record is as late as that.
         var missing = found.Where(static f => f.Value < 0).Select(static f => f.Key).ToList();
         if (missing.Count == 0) return found;
-        foreach (var (partition, end) in await AskAsync(client, topic, missing, Position.End.Timestamp, ct).ConfigureAwait(false)) found[partition] = end;
+        foreach (var (partition, end) in await AskAsync(client, topic, missing, Position.End.Timestamp, isolation, ct).ConfigureAwait(false)) found[partition] = end;
         return found;
     }
 
@@ -40,7 +40,8 @@ internal static class OffsetLookup
         throw new Patience($"Reading topic {topic.Name}", client.Options.CallTimeout, client.Options).Failure(problem);
     }
 
-    private static Task<Dictionary<int, long>> AskAsync(RaftLogClient client, string topic, List<int> partitions, long timestamp, CancellationToken ct)
+    private static Task<Dictionary<int, long>> AskAsync(
+        RaftLogClient client, string topic, List<int> partitions, long timestamp, Isolation isolation, CancellationToken ct)
     {
         return client.Leaders.AskEachAsync($"Looking up offsets of topic {topic}", topic, partitions, AskLeaderAsync, ct);
 
@@ -50,6 +51,7 @@ internal static class OffsetLookup
             foreach (var partition in asked)
                 row.Partitions.Add(new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition.Partition, Timestamp = timestamp });
             var request = new ListOffsetsRequest { ReplicaId = -1, TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout), Topics = [row] };
+            request.IsolationLevel = isolation.Level();
             using var answer = await client.Leaders
                 .AskAsync<ListOffsetsRequest, ListOffsetsResponse>(leader, asked, request, TimeSpan.Zero, ct, patience).ConfigureAwait(false);
             Problem? problem = null;

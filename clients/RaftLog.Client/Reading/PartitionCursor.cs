@@ -22,8 +22,11 @@ internal sealed class PartitionCursor(int partition, long next, long end)
 
     /// <summary>Takes batches out of what a leader sent, and moves behind them.</summary>
     /// <returns>Null, or the problem that stopped it.</returns>
-    internal Problem? Take(ReadOnlyMemory<byte> records, List<FetchedBatch> batches, BrokerAddress leader)
+    internal Problem? Take(FetchResponse.PartitionData answer, List<FetchedBatch> batches, BrokerAddress leader)
     {
+        var records = answer.Records.Bytes;
+        var aborted = answer.AbortedTransactions is { Count: > 0 } transactions ? new AbortedBatches(transactions) : null;
+
         // The last batch may be cut off.
         while (!IsAtEnd && RecordBatch.ReadFrame(records.Span, out var length) == OperationStatus.Done)
         {
@@ -32,8 +35,11 @@ internal sealed class PartitionCursor(int partition, long next, long end)
             if (!RecordBatch.HasValidCrc(batch.Span))
                 return new Problem(ErrorCode.CorruptMessage, leader.ToString(), $"The batch of partition {partition} at offset {Next} does not match its checksum.");
             var header = new RecordBatchHeader(batch.Span);
+            var isAborted = aborted is not null && aborted.Includes(batch.Span);
             if (header.LastOffset.Value < Next) continue;
-            if (!header.IsControl) batches.Add(new FetchedBatch(partition, Next, end, batch));
+
+            // Compaction leaves a batch its last offset, even when it takes all of its records.
+            if (!header.IsControl && !isAborted && header.RecordsCount != 0) batches.Add(new FetchedBatch(partition, Next, end, batch));
             Next = header.LastOffset.Value + 1;
         }
 

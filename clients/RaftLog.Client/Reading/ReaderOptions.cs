@@ -11,6 +11,9 @@ public sealed record ReaderOptions<TKey, TValue>
     /// <summary>Reads the values; null for the default format of <typeparamref name="TValue"/>.</summary>
     public IDeserializer<TValue>? ValueDeserializer { get; set; }
 
+    /// <summary>Which records of transactions are read. By default those that are committed.</summary>
+    public Isolation Isolation { get; set; }
+
     /// <summary>How long a broker waits for new records before it answers without any. By default 500 milliseconds.</summary>
     public TimeSpan FetchWaitMax { get; set; } = TimeSpan.FromMilliseconds(500);
 
@@ -23,6 +26,7 @@ public sealed record ReaderOptions<TKey, TValue>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     internal void Check()
     {
+        if (!Enum.IsDefined(Isolation)) throw new ArgumentOutOfRangeException(nameof(Isolation), Isolation, "There is no such isolation.");
         ArgumentOutOfRangeException.ThrowIfLessThan(FetchBytesMax, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(PartitionBytesMax, 1);
         RaftLogClientOptions.CheckPositive(FetchWaitMax, nameof(FetchWaitMax));

@@ -22,8 +22,8 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     /// <exception cref="RaftLogException">Nothing could be read for as long as a call is tried, or a partition not at all.</exception>
     internal async IAsyncEnumerable<FetchedBatch> ReadAsync(Position from, Position? until, [EnumeratorCancellation] CancellationToken ct)
     {
-        var ends = until is null ? null : await OffsetLookup.FindAsync(client, topic, until, ct).ConfigureAwait(false);
-        var starts = await OffsetLookup.FindAsync(client, topic, from, ct).ConfigureAwait(false);
+        var ends = until is null ? null : await OffsetLookup.FindAsync(client, topic, until, ct, isolation: limits.Isolation).ConfigureAwait(false);
+        var starts = await OffsetLookup.FindAsync(client, topic, from, ct, isolation: limits.Isolation).ConfigureAwait(false);
         _cursors = [.. starts.Select(s => new PartitionCursor(s.Key, s.Value, ends is null ? long.MaxValue : ends.GetValueOrDefault(s.Key)))];
         _from = from;
         if (ends is not null) await CheckStartsAsync(ends, ct).ConfigureAwait(false);
@@ -151,8 +151,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
             { Partition = cursor.Partition, FetchOffset = cursor.Next, PartitionMaxBytes = limits.PartitionBytesMax });
         }
 
-        // Without a session (KIP-227): it pays off with many partitions that are silent.
-        var request = new FetchRequest { MaxWaitMs = (int)limits.WaitMax.TotalMilliseconds, MinBytes = 1, MaxBytes = limits.BytesMax, SessionEpoch = -1 };
+        var request = limits.NewRequest();
         request.Topics.Add(row);
         TopicPartition[] partitions = [.. cursors.Select(c => new TopicPartition(topic, c.Partition))];
         return await _leaders.AskAsync<FetchRequest, FetchResponse>(leader, partitions, request, limits.WaitMax, ct).ConfigureAwait(false);
@@ -169,7 +168,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
             foreach (var partition in row.Partitions)
             {
                 if (Find(fetch.Cursors, partition.PartitionIndex) is not { } cursor) continue;
-                if (partition.ErrorCode == ErrorCode.None) problem = cursor.Take(partition.Records.Bytes, _batches, fetch.Leader) ?? problem;
+                if (partition.ErrorCode == ErrorCode.None) problem = cursor.Take(partition, _batches, fetch.Leader) ?? problem;
                 else if (partition.ErrorCode != ErrorCode.OffsetOutOfRange || !await SkipDeletedAsync(cursor, ct).ConfigureAwait(false))
                     problem = new Problem(partition.ErrorCode, fetch.Leader.ToString(), Describe(cursor, partition.ErrorCode));
             }

@@ -1,0 +1,22 @@
+using RaftLog.Records;
+
+namespace RaftLog.Client.Reading;
+
+/// <summary>
+/// Finds the batches of aborted transactions in what one fetch brought of a partition (KIP-98). The broker says where each such transaction begins; it ends
+/// at its producer's next abort marker.
+/// </summary>
+internal sealed class AbortedBatches(List<FetchResponse.AbortedTransaction> transactions)
+{
+    private readonly PriorityQueue<long, long> _ahead = new(transactions.Select(static t => (t.ProducerId, t.FirstOffset)));
+    private readonly HashSet<long> _producers = [];
+
+    /// <summary>To be asked for each batch in order, markers included.</summary>
+    internal bool Includes(ReadOnlySpan<byte> batch)
+    {
+        var header = new RecordBatchHeader(batch);
+        while (_ahead.TryPeek(out _, out var first) && first <= header.LastOffset.Value) _producers.Add(_ahead.Dequeue());
+        if (ControlBatch.TryRead(batch, out var marker) && marker.Type == ControlRecordType.Abort) return _producers.Remove(header.ProducerId);
+        return header.IsTransactional && _producers.Contains(header.ProducerId);
+    }
+}
