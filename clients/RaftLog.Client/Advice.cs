@@ -20,7 +20,13 @@ internal static class Advice
         ErrorCode.OffsetOutOfRange => "Start at an offset that the partition still has, or at Position.Earliest.",
         ErrorCode.CorruptMessage => "The bytes changed on their way or on the broker's disk: read the broker's log.",
         ErrorCode.UnsupportedVersion => "Update the older of the two.",
-        ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed => "Ask for the permission, or use other credentials.",
+        ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed or ErrorCode.GroupAuthorizationFailed
+            or ErrorCode.TransactionalIdAuthorizationFailed => "Ask for the permission, or use other credentials.",
+        ErrorCode.InvalidTransactionTimeout => "Lower TransactionTimeout, or raise the brokers' transaction.max.timeout.ms.",
+        ErrorCode.TransactionalIdNotFound => "Check the id. The cluster forgets one that has not been used for long.",
+        ErrorCode.TransactionAbortable or ErrorCode.InvalidProducerIdMapping => "Dispose the transaction, and begin another.",
+        ErrorCode.InvalidTxnState or ErrorCode.InvalidProducerEpoch or ErrorCode.ProducerFenced =>
+            "A transaction may have taken longer than TransactionTimeout. Dispose it, and begin another.",
         _ when code.IsRetriable() => "Try again later.",
         _ => "The broker's log says more.",
     };

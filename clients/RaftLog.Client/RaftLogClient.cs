@@ -2,6 +2,7 @@ using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
 using RaftLog.Client.Producing;
 using RaftLog.Client.Reading;
+using RaftLog.Client.Transactions;
 
 namespace RaftLog.Client;
 
@@ -57,7 +58,7 @@ public sealed class RaftLogClient : IAsyncDisposable
 
     internal ClusterMetadata Metadata { get; }
 
-    /// <summary>All producers': nothing on them waits at the broker for longer than a write takes.</summary>
+    /// <summary>Those of all producers without transactions: nothing on them waits at the broker for longer than a write takes.</summary>
     internal ConnectionSet ProduceConnections { get; }
 
     internal MemoryBudget Memory { get; }
@@ -70,7 +71,15 @@ public sealed class RaftLogClient : IAsyncDisposable
         options ??= new ProducerOptions<TKey, TValue>();
         var keys = options.KeySerializer ?? Serdes.Default<TKey>(nameof(options.KeySerializer));
         var values = options.ValueSerializer ?? Serdes.Default<TValue>(nameof(options.ValueSerializer));
-        var records = new RecordAccumulator(this, options.Check());
+        var settings = options.Check();
+        if (settings.Transactions is { } transactions)
+        {
+            var session = new TransactionSession(this, settings, transactions);
+            Adopt(session);
+            return new Producer<TKey, TValue>(session, keys, values);
+        }
+
+        var records = new RecordAccumulator(this, settings, ProduceConnections);
         Adopt(records);
         return new Producer<TKey, TValue>(records, keys, values);
     }

@@ -2,7 +2,8 @@ namespace RaftLog.Client;
 
 /// <summary>
 /// Something that the client gave up on: after it tried again for as long as it was told to, or at once where only a person can help, as with a wrong
-/// password. The message says what failed, where, how long it was tried, why, and what to do. The client and all that belongs to it stay usable.
+/// password. The message says what failed, where, how long it was tried, why, and what to do. The client and all that belongs to it stay usable,
+/// unless it <see cref="IsFatal"/>.
 /// </summary>
 public sealed class RaftLogException : Exception
 {
@@ -16,6 +17,7 @@ public sealed class RaftLogException : Exception
         : base(message, original)
     {
         (ErrorCode, IsRetriable, Where, Elapsed) = (original.ErrorCode, original.IsRetriable, original.Where, original.Elapsed);
+        IsFatal = original.IsFatal;
     }
 
     /// <summary>What the broker said, or <see cref="ErrorCode.NetworkException"/> when no broker could be reached.</summary>
@@ -23,6 +25,9 @@ public sealed class RaftLogException : Exception
 
     /// <summary>True when the same call may succeed later.</summary>
     public bool IsRetriable { get; }
+
+    /// <summary>True when a producer with transactions is fenced: it can begin no more, and has to be disposed. Nothing else is ever fatal.</summary>
+    public bool IsFatal { get; internal init; }
 
     /// <summary>The broker where it failed, or one of them; null when none was asked.</summary>
     public string? Where { get; }
@@ -33,9 +38,8 @@ public sealed class RaftLogException : Exception
     /// <summary>The same failure for another caller who waited for it: each throws an exception of his own.</summary>
     internal RaftLogException ForAnother() => new(this, Message);
 
-    /// <summary>The same failure as one of several.</summary>
-    /// <param name="others">A sentence about the rest.</param>
-    internal RaftLogException AndOthers(string others) => new(this, $"{Message} {others}");
+    /// <summary>The same failure with one more sentence.</summary>
+    internal RaftLogException And(string sentence) => new(this, $"{Message} {sentence}");
 
     private static string Describe(string what, Problem problem, TimeSpan elapsed)
     {

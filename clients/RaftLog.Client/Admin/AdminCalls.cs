@@ -55,14 +55,13 @@ internal sealed class AdminCalls(RaftLogClient client)
         }
     }
 
-    /// <summary>Asks the broker that coordinates a group.</summary>
+    /// <summary>Asks the broker that coordinates a group or a transactional id.</summary>
     /// <inheritdoc cref="AskAnyAsync"/>
     internal async Task AskCoordinatorAsync<TRequest, TResponse>(
-        Patience patience, string groupId, TRequest request, Func<TResponse, bool, Problem?> judge, CancellationToken ct)
+        Patience patience, Coordinator coordinator, TRequest request, Func<TResponse, bool, Problem?> judge, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var coordinator = new Coordinator(client, groupId);
         var mayBeDone = false;
         while (true)
         {
@@ -82,6 +81,40 @@ internal sealed class AdminCalls(RaftLogClient client)
             }
 
             if (!problem.IsRetriable || problem.Code == ErrorCode.UnknownTopicOrPartition) throw patience.Failure(problem);
+            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Asks each broker for what it coordinates, and sorts all of that by its ids.</summary>
+    internal async Task<List<TRow>> ListAsync<TRequest, TResponse, TRow>(
+        Patience patience, TRequest request, Func<TResponse, (ErrorCode Code, IEnumerable<TRow> Rows)> read, Func<TRow, string> idOf, CancellationToken ct)
+        where TRequest : class, IKafkaMessage<TRequest>
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        while (true)
+        {
+            var found = new List<TRow>();
+            Problem? problem = null;
+            try
+            {
+                await client.Metadata.AskAsync([], mayCreate: false, ct, patience).ConfigureAwait(false);
+                foreach (var broker in client.Metadata.View.Brokers.Values)
+                {
+                    using var answer = await client.Calls
+                        .AskAsync<TRequest, TResponse>(broker, request, client.Options.RequestTimeout, ct, patience).ConfigureAwait(false);
+                    var (code, rows) = read(answer.Body);
+                    problem ??= ProblemOf(code);
+                    found.AddRange(rows);
+                }
+            }
+            catch (CallFailedException e)
+            {
+                problem = e.Problem;
+            }
+
+            // One may move to another broker between two answers.
+            if (problem is null) return [.. found.DistinctBy(idOf).OrderBy(idOf, StringComparer.Ordinal)];
+            if (!problem.IsRetriable) throw patience.Failure(problem);
             await patience.PauseAsync(problem, ct).ConfigureAwait(false);
         }
     }

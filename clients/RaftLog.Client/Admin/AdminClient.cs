@@ -4,18 +4,20 @@ using RaftLog.Client.Reading;
 
 namespace RaftLog.Client;
 
-/// <summary>Looks after topics and consumer groups. Thread-safe; found at <see cref="RaftLogClient.Admin"/>.</summary>
+/// <summary>Looks after topics, consumer groups and transactions. Thread-safe; found at <see cref="RaftLogClient.Admin"/>.</summary>
 /// <remarks>A token that ends a call ends the wait: what was asked for may be done all the same.</remarks>
 public sealed class AdminClient
 {
     private readonly RaftLogClient _client;
     private readonly TopicAdmin _topics;
     private readonly GroupAdmin _groups;
+    private readonly TransactionAdmin _transactions;
 
     internal AdminClient(RaftLogClient client)
     {
         var calls = new AdminCalls(client);
         (_client, _topics, _groups) = (client, new TopicAdmin(client, calls), new GroupAdmin(client, calls));
+        _transactions = new TransactionAdmin(client, calls);
     }
 
     /// <summary>Lists the topics by name, as one broker knows them.</summary>
@@ -161,5 +163,28 @@ public sealed class AdminClient
         ArgumentException.ThrowIfNullOrEmpty(groupId);
         ArgumentNullException.ThrowIfNull(partitions);
         return _groups.DeleteOffsetsAsync(groupId, partitions, ct);
+    }
+
+    /// <summary>Lists the transactional ids of all brokers, each with the state of its last transaction.</summary>
+    /// <exception cref="RaftLogException">A broker does not answer.</exception>
+    public async IAsyncEnumerable<TransactionListing> ListTransactionsAsync([EnumeratorCancellation] CancellationToken ct = default)
+    {
+        foreach (var transaction in await _transactions.ListAsync(ct).ConfigureAwait(false)) yield return transaction;
+    }
+
+    /// <summary>Says how far the last transaction of a transactional id is, and in which partitions.</summary>
+    /// <exception cref="RaftLogException">There is no such id.</exception>
+    public Task<TransactionDescription> DescribeTransactionAsync(string transactionalId, CancellationToken ct = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(transactionalId);
+        return _transactions.DescribeAsync(transactionalId, ct);
+    }
+
+    /// <summary>The producers that each partition of a topic remembers, and so whose open transaction keeps its readers waiting.</summary>
+    /// <exception cref="RaftLogException">There is no such topic, or a partition has no leader.</exception>
+    public async Task<IReadOnlyDictionary<int, IReadOnlyList<ProducerDescription>>> DescribeProducersAsync(string topic, CancellationToken ct = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        return await _transactions.DescribeProducersAsync(topic, ct).ConfigureAwait(false);
     }
 }

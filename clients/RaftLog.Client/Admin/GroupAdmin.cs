@@ -1,4 +1,4 @@
-using RaftLog.Client.Connections;
+using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client.Admin;
 
@@ -7,37 +7,12 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
 {
     private const string StopFirst = "Stop the group's consumers first.";
 
-    /// <summary>Each broker knows the groups that it coordinates.</summary>
-    internal async Task<List<GroupListing>> ListAsync(CancellationToken ct)
-    {
-        var patience = calls.Begin("Listing groups");
-        while (true)
-        {
-            var found = new List<GroupListing>();
-            Problem? problem = null;
-            try
-            {
-                await client.Metadata.AskAsync([], mayCreate: false, ct, patience).ConfigureAwait(false);
-                foreach (var broker in client.Metadata.View.Brokers.Values)
-                {
-                    using var answer = await client.Calls
-                        .AskAsync<ListGroupsRequest, ListGroupsResponse>(broker, new ListGroupsRequest(), client.Options.RequestTimeout, ct, patience)
-                        .ConfigureAwait(false);
-                    problem ??= AdminCalls.ProblemOf(answer.Body.ErrorCode);
-                    found.AddRange(answer.Body.Groups.Select(static g => new GroupListing { GroupId = g.GroupId, State = g.GroupState, Type = g.GroupType }));
-                }
-            }
-            catch (CallFailedException e)
-            {
-                problem = e.Problem;
-            }
-
-            // A group may move to another broker between two answers.
-            if (problem is null) return [.. found.DistinctBy(static g => g.GroupId).OrderBy(static g => g.GroupId, StringComparer.Ordinal)];
-            if (!problem.IsRetriable) throw patience.Failure(problem);
-            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
-        }
-    }
+    internal Task<List<GroupListing>> ListAsync(CancellationToken ct) => calls.ListAsync<ListGroupsRequest, ListGroupsResponse, GroupListing>(
+        calls.Begin("Listing groups"),
+        new ListGroupsRequest(),
+        static response => (response.ErrorCode, response.Groups.Select(static g => new GroupListing { GroupId = g.GroupId, State = g.GroupState, Type = g.GroupType })),
+        static g => g.GroupId,
+        ct);
 
     /// <summary>Asks for a group of the consumer protocol (KIP-848) first, and then for a classic one.</summary>
     internal async Task<GroupDescription> DescribeAsync(string groupId, CancellationToken ct)
@@ -68,7 +43,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
 
     internal Task DeleteAsync(string groupId, CancellationToken ct) => calls.AskCoordinatorAsync<DeleteGroupsRequest, DeleteGroupsResponse>(
         calls.Begin($"Deleting group {groupId}"),
-        groupId,
+        new Coordinator(client, groupId),
         new DeleteGroupsRequest { GroupsNames = [groupId] },
         static (response, mayBeDone) =>
         {
@@ -82,7 +57,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         var found = new Dictionary<TopicPartition, long>();
         await calls.AskCoordinatorAsync<OffsetFetchRequest, OffsetFetchResponse>(
             calls.Begin($"Reading the offsets of group {groupId}"),
-            groupId,
+            new Coordinator(client, groupId),
             new OffsetFetchRequest { GroupId = groupId, Topics = null },
             (response, _) =>
             {
@@ -118,7 +93,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
 
         return calls.AskCoordinatorAsync<OffsetCommitRequest, OffsetCommitResponse>(
             calls.Begin($"Changing the offsets of group {groupId}"),
-            groupId,
+            new Coordinator(client, groupId),
             request,
             static (response, _) => FirstProblem(response.Topics.SelectMany(static t => t.Partitions.Select(p => (t.Name, p.PartitionIndex, p.ErrorCode)))),
             ct);
@@ -135,7 +110,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
 
         return calls.AskCoordinatorAsync<OffsetDeleteRequest, OffsetDeleteResponse>(
             calls.Begin($"Deleting offsets of group {groupId}"),
-            groupId,
+            new Coordinator(client, groupId),
             request,
             static (response, _) => AdminCalls.ProblemOf(response.ErrorCode, remedy: RemedyFor(response.ErrorCode))
                 ?? FirstProblem(response.Topics.SelectMany(static t => t.Partitions.Select(p => (t.Name, p.PartitionIndex, p.ErrorCode)))),
@@ -147,7 +122,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         GroupDescription? found = null;
         await calls.AskCoordinatorAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
             patience,
-            groupId,
+            new Coordinator(client, groupId),
             new ConsumerGroupDescribeRequest { GroupIds = [groupId] },
             (response, _) =>
             {
@@ -166,7 +141,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         GroupDescription? found = null;
         await calls.AskCoordinatorAsync<DescribeGroupsRequest, DescribeGroupsResponse>(
             patience,
-            groupId,
+            new Coordinator(client, groupId),
             new DescribeGroupsRequest { Groups = [groupId] },
             (response, _) =>
             {

@@ -145,7 +145,7 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
     internal async Task<Dictionary<int, long>> DeleteRecordsAsync(string topic, Position before, CancellationToken ct)
     {
         var offsets = await OffsetLookup.FindAsync(client, topic, before, ct).ConfigureAwait(false);
-        return await client.Leaders.AskEachAsync($"Deleting records of topic {topic}", topic, offsets.Keys, AskAsync, ct).ConfigureAwait(false);
+        return await client.Leaders.AskEachAsync<long>($"Deleting records of topic {topic}", topic, offsets.Keys, AskAsync, ct).ConfigureAwait(false);
 
         async Task<Problem?> AskAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> partitions, Dictionary<int, long> done, Patience patience)
         {

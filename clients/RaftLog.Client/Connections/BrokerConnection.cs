@@ -81,13 +81,15 @@ internal sealed partial class BrokerConnection : IDisposable
     /// <param name="timeout">How long the answer may take.</param>
     /// <param name="ct">Ends the wait.</param>
     /// <param name="watch">Has the wait end when another broker leads; null when the request is not about partitions.</param>
+    /// <param name="versionMax">See <see cref="PendingCall.VersionMax"/>.</param>
     /// <exception cref="CallFailedException">No answer came.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> ended the wait. The broker may serve the request all the same.</exception>
-    internal ValueTask<Answer<TResponse>> CallAsync<TRequest, TResponse>(TRequest request, TimeSpan timeout, CancellationToken ct, LeaderWatch? watch = null)
+    internal ValueTask<Answer<TResponse>> CallAsync<TRequest, TResponse>(
+        TRequest request, TimeSpan timeout, CancellationToken ct, LeaderWatch? watch = null, short versionMax = short.MaxValue)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var call = new AwaitedCall(TRequest.Api, request) { Timeout = timeout, Watch = watch };
+        var call = new AwaitedCall(TRequest.Api, request) { Timeout = timeout, Watch = watch, VersionMax = versionMax };
         var answer = AwaitAsync<TResponse>(call, ct);
         Send(call);
         return answer;
@@ -97,7 +99,7 @@ internal sealed partial class BrokerConnection : IDisposable
     internal void Send(PendingCall call)
     {
         Invariant.Check(_versions is not null);
-        if (!_versions.TryChoose(call.Api, out var version, out var problem))
+        if (!_versions.TryChoose(call.Api, out var version, out var problem, call.VersionMax))
         {
             call.Fail(new Problem(ErrorCode.UnsupportedVersion, _address.ToString(), problem), mayHaveArrived: false);
             return;

@@ -36,14 +36,14 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
     /// <param name="ask">Asks one leader for its partitions, adds their results to the others, and returns the problem with one that has none.</param>
     /// <param name="ct">Ends the wait.</param>
     /// <exception cref="RaftLogException">A partition had no result for as long as a call is tried, or cannot have one.</exception>
-    internal async Task<Dictionary<int, long>> AskEachAsync(
+    internal async Task<Dictionary<int, TResult>> AskEachAsync<TResult>(
         string what,
         string topic,
         IReadOnlyCollection<int> partitions,
-        Func<BrokerAddress, IReadOnlyCollection<TopicPartition>, Dictionary<int, long>, Patience, Task<Problem?>> ask,
+        Func<BrokerAddress, IReadOnlyCollection<TopicPartition>, Dictionary<int, TResult>, Patience, Task<Problem?>> ask,
         CancellationToken ct)
     {
-        var results = new Dictionary<int, long>();
+        var results = new Dictionary<int, TResult>();
         var patience = new Patience(what, options.CallTimeout, options);
         while (true)
         {

@@ -14,10 +14,10 @@ internal sealed class OfferedVersions
     }
 
     /// <summary>True when the cluster has switched a feature on (KIP-584).</summary>
-    internal bool HasFeature(string name) => _features.GetValueOrDefault(name) > 0;
+    internal bool HasFeature(string name, short level = 1) => _features.GetValueOrDefault(name) >= level;
 
     /// <summary>Finds the version; false when there is none, with a sentence that says why.</summary>
-    internal bool TryChoose(ApiKey api, out short version, out string? problem)
+    internal bool TryChoose(ApiKey api, out short version, out string? problem, short versionMax = short.MaxValue)
     {
         var known = Known(api);
         problem = null;
@@ -28,7 +28,7 @@ internal sealed class OfferedVersions
             return false;
         }
 
-        version = Math.Min(known.Highest, offered.Highest);
+        version = Math.Min(Math.Min(known.Highest, versionMax), offered.Highest);
         if (known.Contains(version) && offered.Contains(version)) return true;
         problem = $"The broker serves {api} {offered}, and this client speaks {known}.";
         return false;
@@ -47,6 +47,9 @@ internal sealed class OfferedVersions
             // Later ones take several groups at once, in other fields.
             ApiKey.OffsetFetch => versions with { Highest = 7 },
             ApiKey.FindCoordinator => versions with { Highest = 3 },
+
+            // Later ones are for brokers.
+            ApiKey.AddPartitionsToTxn => versions with { Highest = 3 },
             _ => versions,
         };
     }

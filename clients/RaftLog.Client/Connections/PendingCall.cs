@@ -12,6 +12,9 @@ internal abstract class PendingCall(ApiKey api, IWireMessage request)
     /// <summary>The version it is written in, and answered.</summary>
     internal short Version { get; set; }
 
+    /// <summary>The newest version that means what the caller does.</summary>
+    internal short VersionMax { get; set; } = short.MaxValue;
+
     internal int CorrelationId { get; set; }
 
     /// <summary>How long the answer may take.</summary>

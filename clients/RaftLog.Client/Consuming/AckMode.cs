@@ -11,4 +11,11 @@ public enum AckMode
 
     /// <summary>As <see cref="OnNext"/>, but nothing is committed without <see cref="Consumer{TKey,TValue}.CommitAsync"/>: for programs that store offsets elsewhere.</summary>
     Manual,
+
+    /// <summary>
+    /// A batch is done when a transaction that has its offsets is committed: see <see cref="Transaction{TKey,TValue}.SendOffsetsAsync"/>. It comes again if
+    /// the transaction is aborted, or if the program asks for the next batch without having sent them. The consumer itself commits nothing, and is read with
+    /// <see cref="Consumer{TKey,TValue}.ReadBatchesAsync"/> only.
+    /// </summary>
+    Transactional,
 }

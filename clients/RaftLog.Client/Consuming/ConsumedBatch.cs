@@ -1,4 +1,5 @@
 using System.Collections;
+using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client;
 
@@ -9,7 +10,8 @@ public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<T
 {
     private readonly ConsumedRecord<TKey, TValue>[] _records;
 
-    internal ConsumedBatch(string topic, int partition, ConsumedRecord<TKey, TValue>[] records) => (Topic, Partition, _records) = (topic, partition, records);
+    internal ConsumedBatch(string topic, int partition, ConsumedRecord<TKey, TValue>[] records, BatchOrigin origin) =>
+        (Topic, Partition, _records, Origin) = (topic, partition, records, origin);
 
     /// <summary>The topic.</summary>
     public string Topic { get; }
@@ -19,6 +21,8 @@ public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<T
 
     /// <summary>How many records; at least one.</summary>
     public int Count => _records.Length;
+
+    internal BatchOrigin Origin { get; }
 
     /// <summary>One of the records.</summary>
     public ConsumedRecord<TKey, TValue> this[int index] => _records[index];

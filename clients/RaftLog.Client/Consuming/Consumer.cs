@@ -36,6 +36,12 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     /// <summary>The partitions that it has now.</summary>
     public IReadOnlyCollection<TopicPartition> Partitions => [.. _flow.Owned.Keys];
 
+    /// <summary>For a host that commits the offsets in transactions of its own.</summary>
+    internal ConsumerFlow Flow => _flow;
+
+    /// <summary>Tells such a host that another record of <see cref="RunAsync"/> is done.</summary>
+    internal Action? OnFinished { get; set; }
+
     /// <summary>
     /// Reads record by record, and joins the group first if need be. Ends only by <paramref name="ct"/> or an exception. A later call goes on at the first
     /// record that is not proven; two at once are an error.
@@ -80,7 +86,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     /// <inheritdoc cref="ReadAsync"/>
     public async IAsyncEnumerable<ConsumedBatch<TKey, TValue>> ReadBatchesAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        using var reading = _flow.Begin();
+        using var reading = _flow.Begin(inBatches: true);
         var decoders = new Dictionary<string, BatchDecoder<TKey, TValue>>();
         var records = new List<ConsumedRecord<TKey, TValue>>();
         while (true)
@@ -110,8 +116,9 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
             }
 
             _telemetry.Consumed(passage.Partition.Id.Name, records.Count);
-            yield return new ConsumedBatch<TKey, TValue>(passage.Partition.Id.Topic, passage.Partition.Id.Partition, [.. records]);
-            if (!_isExplicit) passage.Prove(records[^1].Offset + 1);
+            var origin = passage.Claims.HandOut(_flow, records[^1].Offset + 1);
+            yield return new ConsumedBatch<TKey, TValue>(passage.Partition.Id.Topic, passage.Partition.Id.Partition, [.. records], origin);
+            if (!_isExplicit && !_flow.Offsets.IsTransactional) passage.Prove(origin.End);
             _flow.Pulse.Beat();
         }
     }
@@ -140,7 +147,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
 
         // A hosted record is tried until it succeeds. When the reading fails, the next run does that: this one would never end.
         var lanes = _isHosted
-            ? new WorkLanes<TKey, TValue>(handler, options, stop, stop.Token)
+            ? new WorkLanes<TKey, TValue>(handler, options, stop, stop.Token) { OnFinished = OnFinished }
             : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, stop, ct);
         _flow.Settle = lanes.SettleAsync;
         Exception? failure;

@@ -44,7 +44,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _membership = settings.Partitions is { } partitions
             ? new FixedMembership(partitions)
             : new GroupMembership(client, settings.Group, coordinator, _news, Pulse);
-        _offsets = new GroupOffsets(client, settings.Group, coordinator, _membership);
+        _offsets = new GroupOffsets(client, settings.Group, coordinator, _membership) { IsTransactional = settings.AckMode == AckMode.Transactional };
         _connections = new ConnectionSet(client.Services);
         _fetcher = new PassageFetcher(client, _connections, settings, _closing.Token);
     }
@@ -57,17 +57,27 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     internal IReadOnlyDictionary<TopicPartition, OwnedPartition> Owned => _owned;
 
+    internal GroupOffsets Offsets => _offsets;
+
     /// <summary>Waits until no record of these partitions is at work any more; null where asking for the next record says so.</summary>
     internal Func<IReadOnlyCollection<OwnedPartition>, Task>? Settle { get; set; }
 
     /// <summary>Begins to read from the first record on that is not proven. Dispose the result at the end.</summary>
     /// <exception cref="InvalidOperationException">Somebody reads already.</exception>
-    internal Reading Begin()
+    internal Reading Begin(bool inBatches = false)
     {
         Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
+        if (_offsets.IsTransactional && !inBatches)
+            throw new InvalidOperationException("This consumer's offsets are committed by transactions, which take them from batches. Call ReadBatchesAsync.");
         if (Interlocked.CompareExchange(ref _readers, 1, 0) != 0)
             throw new InvalidOperationException("This consumer is being read from already. Make another one of the same group: they share the partitions.");
-        foreach (var partition in _owned.Values) partition.MoveTo(partition.Passage.Proven);
+        foreach (var partition in _owned.Values)
+        {
+            // A commit may be under way, and is about the passage as it is.
+            if (_offsets.IsTransactional) partition.Passage.Claims.TakeBack(isFetchLost: true);
+            else partition.MoveTo(partition.Passage.Proven);
+        }
+
         _committing ??= _settings.AckMode == AckMode.Manual ? Task.CompletedTask : CommitNowAndThenAsync();
         return new Reading(this);
     }
@@ -87,12 +97,13 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 var news = _news.Next;
                 _membership.Resume();
                 await ReachTargetAsync(ct).ConfigureAwait(false);
+                if (_offsets.IsTransactional) await TakeBackAsync(ct).ConfigureAwait(false);
                 if (_fetcher.TryTake(out var batch)) return batch;
 
                 // What was skipped at the end, such as the marks of transactions, is not left to be read.
                 foreach (var partition in _owned.Values)
                 {
-                    if (!partition.Passage.HasUnfinished) partition.Passage.Prove(partition.Passage.Cursor.Next);
+                    if (!partition.Passage.HasUnfinished && !_offsets.IsTransactional) partition.Passage.Prove(partition.Passage.Cursor.Next);
                 }
 
                 await _fetcher.AdvanceAsync(_owned.Values, news, ct, _end.Token).ConfigureAwait(false);
@@ -142,6 +153,16 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     internal Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, CancellationToken ct) =>
         _offsets.CommitAsync(partitions, _client.Options.CallTimeout, ct);
+
+    /// <summary>Leaves the offsets to transactions. Completes when no commit of the consumer's own is under way, which could come after theirs.</summary>
+    /// <exception cref="InvalidOperationException">The program acknowledges records itself.</exception>
+    internal Task TurnTransactionalAsync(CancellationToken ct)
+    {
+        if (_settings.AckMode == AckMode.Explicit)
+            throw new InvalidOperationException("With AckMode.Explicit the program says which records are done. Set the consumer's AckMode to Transactional.");
+        _offsets.IsTransactional = true;
+        return _ending.HasBegun ? Task.CompletedTask : CommitAsync([], ct);
+    }
 
     internal async Task SeekAsync(IReadOnlyCollection<OwnedPartition> partitions, string topic, Position position, CancellationToken ct)
     {
@@ -199,7 +220,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         await _closing.CancelAsync().ConfigureAwait(false);
         _news.Set();
-        await CommitLastAsync([.. _owned.Values]).ConfigureAwait(false);
+        if (_settings.AckMode != AckMode.Manual) await CommitLastAsync([.. _owned.Values]).ConfigureAwait(false);
         await _membership.DisposeAsync().ConfigureAwait(false);
         await CloseAsync().ConfigureAwait(false);
     }
@@ -231,6 +252,23 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         Pulse.SetWaiting(false);
         _inside.Release();
+    }
+
+    /// <summary>Has those batches come again that are in no transaction, or in one that was aborted.</summary>
+    private async ValueTask TakeBackAsync(CancellationToken reader)
+    {
+        foreach (var partition in _owned.Values)
+        {
+            var passage = partition.Passage;
+            if (passage.Claims.IsInDoubt)
+            {
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(reader, _closing.Token);
+                var committed = await _offsets.FetchAsync([partition.Id], either.Token).ConfigureAwait(false);
+                passage.Claims.Resolve(committed.GetValueOrDefault(partition.Id.Name, -1));
+            }
+
+            if (passage.Claims.TakeBack()) ConsumerLog.ComesAgain(_log, _settings.Group.GroupId, partition.Id.Name, passage.Cursor.Next);
+        }
     }
 
     private ValueTask ReachTargetAsync(CancellationToken ct) => HasNews ? ReachAsync(_membership.Pursue(), ct) : ValueTask.CompletedTask;

@@ -42,4 +42,7 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(111, LogLevel.Warning, "Group {Group}: this consumer waits for an open transaction that has offsets of its partitions. If the producer is gone, that lasts until the transaction's time is over")]
     internal static partial void WaitsForTransaction(ILogger logger, string group);
+
+    [LoggerMessage(112, LogLevel.Information, "Group {Group}: {Partition} is read again from offset {Offset}, because no transaction has committed the offsets of these records")]
+    internal static partial void ComesAgain(ILogger logger, string group, TopicPartition partition, long offset);
 }

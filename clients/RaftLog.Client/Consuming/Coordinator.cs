@@ -2,8 +2,8 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Asks the broker that coordinates a group, and looks for it when it may be another one. Thread-safe.</summary>
-internal sealed class Coordinator(RaftLogClient client, string groupId)
+/// <summary>Asks the broker that coordinates a group or a transactional id, and looks for it when it may be another one. Thread-safe.</summary>
+internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyType = 0)
 {
     /// <summary>Before the first group of a cluster there is a topic to create.</summary>
     private static readonly TimeSpan FindTimeoutMax = TimeSpan.FromSeconds(10);
@@ -11,18 +11,21 @@ internal sealed class Coordinator(RaftLogClient client, string groupId)
     private readonly TimeSpan _findTimeout = client.Options.RequestTimeout < FindTimeoutMax ? client.Options.RequestTimeout : FindTimeoutMax;
     private volatile Found? _found;
 
+    internal static Coordinator OfTransactions(RaftLogClient client, string transactionalId) => new(client, transactionalId, keyType: 1);
+
     /// <summary>Where it is; looks once if that is not known.</summary>
     /// <exception cref="CallFailedException">No broker knows it.</exception>
     internal async ValueTask<BrokerAddress> FindAsync(CancellationToken ct, Patience? patience = null)
     {
         if (_found is { } known) return known.Address;
-        var request = new FindCoordinatorRequest { Key = groupId };
+        var request = new FindCoordinatorRequest { Key = key, KeyType = keyType };
         using var answer = await client.Calls
             .AskAnyAsync<FindCoordinatorRequest, FindCoordinatorResponse>(client.Metadata.View, request, _findTimeout, ct, patience).ConfigureAwait(false);
         var body = answer.Body;
         if (body.ErrorCode != ErrorCode.None) throw new CallFailedException(new Problem(body.ErrorCode, null, body.ErrorMessage), mayHaveArrived: false);
-        _found = new Found(new BrokerAddress(body.Host, body.Port));
-        return _found.Address;
+        var address = new BrokerAddress(body.Host, body.Port);
+        _found = new Found(address);
+        return address;
     }
 
     /// <summary>The connection to it.</summary>
@@ -72,7 +75,8 @@ internal sealed class Coordinator(RaftLogClient client, string groupId)
         if (code is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable) Forget();
     }
 
-    private void Forget() => _found = null;
+    /// <summary>Looks for it anew the next time.</summary>
+    internal void Forget() => _found = null;
 
     private sealed record Found(BrokerAddress Address);
 }

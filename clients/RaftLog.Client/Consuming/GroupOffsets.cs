@@ -13,6 +13,20 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
 
     private readonly ILogger _log = ConsumerLog.Of(client);
     private readonly SemaphoreSlim _turn = new(1);
+    private volatile bool _isTransactional;
+
+    internal string GroupId => settings.GroupId;
+
+    internal string? ClusterId => client.ClusterId;
+
+    internal Coordinator Coordinator => coordinator;
+
+    /// <summary>True when transactions commit the offsets. Nothing is committed here then: it could take one of theirs back.</summary>
+    internal bool IsTransactional
+    {
+        get => _isTransactional;
+        set => _isTransactional = value;
+    }
 
     /// <summary>Where to start: behind what the group has committed, or at a position where it has nothing.</summary>
     /// <exception cref="RaftLogException">The coordinator or a leader did not say for as long as a call is tried.</exception>
@@ -48,7 +62,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             {
                 var due = partitions.Where(static p => !p.IsGone).Select(static p => (Partition: p, Offset: p.Passage.Proven))
                     .Where(static p => p.Offset != p.Partition.Committed).ToList();
-                if (due.Count == 0) return;
+                if (due.Count == 0 || _isTransactional) return;
                 var stamp = membership.Stamp;
                 var problem = stamp is null ? new Problem(ErrorCode.UnknownMemberId) : await TryCommitAsync(due, stamp, patience, ct).ConfigureAwait(false);
                 if (problem is null) return;
@@ -69,10 +83,26 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         }
     }
 
+    /// <summary>The consumer's part of a request that adds offsets to a transaction; null when it no longer has all of the partitions.</summary>
+    internal TxnOffsetCommitRequest? RequestFor(IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets)
+    {
+        // In this order: a member gets a later stamp only after it has let go, and the coordinator would take that one for any partition.
+        if (membership.Stamp is not { } stamp || membership.Target.IsLost || offsets.Any(static o => o.Partition.IsGone)) return null;
+        var request = new TxnOffsetCommitRequest
+        { GroupId = GroupId, MemberId = stamp.MemberId, GenerationId = stamp.Epoch, GroupInstanceId = stamp.Epoch < 0 ? null : settings.InstanceId };
+        foreach (var topic in offsets.GroupBy(static o => o.Partition.Id.Topic))
+        {
+            var rows = topic.Select(static o => new TxnOffsetCommitRequest.Partition { PartitionIndex = o.Partition.Id.Partition, CommittedOffset = o.Offset });
+            request.Topics.Add(new TxnOffsetCommitRequest.Topic { Name = topic.Key, Partitions = [.. rows] });
+        }
+
+        return request;
+    }
+
     public void Dispose() => _turn.Dispose();
 
     /// <summary>The member was told, or is about to be told, of another epoch: the same offsets go with that one.</summary>
-    private static bool IsBetweenEpochs(ErrorCode code) =>
+    internal static bool IsBetweenEpochs(ErrorCode code) =>
         code is ErrorCode.StaleMemberEpoch or ErrorCode.IllegalGeneration or ErrorCode.RebalanceInProgress;
 
     private bool IsTooLate(ErrorCode code, MemberStamp? stamp) =>

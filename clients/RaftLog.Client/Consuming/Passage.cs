@@ -18,6 +18,9 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>How far it is fetched. Another object after a <see cref="Rewind"/>, so that a fetch that was under way brings nothing.</summary>
     internal PartitionCursor Cursor { get; private set; } = new(partition.Id.Partition, start, long.MaxValue);
 
+    /// <summary>Which of its batches are in transactions. Only for who reads; others get it with a batch.</summary>
+    internal BatchClaims Claims => field ??= new BatchClaims(this, Proven);
+
     /// <summary>True while it waits for better metadata.</summary>
     internal bool IsBlocked { get; set; }
 

@@ -32,6 +32,9 @@ internal sealed class WorkLanes<TKey, TValue>
         _workers = [.. _lanes.Select(lane => Task.Run(() => WorkAsync(lane), CancellationToken.None))];
     }
 
+    /// <summary>Called when a record is done and its passage knows.</summary>
+    internal Action? OnFinished { get; init; }
+
     /// <summary>Puts a record in its lane; false when there is no room.</summary>
     /// <param name="record">The record.</param>
     /// <param name="passage">What it is part of.</param>
@@ -111,6 +114,7 @@ internal sealed class WorkLanes<TKey, TValue>
         {
             await _handler(work.Record, _ct).ConfigureAwait(false);
             work.Passage.Finish(work.Record.Offset);
+            OnFinished?.Invoke();
         }
         catch (OperationCanceledException) when (work.Passage.IsOver)
         {

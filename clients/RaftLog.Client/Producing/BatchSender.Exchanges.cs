@@ -53,7 +53,7 @@ internal sealed partial class BatchSender
         Problem? problem = null;
         try
         {
-            connection = await _client.ProduceConnections.GetAsync(lane.Address, CancellationToken.None).ConfigureAwait(false);
+            connection = await _connections.GetAsync(lane.Address, CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -87,6 +87,7 @@ internal sealed partial class BatchSender
     {
         var lane = exchange.Lane;
         lane.UnderWay--;
+        exchange.Transaction?.Requests.Remove();
         var isOutdated = exchange.Failure is not null;
         for (var i = 0; i < exchange.Batches.Count; i++)
         {
@@ -96,6 +97,7 @@ internal sealed partial class BatchSender
             // A connection that ended because of a login says nothing about the batch.
             var verdict = problem.Remedy is null ? Judgement.Of(problem.Code) : Verdict.Unknown;
             if (verdict == Verdict.Unknown && !exchange.MayHaveArrived) verdict = Verdict.NotNow;
+            if (verdict == Verdict.OutOfOrder && exchange.Transaction is not null) verdict = Verdict.Refused;
             if (verdict == Verdict.Written)
             {
                 if (!batch.IsOver) ProducerTelemetry.Ended(line.Partition, batch.Count, _time.GetElapsedTime(batch.OpenedAt, now), ErrorCode.None);
@@ -126,7 +128,7 @@ internal sealed partial class BatchSender
         if (!batch.IsOver)
         {
             ProducerTelemetry.Ended(line.Partition, batch.Count, elapsed, problem.Code);
-            _report.Note(batch, failure);
+            Report(batch, failure);
         }
 
         line.Fail(batch, failure, now);

@@ -20,6 +20,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
 
     private readonly RaftLogClient _client;
     private readonly ProducerSettings _settings;
+    private readonly ConnectionSet _connections;
     private readonly BuilderPool _builders;
     private readonly FlushReport _report;
     private readonly PendingSends _sends;
@@ -45,9 +46,9 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     private volatile bool _hasRung;
     private volatile bool _isDisposed;
 
-    internal BatchSender(RaftLogClient client, ProducerSettings settings, BuilderPool builders, FlushReport report, PendingSends sends)
+    internal BatchSender(RaftLogClient client, ProducerSettings settings, ConnectionSet connections, BuilderPool builders, FlushReport report, PendingSends sends)
     {
-        (_client, _settings, _builders, _report, _sends) = (client, settings, builders, report, sends);
+        (_client, _settings, _connections, _builders, _report, _sends) = (client, settings, connections, builders, report, sends);
         _time = client.Options.TimeProvider;
         _sweepTicks = (long)(SweepInterval.TotalSeconds * _time.TimestampFrequency);
         var unseen = Math.Min(LeaderWatch.Interval.TotalSeconds, client.Options.RequestTimeout.TotalSeconds);
@@ -74,13 +75,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     }
 
     /// <summary>Fails what is not written yet, instead of waiting until its time is over.</summary>
-    internal void GiveUp() => Post(now =>
-    {
-        while (_noticed.TryDequeue(out var line)) _lines.Add(line);
-        foreach (var line in _lines) line.GiveUp();
-        Sweep(now); // closes what was open
-        Sweep(now);
-    });
+    internal void GiveUp() => Post(now => GiveUp(reason: null, now));
 
     void IThreadPoolWorkItem.Execute()
     {
@@ -125,10 +120,26 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         return isDone;
     }
 
+    private void GiveUp(Problem? reason, long now)
+    {
+        while (_noticed.TryDequeue(out var line)) _lines.Add(line);
+        foreach (var line in _lines) line.GiveUp(reason);
+        Sweep(now); // closes what was open
+        Sweep(now);
+    }
+
+    /// <summary>Notes a failure for who speaks for all records: the commit, or the next flush.</summary>
+    private void Report(ProducerBatch batch, RaftLogException failure)
+    {
+        if (_transaction is { } transaction) transaction.Fail(failure);
+        else _report.Note(batch, failure);
+    }
+
     private void Break(Exception e)
     {
         Dispose();
         var failure = new RaftLogException("The producer", new Problem(ErrorCode.UnknownServerError, null, $"A mistake in the client: {e.Message}", e), TimeSpan.Zero);
+        _transaction?.Fail(failure);
         while (_noticed.TryDequeue(out var line)) _lines.Add(line);
         foreach (var line in _lines) line.Break(failure);
     }
@@ -169,6 +180,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
             Look(line, now);
         }
 
+        if (_transaction?.Failure is { } failure) FailAll(failure, now);
         if (now >= _sweepAt) Sweep(now);
         for (var i = 0; i < _lanes.Count; i++) Fill(_lanes[i], now); // a line that moves may add a lane
         ArmTimer(now);
@@ -222,6 +234,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     {
         while (lane.Lines.Count > 0 && lane.UnderWay < BrokerLane.UnderWayMax)
         {
+            var transaction = _transaction;
+            if (transaction is not null && !TryEnlist(lane, transaction)) return;
             if (_producerId < 0)
             {
                 AskForId();
@@ -242,6 +256,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
             }
 
             lane.UnderWay++;
+            if (transaction is not null) exchange.Enter(transaction);
             exchange.Send(lane.Connection, now);
         }
     }
@@ -277,7 +292,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         var isBusy = false;
         foreach (var line in _lines)
         {
-            if (line.Expire(now, _report.Note) is { } closed) Seal(closed);
+            if (line.Expire(now, Report) is { } closed) Seal(closed);
             isBusy |= !line.IsEmpty;
         }
 

@@ -21,7 +21,7 @@ internal sealed class FlushReport
         var (records, first) = Take();
         if (first is null) return;
         throw records > 1
-            ? first.AndOthers($"That is the first of {records} records that were not delivered. To know which, await the Delivery of each.")
+            ? first.And($"That is the first of {records} records that were not delivered. To know which, await the Delivery of each.")
             : first.ForAnother();
     }
 

@@ -102,6 +102,16 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
+    /// <summary>Numbers the next batches in an epoch that a transaction's coordinator has given, from 0 if it is a new one.</summary>
+    internal void Enter(long producerId, short epoch)
+    {
+        lock (_gate)
+        {
+            if (_next.ProducerId != producerId || _next.Epoch != epoch) (_next, _needsEpoch, _isKnown) = (new BatchNumber(producerId, epoch, 0), false, false);
+            Invariant.Check(!_needsEpoch);
+        }
+    }
+
     /// <summary>Gives out the next batch with its number; null when none may leave. The caller seals it if it is not, stamps and sends it.</summary>
     /// <param name="producerId">Where the next epoch begins, if one is due.</param>
     /// <param name="now">A timestamp.</param>
@@ -130,6 +140,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
             for (var i = 0; !ReferenceEquals(_numbered[i], batch); i++) _numbered[i].PassedBy++;
             Remove(batch); // so who learns of it finds the memory free
             if (batch.ReportWritten(baseOffset) && _spares.Count < UnderWayMax) _spares.Push(batch);
+            if (_isGivenUp && _underWay == 0) DropOver(); // no sweep may come that frees their memory
             RestartIfDrained(now);
         }
     }
@@ -236,12 +247,13 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
     }
 
     /// <summary>Lets the time of all records be over: <see cref="Expire"/> fails them.</summary>
-    internal void GiveUp()
+    /// <param name="reason">What they fail with; null for what has held them up.</param>
+    internal void GiveUp(Problem? reason = null)
     {
         lock (_gate)
         {
             _isGivenUp = true;
-            if (ReferenceEquals(_problem, Waiting)) _problem = Disposed;
+            _problem = reason ?? (ReferenceEquals(_problem, Waiting) ? Disposed : _problem);
         }
     }
 

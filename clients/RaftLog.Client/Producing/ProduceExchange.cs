@@ -1,6 +1,7 @@
 using System.Collections;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
+using RaftLog.Client.Transactions;
 
 namespace RaftLog.Client.Producing;
 
@@ -55,6 +56,16 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
 
     /// <summary>False when the broker has certainly not seen the request.</summary>
     internal bool MayHaveArrived { get; private set; } = true;
+
+    /// <summary>What its batches belong to; null for a producer without transactions.</summary>
+    internal TransactionWork? Transaction { get; private set; }
+
+    /// <summary>Makes it a request of a transaction, before it is sent.</summary>
+    internal void Enter(TransactionWork transaction)
+    {
+        (Transaction, _request.TransactionalId, VersionMax) = (transaction, transaction.Id, transaction.Identity.VersionMax(Api));
+        transaction.BeginRequest();
+    }
 
     /// <summary>Adds a sealed and stamped batch; a request has one for each partition at most.</summary>
     internal void Add(PartitionLine line, ProducerBatch batch)

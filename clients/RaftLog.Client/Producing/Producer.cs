@@ -1,5 +1,5 @@
 using RaftLog.Client.Producing;
-using RaftLog.Client.Telemetry;
+using RaftLog.Client.Transactions;
 
 namespace RaftLog.Client;
 
@@ -15,12 +15,21 @@ namespace RaftLog.Client;
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed class Producer<TKey, TValue> : IAsyncDisposable
 {
-    private readonly RecordAccumulator _records;
+    // It has one of these two.
+    private readonly RecordWriter<TKey, TValue>? _writer;
+    private readonly TransactionSession? _session;
     private readonly ISerializer<TKey> _keys;
     private readonly ISerializer<TValue> _values;
 
     internal Producer(RecordAccumulator records, ISerializer<TKey> keys, ISerializer<TValue> values) =>
-        (_records, _keys, _values) = (records, keys, values);
+        (_writer, _keys, _values) = (new RecordWriter<TKey, TValue>(records, keys, values, transaction: null), keys, values);
+
+    internal Producer(TransactionSession session, ISerializer<TKey> keys, ISerializer<TValue> values) => (_session, _keys, _values) = (session, keys, values);
+
+    private RecordWriter<TKey, TValue> Writer => _writer
+        ?? throw new InvalidOperationException("A producer with a TransactionalId writes only in transactions. Call BeginTransactionAsync, and send with what it returns.");
+
+    private TransactionSession Session => _session ?? throw new InvalidOperationException("Transactions need a TransactionalId in the producer's options.");
 
     /// <summary>
     /// Sends a record and waits until the cluster has it. For many records call <see cref="EnqueueAsync"/>: who awaits each one sends one at a time.
@@ -33,16 +42,12 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// <returns>Where it was written. Await it once, as any <see cref="ValueTask{TResult}"/>.</returns>
     /// <exception cref="RaftLogException">It could not be delivered in time, or was refused.</exception>
     public ValueTask<RecordMetadata> SendAsync(string topic, TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
-        ProducerTelemetry.IsTraced
-            ? SendTracedAsync(topic, key, value, isTombstone: false, options, ct)
-            : SendAsync(topic, key, value, isTombstone: false, options, ct);
+        Writer.SendAsync(topic, key, value, isTombstone: false, options, ct);
 
     /// <summary>Sends a record without a value: a compacted topic forgets the key.</summary>
     /// <inheritdoc cref="SendAsync(string, TKey, TValue, RecordOptions, CancellationToken)"/>
     public ValueTask<RecordMetadata> SendTombstoneAsync(string topic, TKey key, RecordOptions options = default, CancellationToken ct = default) =>
-        ProducerTelemetry.IsTraced
-            ? SendTracedAsync(topic, key, default!, isTombstone: true, options, ct) // no value is looked at
-            : SendAsync(topic, key, default!, isTombstone: true, options, ct); // nor here
+        Writer.SendAsync(topic, key, default!, isTombstone: true, options, ct); // no value is looked at
 
     /// <summary>
     /// Puts a record on its way. Waits only while the client's memory is full, or the topic is new to it. The <see cref="Delivery"/> can be awaited, too;
@@ -59,101 +64,34 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// <param name="ct">Ends the wait; the record is not sent then.</param>
     /// <exception cref="RaftLogException">There is no such topic.</exception>
     public ValueTask<Delivery> EnqueueAsync(string topic, TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
-        ProducerTelemetry.IsTraced
-            ? EnqueueTracedAsync(topic, key, value, options, ct)
-            : AddAsync(topic, key, value, isTombstone: false, options, send: null, ct);
+        Writer.EnqueueAsync(topic, key, value, options, ct);
 
     /// <summary>Sends all that was enqueued before the call, without linger, and waits for the answers.</summary>
     /// <param name="ct">Ends the wait; the records stay on their way.</param>
     /// <exception cref="RaftLogException">A record that was enqueued since the last flush could not be delivered. It is the first such failure, and counts the others.</exception>
-    public Task FlushAsync(CancellationToken ct = default) => _records.FlushAsync(ct);
+    public Task FlushAsync(CancellationToken ct = default) => _session?.FlushAsync(ct) ?? Writer.Records.FlushAsync(ct);
+
+    /// <summary>
+    /// Takes the <see cref="ProducerOptions{TKey,TValue}.TransactionalId"/> over: fences the producer that had it, and ends what that one left open. The first
+    /// transaction does so, too. Call it before reading, so that a consumer does not wait until the time of such a transaction is over.
+    /// </summary>
+    /// <inheritdoc cref="BeginTransactionAsync"/>
+    public async Task InitTransactionsAsync(CancellationToken ct = default) =>
+        await Session.LeaveAsync(await Session.BeginAsync(ct).ConfigureAwait(false), ct).ConfigureAwait(false);
+
+    /// <summary>Begins a transaction. A producer has one at a time, so this waits until the last one has ended.</summary>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">The cluster refuses or cannot be reached, or the producer is fenced: see <see cref="RaftLogException.IsFatal"/>.</exception>
+    /// <exception cref="InvalidOperationException">The producer has no <see cref="ProducerOptions{TKey,TValue}.TransactionalId"/>.</exception>
+    public async ValueTask<Transaction<TKey, TValue>> BeginTransactionAsync(CancellationToken ct = default) =>
+        new(Session, await Session.BeginAsync(ct).ConfigureAwait(false), _keys, _values);
 
     /// <summary>
     /// Sends what is on its way, for up to <see cref="ProducerOptions{TKey,TValue}.DisposeTimeout"/>, and takes no more. Does not throw for records that fail:
-    /// the log counts them, and <see cref="FlushAsync"/> before it throws.
+    /// the log counts them, and <see cref="FlushAsync"/> before it throws. A transaction that is open is aborted.
     /// </summary>
-    public ValueTask DisposeAsync() => _records.DisposeAsync();
+    public ValueTask DisposeAsync() => _session is null ? Writer.Records.DisposeAsync() : _session.DisposeAsync();
 
     /// <inheritdoc cref="RecordAccumulator.DrainAsync"/>
-    internal Task DrainAsync(CancellationToken ct) => _records.DrainAsync(ct);
-
-    private static async ValueTask<RecordMetadata> SendLaterAsync(ValueTask<Delivery> adding, PendingSend send, ValueTask<RecordMetadata> result)
-    {
-        try
-        {
-            await adding.ConfigureAwait(false);
-        }
-        catch
-        {
-            send.Forget();
-            throw;
-        }
-
-        return await result.ConfigureAwait(false);
-    }
-
-    private ValueTask<RecordMetadata> SendAsync(string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct)
-    {
-        var send = _records.Sends.Rent();
-        var result = send.WaitAsync(ct);
-        try
-        {
-            var adding = AddAsync(topic, key, value, isTombstone, options, send, ct);
-            return adding.IsCompletedSuccessfully ? result : SendLaterAsync(adding, send, result);
-        }
-        catch
-        {
-            send.Forget();
-            throw;
-        }
-    }
-
-    private async ValueTask<RecordMetadata> SendTracedAsync(string topic, TKey key, TValue value, bool isTombstone, RecordOptions options, CancellationToken ct)
-    {
-        using var span = ProducerTelemetry.BeginSend(topic, _records.ClientId);
-        try
-        {
-            var written = await SendAsync(topic, key, value, isTombstone, TraceContext.AddTo(options, span), ct).ConfigureAwait(false);
-            span.Tell(written);
-            return written;
-        }
-        catch (Exception e)
-        {
-            span.Fail(e);
-            throw;
-        }
-    }
-
-    private async ValueTask<Delivery> EnqueueTracedAsync(string topic, TKey key, TValue value, RecordOptions options, CancellationToken ct)
-    {
-        using var span = ProducerTelemetry.BeginCreate(topic, _records.ClientId);
-        try
-        {
-            return await AddAsync(topic, key, value, isTombstone: false, TraceContext.AddTo(options, span), send: null, ct).ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            span.Fail(e);
-            throw;
-        }
-    }
-
-    private ValueTask<Delivery> AddAsync(
-        string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, PendingSend? send, CancellationToken ct)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(topic);
-        ct.ThrowIfCancellationRequested();
-        var record = _records.Rent();
-        try
-        {
-            record.Write(topic, key, _keys, value, isTombstone, _values);
-        }
-        catch
-        {
-            _records.Return(record);
-            throw;
-        }
-
-        return _records.AddAsync(topic, record, options, send, ct);
-    }
+    internal Task DrainAsync(CancellationToken ct) => _session?.DrainAsync(ct) ?? Writer.Records.DrainAsync(ct);
 }

@@ -1,4 +1,5 @@
 using RaftLog.Client.Producing;
+using RaftLog.Client.Transactions;
 using RaftLog.Records;
 
 namespace RaftLog.Client;
@@ -38,6 +39,21 @@ public sealed record ProducerOptions<TKey, TValue>
     /// </summary>
     public TimeSpan DisposeTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// Makes it a producer that writes in transactions, and only so. Each instance of a program needs a name of its own, and should keep it over restarts: a
+    /// producer fences the last one of its name.
+    /// </summary>
+    public string? TransactionalId { get; set; }
+
+    /// <summary>
+    /// How long after its first record or offset the cluster aborts a transaction. For so long a program that has crashed may keep readers waiting. By default
+    /// one minute.
+    /// </summary>
+    public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>False has a test speak the first protocol of transactions.</summary>
+    internal bool MayUseTransactionsV2 { get; set; } = true;
+
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     internal ProducerSettings Check()
     {
@@ -48,6 +64,10 @@ public sealed record ProducerOptions<TKey, TValue>
         RaftLogClientOptions.CheckPositive(DeliveryTimeout, nameof(DeliveryTimeout));
         RaftLogClientOptions.CheckPositive(DisposeTimeout, nameof(DisposeTimeout));
         if (Linger >= DeliveryTimeout) throw new ArgumentException("Linger must be shorter than DeliveryTimeout: no batch would ever leave.", nameof(Linger));
-        return new ProducerSettings(Linger, BatchBytes, DeliveryTimeout, DisposeTimeout, new RecordBatchOptions { Codec = Compression, CompressionLevel = CompressionLevel });
+        if (TransactionalId is { Length: 0 }) throw new ArgumentException("A TransactionalId is null or has characters.", nameof(TransactionalId));
+        RaftLogClientOptions.CheckPositive(TransactionTimeout, nameof(TransactionTimeout));
+        var transactions = TransactionalId is null ? null : new TransactionSettings(TransactionalId, TransactionTimeout, MayUseTransactionsV2);
+        var batches = new RecordBatchOptions { Codec = Compression, CompressionLevel = CompressionLevel, IsTransactional = transactions is not null };
+        return new ProducerSettings(Linger, BatchBytes, DeliveryTimeout, DisposeTimeout, batches, transactions);
     }
 }

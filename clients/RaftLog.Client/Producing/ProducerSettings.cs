@@ -1,3 +1,4 @@
+using RaftLog.Client.Transactions;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;
@@ -8,4 +9,6 @@ namespace RaftLog.Client.Producing;
 /// <param name="DeliveryTimeout">How long it is tried.</param>
 /// <param name="DisposeTimeout">How long its end waits for what is on its way.</param>
 /// <param name="Batches">How it is written.</param>
-internal sealed record ProducerSettings(TimeSpan Linger, int BatchBytes, TimeSpan DeliveryTimeout, TimeSpan DisposeTimeout, RecordBatchOptions Batches);
+/// <param name="Transactions">Null for a producer without them.</param>
+internal sealed record ProducerSettings(
+    TimeSpan Linger, int BatchBytes, TimeSpan DeliveryTimeout, TimeSpan DisposeTimeout, RecordBatchOptions Batches, TransactionSettings? Transactions = null);

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
+using RaftLog.Client.Transactions;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;
@@ -27,11 +29,11 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     private TimeSpan _disposeTimeout;
     private volatile bool _isDisposed;
 
-    internal RecordAccumulator(RaftLogClient client, ProducerSettings settings)
+    internal RecordAccumulator(RaftLogClient client, ProducerSettings settings, ConnectionSet connections)
     {
         (_client, _settings) = (client, settings);
         _builders = new BuilderPool(settings);
-        _sender = new BatchSender(client, settings, _builders, _report, Sends);
+        _sender = new BatchSender(client, settings, connections, _builders, _report, Sends);
         _times = LineTimes.Of(settings, client.Options);
         _disposeTimeout = settings.DisposeTimeout;
         _disposal = new Lazy<Task>(DisposeOnceAsync);
@@ -43,7 +45,13 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>Those who wait for their records' results.</summary>
     internal PendingSends Sends { get; } = new();
 
+    /// <summary>True when every record has its result.</summary>
+    internal bool IsEmpty => _topics.Values.SelectMany(static t => t.All).All(static line => line.IsEmpty);
+
     private TimeProvider Time => _client.Options.TimeProvider;
+
+    /// <inheritdoc cref="BatchSender.Enter"/>
+    internal void Enter(TransactionWork transaction) => _sender.Enter(transaction);
 
     /// <summary>A record to serialize into; goes back with the call that takes it in, or with <see cref="Return"/>.</summary>
     internal SerializedRecord Rent()

@@ -43,7 +43,7 @@ internal static class OffsetLookup
     private static Task<Dictionary<int, long>> AskAsync(
         RaftLogClient client, string topic, List<int> partitions, long timestamp, Isolation isolation, CancellationToken ct)
     {
-        return client.Leaders.AskEachAsync($"Looking up offsets of topic {topic}", topic, partitions, AskLeaderAsync, ct);
+        return client.Leaders.AskEachAsync<long>($"Looking up offsets of topic {topic}", topic, partitions, AskLeaderAsync, ct);
 
         async Task<Problem?> AskLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, long> found, Patience patience)
         {

@@ -15,7 +15,7 @@ public sealed class Position
     /// <summary>The first record that there still is.</summary>
     public static Position Earliest { get; } = new(EarliestTimestamp);
 
-    /// <summary>Behind the last record that there is when the call begins.</summary>
+    /// <summary>Behind the last record that there is when the call begins. With <see cref="Isolation.ReadCommitted"/>, before any open transaction.</summary>
     public static Position End { get; } = new(EndTimestamp);
 
     /// <summary>Milliseconds since 1970, or one of ListOffsets' negative numbers.</summary>

@@ -1,0 +1,101 @@
+using RaftLog.Client.Telemetry;
+using RaftLog.Client.Transactions;
+
+namespace RaftLog.Client.Producing;
+
+/// <summary>Serializes and traces the records of a producer, or of one transaction, and hands them in. Thread-safe.</summary>
+internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISerializer<TKey> keys, ISerializer<TValue> values, TransactionWork? transaction)
+{
+    internal RecordAccumulator Records => records;
+
+    internal ValueTask<RecordMetadata> SendAsync(string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct) =>
+        ProducerTelemetry.IsTraced
+            ? SendTracedAsync(topic, key, value, isTombstone, options, ct)
+            : SendUntracedAsync(topic, key, value, isTombstone, options, ct);
+
+    internal ValueTask<Delivery> EnqueueAsync(string topic, TKey key, TValue value, in RecordOptions options, CancellationToken ct) =>
+        ProducerTelemetry.IsTraced
+            ? EnqueueTracedAsync(topic, key, value, options, ct)
+            : AddAsync(topic, key, value, isTombstone: false, options, send: null, ct);
+
+    private static async ValueTask<RecordMetadata> SendLaterAsync(ValueTask<Delivery> adding, PendingSend send, ValueTask<RecordMetadata> result)
+    {
+        try
+        {
+            await adding.ConfigureAwait(false);
+        }
+        catch
+        {
+            send.Forget();
+            throw;
+        }
+
+        return await result.ConfigureAwait(false);
+    }
+
+    private ValueTask<RecordMetadata> SendUntracedAsync(string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct)
+    {
+        var send = records.Sends.Rent();
+        var result = send.WaitAsync(ct);
+        try
+        {
+            var adding = AddAsync(topic, key, value, isTombstone, options, send, ct);
+            return adding.IsCompletedSuccessfully ? result : SendLaterAsync(adding, send, result);
+        }
+        catch
+        {
+            send.Forget();
+            throw;
+        }
+    }
+
+    private async ValueTask<RecordMetadata> SendTracedAsync(string topic, TKey key, TValue value, bool isTombstone, RecordOptions options, CancellationToken ct)
+    {
+        using var span = ProducerTelemetry.BeginSend(topic, records.ClientId);
+        try
+        {
+            var written = await SendUntracedAsync(topic, key, value, isTombstone, TraceContext.AddTo(options, span), ct).ConfigureAwait(false);
+            span.Tell(written);
+            return written;
+        }
+        catch (Exception e)
+        {
+            span.Fail(e);
+            throw;
+        }
+    }
+
+    private async ValueTask<Delivery> EnqueueTracedAsync(string topic, TKey key, TValue value, RecordOptions options, CancellationToken ct)
+    {
+        using var span = ProducerTelemetry.BeginCreate(topic, records.ClientId);
+        try
+        {
+            return await AddAsync(topic, key, value, isTombstone: false, TraceContext.AddTo(options, span), send: null, ct).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            span.Fail(e);
+            throw;
+        }
+    }
+
+    private ValueTask<Delivery> AddAsync(
+        string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, PendingSend? send, CancellationToken ct)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ct.ThrowIfCancellationRequested();
+        transaction?.ThrowUnlessOpen();
+        var record = records.Rent();
+        try
+        {
+            record.Write(topic, key, keys, value, isTombstone, values);
+        }
+        catch
+        {
+            records.Return(record);
+            throw;
+        }
+
+        return transaction is null ? records.AddAsync(topic, record, options, send, ct) : transaction.AddAsync(topic, record, options, send, ct);
+    }
+}

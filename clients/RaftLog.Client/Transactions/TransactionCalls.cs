@@ -1,0 +1,159 @@
+using RaftLog.Client.Connections;
+using RaftLog.Client.Consuming;
+
+namespace RaftLog.Client.Transactions;
+
+/// <summary>What one producer asks of coordinators, each request again until it is answered. All throw <see cref="RaftLogException"/>. Thread-safe.</summary>
+/// <param name="client">The cluster.</param>
+/// <param name="settings">The producer's.</param>
+/// <param name="connections">The producer's.</param>
+/// <param name="end">Cancelled when the producer is disposed.</param>
+internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings settings, ConnectionSet connections, CancellationToken end)
+{
+    /// <summary>A coordinator that is silent has to be left while the transaction still has time.</summary>
+    private static readonly TimeSpan AnswerTimeMax = TimeSpan.FromSeconds(10);
+
+    private readonly BrokerCalls _calls = new(client.Options, connections);
+    private readonly Coordinator _coordinator = Coordinator.OfTransactions(client, settings.Id);
+    private readonly TimeSpan _timeout = client.Options.RequestTimeout < AnswerTimeMax ? client.Options.RequestTimeout : AnswerTimeMax;
+    private volatile Problem? _lastProblem;
+    private volatile bool _hasStrays;
+
+    internal string Id => settings.Id;
+
+    /// <summary>Why a request is being tried again; null when none is.</summary>
+    internal Problem? LastProblem => _lastProblem;
+
+    /// <summary>True when a request since the last <see cref="InitAsync"/> got no answer, and so may still arrive.</summary>
+    internal bool HasStrays => _hasStrays;
+
+    /// <summary>Gets a new epoch. A producer that says who it was gets none if another has taken over since (KIP-360).</summary>
+    internal async Task<ProducerIdentity> InitAsync(ProducerIdentity last)
+    {
+        var request = new InitProducerIdRequest
+        { TransactionalId = Id, TransactionTimeoutMs = (int)Math.Ceiling(settings.Timeout.TotalMilliseconds), ProducerId = last.Id, ProducerEpoch = last.Epoch };
+        var identity = last;
+        await InsistAsync(Begin($"Starting transactions as {Id}"), _coordinator, work: null, async (connection, timeout) =>
+        {
+            using var answer = await connection.CallAsync<InitProducerIdRequest, InitProducerIdResponse>(request, timeout, end).ConfigureAwait(false);
+            var isV2 = settings.MayUseV2 && connection.Versions.HasFeature("transaction.version", level: 2);
+            identity = new ProducerIdentity(answer.Body.ProducerId, answer.Body.ProducerEpoch, isV2);
+            return new Problem(answer.Body.ErrorCode);
+        }, end).ConfigureAwait(false);
+        _hasStrays = false;
+        return identity;
+    }
+
+    internal Task AddPartitionsAsync(TransactionWork work, IReadOnlyCollection<TopicPartition> partitions)
+    {
+        var request = new AddPartitionsToTxnRequest
+        { V3AndBelowTransactionalId = Id, V3AndBelowProducerId = work.Identity.Id, V3AndBelowProducerEpoch = work.Identity.Epoch };
+        foreach (var topic in partitions.GroupBy(static p => p.Topic, static p => p.Partition))
+            request.V3AndBelowTopics.Add(new AddPartitionsToTxnRequest.AddPartitionsToTxnTopic { Name = topic.Key, Partitions = [.. topic] });
+        return InsistAsync(Begin($"Adding partitions to a transaction of {Id}"), _coordinator, work, async (connection, timeout) =>
+        {
+            using var answer = await connection.CallAsync<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(request, timeout, end).ConfigureAwait(false);
+            return Worst(connection, answer.Body.ResultsByTopicV3AndBelow
+                .SelectMany(static t => t.ResultsByPartition, static (t, p) => (new TopicPartition(t.Name, p.PartitionIndex), p.PartitionErrorCode)));
+        }, end);
+    }
+
+    /// <summary>Has a group's coordinator keep offsets until the transaction ends. It takes them only from who has the partitions (KIP-447).</summary>
+    internal async Task CommitOffsetsAsync(
+        TransactionWork work, GroupOffsets group, IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets, CancellationToken ct)
+    {
+        var patience = Begin($"Adding offsets of group {group.GroupId} to a transaction of {Id}");
+        if (group.ClusterId is { } theirs && client.ClusterId is { } ours && theirs != ours)
+            throw new InvalidOperationException($"Group {group.GroupId} reads from cluster {theirs}, and {Id} writes to {ours}. A transaction stays within one cluster.");
+        if (!work.Identity.IsV2) await AddGroupAsync(work, group.GroupId, patience, ct).ConfigureAwait(false);
+        await InsistAsync(patience, group.Coordinator, work, async (connection, timeout) =>
+        {
+            if (group.RequestFor(offsets) is not { } request) return BatchClaims.Gone;
+            (request.TransactionalId, request.ProducerId, request.ProducerEpoch) = (Id, work.Identity.Id, work.Identity.Epoch);
+            using var answer = await connection.CallAsync<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
+                request, timeout, ct, versionMax: work.Identity.VersionMax(ApiKey.TxnOffsetCommit)).ConfigureAwait(false);
+            var problem = Worst(connection, answer.Body.Topics
+                .SelectMany(static t => t.Partitions, static (t, p) => (new TopicPartition(t.Name, p.PartitionIndex), p.ErrorCode)));
+            return problem.Code == ErrorCode.UnknownMemberId ? BatchClaims.Gone : problem;
+        }, ct).ConfigureAwait(false);
+    }
+
+    /// <summary>Commits or aborts. It is tried for as long as the producer lives, which can do nothing else before.</summary>
+    /// <param name="identity">The transaction's.</param>
+    /// <param name="commits">False to abort.</param>
+    /// <param name="doubt">Called after an attempt that may have done the work without saying so.</param>
+    /// <returns>That of the next transaction.</returns>
+    internal async Task<ProducerIdentity> EndAsync(ProducerIdentity identity, bool commits, Action? doubt = null)
+    {
+        var request = new EndTxnRequest { TransactionalId = Id, ProducerId = identity.Id, ProducerEpoch = identity.Epoch, Committed = commits };
+        var patience = new Patience($"{(commits ? "Committing" : "Aborting")} a transaction of {Id}", TimeSpan.MaxValue, client.Options);
+        var next = identity;
+        await InsistAsync(patience, _coordinator, work: null, async (connection, timeout) =>
+        {
+            Problem? problem = null;
+            try
+            {
+                using var answer = await connection
+                    .CallAsync<EndTxnRequest, EndTxnResponse>(request, timeout, end, versionMax: identity.VersionMax(ApiKey.EndTxn)).ConfigureAwait(false);
+                var body = answer.Body;
+                next = body.ProducerId < 0 ? identity : identity with { Id = body.ProducerId, Epoch = body.ProducerEpoch };
+                return problem = new Problem(body.ErrorCode);
+            }
+            finally
+            {
+                // A coordinator that steps down says so also for what its successor finds in the log.
+                if (problem is null or { MayPass: true }) doubt?.Invoke();
+            }
+        }, end).ConfigureAwait(false);
+        return next;
+    }
+
+    private Task AddGroupAsync(TransactionWork work, string groupId, Patience patience, CancellationToken ct)
+    {
+        var request = new AddOffsetsToTxnRequest { TransactionalId = Id, ProducerId = work.Identity.Id, ProducerEpoch = work.Identity.Epoch, GroupId = groupId };
+        return InsistAsync(patience, _coordinator, work, async (connection, timeout) =>
+        {
+            using var answer = await connection.CallAsync<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(request, timeout, ct).ConfigureAwait(false);
+            return new Problem(answer.Body.ErrorCode);
+        }, ct);
+    }
+
+    private Patience Begin(string what) => new(what, client.Options.CallTimeout, client.Options);
+
+    /// <summary>The problem of the partition that is at fault: the others of its request were only not attempted.</summary>
+    private static Problem Worst(BrokerConnection connection, IEnumerable<(TopicPartition Partition, ErrorCode Code)> results) => results
+        .Where(static r => r.Code != ErrorCode.None)
+        .OrderBy(static r => (r.Code == ErrorCode.OperationNotAttempted, r.Code.IsRetriable()))
+        .Select(r => Problem.At(r.Partition, r.Code, connection.Address.ToString()))
+        .FirstOrDefault() ?? new Problem(ErrorCode.None);
+
+    /// <summary>Makes attempts until one meets no error, or one that lasts, or the transaction that they are for has failed.</summary>
+    private async Task InsistAsync(
+        Patience patience, Coordinator coordinator, TransactionWork? work, Func<BrokerConnection, TimeSpan, Task<Problem>> attempt, CancellationToken ct)
+    {
+        while (true)
+        {
+            if (work?.Failure is { } failure) throw failure.ForAnother();
+            Problem problem;
+            try
+            {
+                var connection = await coordinator.ConnectAsync(_calls, _timeout, patience, ct).ConfigureAwait(false);
+                problem = await attempt(connection, patience.Limit(_timeout)).ConfigureAwait(false);
+                _lastProblem = null;
+                if (problem.Code == ErrorCode.None) return;
+                problem = problem with { Where = connection.Address.ToString() };
+                coordinator.Judge(problem.Code);
+            }
+            catch (CallFailedException e)
+            {
+                problem = e.Problem;
+                if (e.MayHaveArrived) _hasStrays = true;
+                coordinator.Forget();
+            }
+
+            if (!problem.MayPass && !GroupOffsets.IsBetweenEpochs(problem.Code)) throw patience.Failure(problem);
+            _lastProblem = problem;
+            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,272 @@
+using RaftLog.Client.Connections;
+using RaftLog.Client.Producing;
+
+namespace RaftLog.Client.Transactions;
+
+/// <summary>
+/// The transactions of one producer, one after the other. The end of each runs by itself and callers only wait for it, so neither a token nor a timeout
+/// leaves one half ended. Thread-safe.
+/// </summary>
+internal sealed class TransactionSession : IAsyncDisposable
+{
+    private const string FencedDetail = "Another producer has taken the TransactionalId over, or a transaction took longer than TransactionTimeout.";
+    private const string FencedRemedy = "Dispose this producer. If no other is meant to have its TransactionalId, make a new one.";
+
+    private readonly RaftLogClient _client;
+    private readonly ProducerSettings _settings;
+    private readonly TransactionCalls _calls;
+
+    /// <summary>Its own: a request may wait at a broker for the last transaction's markers, and would hold up other producers.</summary>
+    private readonly ConnectionSet _connections;
+    private readonly CancellationTokenSource _end = new();
+    private readonly Lazy<Task> _disposal;
+    private readonly Lock _gate = new();
+
+    /// <summary>Held from the beginning of a transaction until it has ended. Guards the four fields below.</summary>
+    private readonly SemaphoreSlim _turn = new(1);
+    private ProducerIdentity _identity = ProducerIdentity.None;
+    private RecordAccumulator? _records;
+    private Task? _starting;
+    private bool _needsEpoch = true;
+
+    private volatile TransactionWork? _current;
+    private volatile RaftLogException? _fenced;
+    private volatile bool _isDisposed;
+
+    internal TransactionSession(RaftLogClient client, ProducerSettings settings, TransactionSettings transactions)
+    {
+        (_client, _settings) = (client, settings);
+        _connections = new ConnectionSet(client.Services);
+        _calls = new TransactionCalls(client, transactions, _connections, _end.Token);
+        _disposal = new Lazy<Task>(DisposeOnceAsync);
+    }
+
+    private TimeProvider Time => _client.Options.TimeProvider;
+
+    /// <summary>Begins a transaction when the last one has ended.</summary>
+    internal async Task<TransactionWork> BeginAsync(CancellationToken ct)
+    {
+        await TakeTurnAsync(ct).ConfigureAwait(false);
+        try
+        {
+            Disposal.ThrowIf(_isDisposed, typeof(Producer<,>));
+
+            // One that a caller stopped waiting for goes on: of two at once, the later would fence the earlier.
+            if (_starting is null or { IsCompleted: true }) _starting = RenewEpochAsync();
+            await _starting.WaitAsync(ct).ConfigureAwait(false);
+            if (_fenced is { } fenced) throw fenced.ForAnother();
+            lock (_gate)
+            {
+                Disposal.ThrowIf(_isDisposed, typeof(Producer<,>));
+                _records ??= new RecordAccumulator(_client, _settings, _connections);
+                var work = new TransactionWork(_calls, _identity, _records);
+                _records.Enter(work);
+                return _current = work;
+            }
+        }
+        catch (Exception e)
+        {
+            _turn.Release();
+            Disposal.ThrowIf(e is OperationCanceledException && !ct.IsCancellationRequested, typeof(Producer<,>));
+            throw;
+        }
+    }
+
+    /// <summary>Sends the records of the transaction that is open, and waits for the answers.</summary>
+    internal async Task FlushAsync(CancellationToken ct)
+    {
+        if (_current is not { Outcome: TransactionOutcome.Open } work) return;
+        await work.Records.SettleAsync(ct).ConfigureAwait(false);
+        if (work.Failure is { } failure) throw failure.ForAnother();
+    }
+
+    internal async Task CommitAsync(TransactionWork work, CancellationToken ct)
+    {
+        ct.ThrowIfCancellationRequested();
+        End(work, commits: true);
+        if (work.IsAbandoned) throw new InvalidOperationException("This transaction was aborted or disposed, or its producer was. It cannot be committed.");
+        await WaitAsync(work, _client.Options.CallTimeout, ct).ConfigureAwait(false);
+        var outcome = work.Outcome;
+        if (outcome == TransactionOutcome.Committed) return;
+        ct.ThrowIfCancellationRequested();
+        throw (_fenced ?? work.Failure ?? Overdue("Committing")).And(outcome == TransactionOutcome.Aborted
+            ? "The transaction is aborted."
+            : "It is not known whether the transaction is committed.");
+    }
+
+    internal async Task AbortAsync(TransactionWork work, CancellationToken ct)
+    {
+        End(work, commits: false);
+        if (work.Outcome != TransactionOutcome.Aborted) throw new InvalidOperationException("This transaction is committed, or may be. It cannot be aborted.");
+        await WaitAsync(work, _client.Options.CallTimeout, ct).ConfigureAwait(false);
+        if (work.Ended.IsCompleted) return;
+        ct.ThrowIfCancellationRequested();
+        throw Overdue("Aborting");
+    }
+
+    /// <summary>Aborts a transaction that is open, and waits a while for its end.</summary>
+    internal Task LeaveAsync(TransactionWork work, CancellationToken ct = default)
+    {
+        End(work, commits: false);
+        return WaitAsync(work, _settings.DisposeTimeout, ct);
+    }
+
+    /// <summary>Ends the last transaction in the time that an application has. When that is over, the disposal does not wait either.</summary>
+    internal async Task DrainAsync(CancellationToken ct)
+    {
+        if (_current is not { } work) return;
+        await LeaveAsync(work, ct).ConfigureAwait(false);
+        if (!work.Ended.IsCompleted) await _end.CancelAsync().ConfigureAwait(false);
+    }
+
+    public ValueTask DisposeAsync() => new(_disposal.Value);
+
+    private async ValueTask TakeTurnAsync(CancellationToken ct)
+    {
+        if (await _turn.WaitAsync(0, ct).ConfigureAwait(false)) return;
+        using var limit = new CancellationTokenSource(_client.Options.CallTimeout, Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
+        try
+        {
+            await _turn.WaitAsync(either.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            ct.ThrowIfCancellationRequested();
+            throw Overdue("Beginning", _current?.Outcome == TransactionOutcome.Open
+                ? new Problem(ErrorCode.ConcurrentTransactions, Detail: "The last one is still open.", Remedy: "A producer has one at a time: commit or dispose each.")
+                : null);
+        }
+    }
+
+    private async Task WaitAsync(TransactionWork work, TimeSpan limit, CancellationToken ct) =>
+        await work.Ended.WaitAsync(limit, Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private RaftLogException Overdue(string verb, Problem? problem = null) =>
+        new($"{verb} a transaction of {_calls.Id}", problem ?? _calls.LastProblem ?? new Problem(ErrorCode.RequestTimedOut), _client.Options.CallTimeout);
+
+    private void End(TransactionWork work, bool commits)
+    {
+        if (work.TryClose(commits)) _ = EndAsync(work, commits);
+    }
+
+    private async Task EndAsync(TransactionWork work, bool commits)
+    {
+        try
+        {
+            work.Decide(commits ? await TryCommitAsync(work).ConfigureAwait(false) : TransactionOutcome.Aborted);
+            if (work.Outcome != TransactionOutcome.Committed) await RollBackAsync(work).ConfigureAwait(false);
+
+            // In the first protocol transactions share an epoch, so a request that comes late would count for the next one, or end it.
+            _needsEpoch |= !_identity.IsV2 && _calls.HasStrays;
+            if (!_isDisposed) await RenewEpochAsync().ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            // The seam: nobody awaits this. The next transaction asks for an epoch, which ends whatever is left, and its caller hears what is wrong.
+            work.Fail(e);
+            _needsEpoch = true;
+            await DropRecordsAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            work.Decide(work.Outcome);
+            _turn.Release();
+            work.Finish();
+        }
+    }
+
+    private async Task<TransactionOutcome> TryCommitAsync(TransactionWork work)
+    {
+        var mayBeCommitted = false;
+        try
+        {
+            await work.Admissions.WhenEmptyAsync(_end.Token).ConfigureAwait(false);
+            await work.Records.SettleAsync(_end.Token).ConfigureAwait(false);
+            await work.Requests.WhenEmptyAsync(_end.Token).ConfigureAwait(false);
+            if (work.Failure is not null) return TransactionOutcome.Aborted;
+            if (work.HasSent) _identity = await _calls.EndAsync(work.Identity, commits: true, doubt: () => mayBeCommitted = true).ConfigureAwait(false);
+            return TransactionOutcome.Committed;
+        }
+        catch (RaftLogException e)
+        {
+            work.Fail(e);
+
+            // Only these refusals are about the transaction. The others are about the producer, and say nothing of an earlier attempt.
+            if (e.ErrorCode is ErrorCode.InvalidTxnState or ErrorCode.TransactionAbortable) return TransactionOutcome.Aborted;
+        }
+        catch (OperationCanceledException)
+        {
+            work.Fail(Disposal.Of(typeof(Producer<,>)));
+        }
+
+        return mayBeCommitted ? TransactionOutcome.Unknown : TransactionOutcome.Aborted;
+    }
+
+    /// <summary>Aborts at the coordinator, which alone can say whether the producer may go on.</summary>
+    private async Task RollBackAsync(TransactionWork work)
+    {
+        var isWhole = work.Admissions.IsEmpty && work.Records.IsEmpty && work.Requests.IsEmpty && work.Failure is null;
+        if (isWhole && !work.HasSent) return;
+        if (!isWhole)
+        {
+            work.Fail(new OperationCanceledException("The program has aborted it."));
+            await DropRecordsAsync().ConfigureAwait(false);
+
+            // What came behind the marker would open a transaction that nobody ends, at brokers that do not verify (KIP-890).
+            await work.Requests.WhenEmptyAsync(_end.Token).ConfigureAwait(false);
+        }
+
+        try
+        {
+            _identity = await _calls.EndAsync(work.Identity, commits: false).ConfigureAwait(false);
+            _needsEpoch = !isWhole && _identity == work.Identity;
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.ProducerFenced)
+        {
+            Fence(e);
+        }
+        catch (RaftLogException e) when (e.ErrorCode is ErrorCode.InvalidTxnState or ErrorCode.InvalidProducerEpoch or ErrorCode.InvalidProducerIdMapping)
+        {
+            // It has never heard of the transaction, has aborted it itself, or has forgotten a producer that was idle for days.
+            _needsEpoch = true;
+        }
+    }
+
+    /// <summary>Nobody knows which sequence numbers the partitions have. New lines count from 0, in the next epoch.</summary>
+    private async Task DropRecordsAsync()
+    {
+        if (_records is not { } records) return;
+        _records = null;
+        await records.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task RenewEpochAsync()
+    {
+        if (!_needsEpoch || _fenced is not null) return;
+        try
+        {
+            _identity = await _calls.InitAsync(_identity).ConfigureAwait(false);
+            _needsEpoch = false;
+        }
+        catch (RaftLogException e) when (e.ErrorCode is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch)
+        {
+            Fence(e);
+        }
+    }
+
+    private void Fence(RaftLogException refusal) =>
+        _fenced = new RaftLogException($"Writing as {_calls.Id}", new Problem(ErrorCode.ProducerFenced, refusal.Where, FencedDetail, Remedy: FencedRemedy), TimeSpan.Zero)
+        { IsFatal = true };
+
+    private async Task DisposeOnceAsync()
+    {
+        lock (_gate) _isDisposed = true;
+        await DrainAsync(CancellationToken.None).ConfigureAwait(false);
+        await _end.CancelAsync().ConfigureAwait(false);
+        if (_current is { } work) await work.Ended.ConfigureAwait(false);
+        await DropRecordsAsync().ConfigureAwait(false);
+        _connections.Dispose();
+        _client.Forget(this);
+    }
+}
