@@ -14,6 +14,9 @@ public sealed record HandlerOptions<TKey, TValue>
     /// <summary>Where to start in partitions of which the group has no offset yet. By default <see cref="Position.Earliest"/>.</summary>
     public Position StartAt { get; set; } = Position.Earliest;
 
+    /// <summary>Which records of transactions are read. By default those that are committed.</summary>
+    public Isolation Isolation { get; set; }
+
     /// <summary>Reads the keys; null for the default format of <typeparamref name="TKey"/>.</summary>
     public IDeserializer<TKey>? KeyDeserializer { get; set; }
 

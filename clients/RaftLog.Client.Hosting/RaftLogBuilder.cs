@@ -5,6 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Handlers;
 using RaftLog.Client.Hosting.Health;
 
@@ -49,23 +50,30 @@ public sealed class RaftLogBuilder
         Action<HandlerOptions<TKey, TValue>> configure)
         where THandler : class, IRecordHandler<TKey, TValue>
     {
-        ArgumentNullException.ThrowIfNull(configure);
-        Services.TryAddScoped<THandler>();
-        var id = new object();
-        Services.AddKeyedSingleton(id, (provider, _) => new HandlerStatus(typeof(THandler).Name, Get<RaftLogClient>(provider)));
-        Services.AddKeyedSingleton(StatusKey, (provider, _) => provider.GetRequiredKeyedService<HandlerStatus>(id));
-        Services.AddSingleton<IHostedService>(provider =>
+        return Add<THandler, TKey, TValue>(configure, transactions: null, static _ => static async (scope, record, ct) =>
         {
-            var options = new HandlerOptions<TKey, TValue>();
-            configure(options);
-            return new HandlerService<THandler, TKey, TValue>(
-                Get<RaftLogClient>(provider),
-                options,
-                provider.GetRequiredKeyedService<HandlerStatus>(id),
-                provider.GetRequiredService<IServiceScopeFactory>(),
-                provider.GetRequiredService<ILoggerFactory>().CreateLogger("RaftLog.Client.Hosting"));
+            await scope.GetRequiredService<THandler>().HandleAsync(record, ct).ConfigureAwait(false);
+            return [];
         });
-        return this;
+    }
+
+    /// <summary>
+    /// As <see cref="AddHandler"/>, for a handler that makes records from records. Of each record, either the output of one attempt or one dead letter is
+    /// written, whatever crashes: it goes in one transaction with the record's offset.
+    /// </summary>
+    /// <param name="configure">Sets its options. The application does not start when one of them is wrong, or the handler needs a service that is missing.</param>
+    /// <param name="transactions">Null for the defaults.</param>
+    /// <inheritdoc cref="AddHandler"/>
+    public RaftLogBuilder AddExactlyOnceHandler<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
+        Action<HandlerOptions<TKey, TValue>> configure, ExactlyOnceOptions? transactions = null)
+        where THandler : class, IExactlyOnceHandler<TKey, TValue>
+    {
+        return Add<THandler, TKey, TValue>(configure, transactions ?? new ExactlyOnceOptions(), provider => async (scope, record, ct) =>
+        {
+            var output = new RecordOutput(provider, Name);
+            await scope.GetRequiredService<THandler>().HandleAsync(record, output, ct).ConfigureAwait(false);
+            return output.Close();
+        });
     }
 
     /// <summary>
@@ -84,6 +92,30 @@ public sealed class RaftLogBuilder
     }
 
     private string StatusKey => $"RaftLog handlers of {Name}";
+
+    private RaftLogBuilder Add<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
+        Action<HandlerOptions<TKey, TValue>> configure, ExactlyOnceOptions? transactions, Func<IServiceProvider, HandlerCall<TKey, TValue>> callOf)
+        where THandler : class
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        Services.TryAddScoped<THandler>();
+        var id = new object();
+        Services.AddKeyedSingleton(id, (provider, _) => new HandlerStatus(typeof(THandler).Name, Get<RaftLogClient>(provider)));
+        Services.AddKeyedSingleton(StatusKey, (provider, _) => provider.GetRequiredKeyedService<HandlerStatus>(id));
+        Services.AddSingleton<IHostedService>(provider =>
+        {
+            var options = new HandlerOptions<TKey, TValue>();
+            configure(options);
+            return new HandlerService<THandler, TKey, TValue>(
+                Get<RaftLogClient>(provider),
+                options,
+                provider.GetRequiredKeyedService<HandlerStatus>(id),
+                provider.GetRequiredService<IServiceScopeFactory>(),
+                provider.GetRequiredService<ILoggerFactory>().CreateLogger("RaftLog.Client.Hosting"))
+            { Call = callOf(provider), Transactions = transactions };
+        });
+        return this;
+    }
 
     private T Get<T>(IServiceProvider provider)
         where T : notnull => Name.Length == 0 ? provider.GetRequiredService<T>() : provider.GetRequiredKeyedService<T>(Name);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.Handlers;
@@ -18,6 +19,13 @@ internal sealed class DeadLetters(Producer<byte[], byte[]> producer, string topi
     /// <exception cref="RaftLogException">It could not be written, or nobody knows.</exception>
     internal async Task WriteAsync(ConsumedRecord<byte[], byte[]> record, Exception reason, int attempts, CancellationToken ct)
     {
+        var letter = Of(record, reason, attempts);
+        await producer.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false); // it writes null as null
+    }
+
+    /// <summary>A record's dead letter.</summary>
+    internal OutputRecord Of(in ConsumedRecord<byte[], byte[]> record, Exception reason, int attempts)
+    {
         var message = reason.Message.Length > MessageLengthMax ? reason.Message[..MessageLengthMax] : reason.Message;
         RecordHeader[] headers =
         [
@@ -32,8 +40,8 @@ internal sealed class DeadLetters(Producer<byte[], byte[]> producer, string topi
             Header(DeadLetterHeaders.Message, message),
         ];
 
-        // The producer writes null as null. With the record's own time, a topic's retention could delete it at once.
-        await producer.SendAsync(topic, record.Key!, record.Value!, new RecordOptions { Headers = headers }, ct).ConfigureAwait(false);
+        // With the record's own time, a topic's retention could delete it at once.
+        return new OutputRecord(topic, record.Key, record.Value, new RecordOptions { Headers = headers });
     }
 
     private static RecordHeader Header(string key, string value) => new(key, Encoding.UTF8.GetBytes(value));

@@ -25,4 +25,10 @@ internal static partial class HandlerLog
 
     [LoggerMessage(206, LogLevel.Warning, "{Handler}: dead-letter topic {Topic} does not exist. Unless a broker creates it, a record that fails will keep others waiting")]
     internal static partial void NoDeadLetterTopic(ILogger logger, string handler, string topic);
+
+    [LoggerMessage(207, LogLevel.Warning, "{Handler}: a transaction has failed. What is not committed goes into another")]
+    internal static partial void CommitsAgain(ILogger logger, Exception reason, string handler);
+
+    [LoggerMessage(208, LogLevel.Error, "{Handler}: {Partition} at offset {Offset} has failed, and goes to {DeadLetterTopic} in the transaction that has its offset")]
+    internal static partial void BecomesDeadLetter(ILogger logger, Exception reason, string handler, TopicPartition partition, long offset, string deadLetterTopic);
 }

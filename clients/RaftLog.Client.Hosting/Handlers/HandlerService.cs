@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Telemetry;
 
@@ -10,16 +11,23 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// <summary>Reads for a handler while the application runs. At its end it begins no more records, and waits for those that are being worked on.</summary>
 internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
     RaftLogClient client, HandlerOptions<TKey, TValue> options, HandlerStatus status, IServiceScopeFactory scopes, ILogger log) : IHostedLifecycleService, IDisposable
-    where THandler : class, IRecordHandler<TKey, TValue>
+    where THandler : class
 {
     /// <summary>When the application has no more time: for handlers to notice, and for offsets to be committed.</summary>
     private static readonly TimeSpan LastWordsTimeMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DeliveryTimeMax = TimeSpan.FromSeconds(30);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _outOfTime = new();
     private Consumer<byte[], byte[]>? _consumer;
-    private RecordWorker<THandler, TKey, TValue>? _worker;
+    private RecordWorker<TKey, TValue>? _worker;
+    private OutputCommitter? _committer;
     private Task? _running;
+
+    internal required HandlerCall<TKey, TValue> Call { get; init; }
+
+    /// <summary>Null for a handler that is at least once.</summary>
+    internal required ExactlyOnceOptions? Transactions { get; init; }
 
     private TimeProvider Time => client.Options.TimeProvider;
 
@@ -30,32 +38,41 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
         {
             options.Check();
             status.StuckAfter = options.StuckAfter;
+            var outOfTime = _outOfTime.Token;
             _consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]>
             {
                 GroupId = options.GroupId,
                 Topics = options.Topics,
                 StartAt = options.StartAt,
+                Isolation = options.Isolation,
+                AckMode = Transactions is null ? AckMode.OnNext : AckMode.Manual,
+                OnPartitionsRevoked = (change, _) => _committer?.DrainAsync(change, outOfTime) ?? ValueTask.CompletedTask,
                 ProcessingTimeMax = options.HandoverTimeMax,
                 AlterGroup = static group => group with { IsHosted = true },
             });
-            _worker = new RecordWorker<THandler, TKey, TValue>
+            var deadLetters = options.DeadLetterTopic is { } topic ? new DeadLetters(CreateProducer(), topic, options.GroupId) : null;
+            if (Transactions is not null) _committer = CreateCommitter(Transactions, _consumer, deadLetters);
+            _worker = new RecordWorker<TKey, TValue>
             {
                 Consumer = _consumer,
+                Call = Call,
+                Committer = _committer,
                 Keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer)),
                 Values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer)),
                 Options = options,
-                DeadLetters = options.DeadLetterTopic is { } topic ? new DeadLetters(CreateProducer(), topic, options.GroupId) : null,
+                DeadLetters = deadLetters,
                 Scopes = scopes,
                 Status = status,
                 Telemetry = new ConsumerTelemetry(client.Options, options.GroupId),
                 Time = Time,
                 Log = log,
-                OutOfTime = _outOfTime.Token,
+                OutOfTime = outOfTime,
             };
         }
         catch (ArgumentException e)
         {
-            throw new InvalidOperationException($"AddHandler<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>: {Reason.Of(e)}", e);
+            var call = Transactions is null ? nameof(RaftLogBuilder.AddHandler) : nameof(RaftLogBuilder.AddExactlyOnceHandler);
+            throw new InvalidOperationException($"{call}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>: {Reason.Of(e)}", e);
         }
 
         // Otherwise each record would fail, and go to the dead-letter topic.
@@ -117,6 +134,8 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
         // Started, so both are there.
         var (consumer, worker, stopping) = (_consumer!, _worker!, _stopping.Token);
         var search = new TopicSearch(client, status, log).RunAsync(options.Topics, options.DeadLetterTopic, stopping);
+        using var left = CancellationTokenSource.CreateLinkedTokenSource(worker.OutOfTime);
+        var committing = _committer?.RunAsync(left.Token) ?? Task.CompletedTask;
         await using (consumer.ConfigureAwait(false))
         {
             while (!stopping.IsCancellationRequested)
@@ -139,10 +158,27 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             }
         }
 
+        await left.CancelAsync().ConfigureAwait(false);
+        await committing.ConfigureAwait(false);
         await search.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private OutputCommitter CreateCommitter(ExactlyOnceOptions transactions, Consumer<byte[], byte[]> consumer, DeadLetters? deadLetters)
+    {
+        var producer = new ProducerOptions<byte[], byte[]>
+        {
+            TransactionalId = $"{transactions.TransactionalIdPrefix ?? $"{options.GroupId}-"}{Guid.NewGuid():N}",
+            TransactionTimeout = transactions.TransactionTimeout,
+            Compression = transactions.Compression,
+            DeliveryTimeout = DeliveryTimeMax,
+            DisposeTimeout = LastWordsTimeMax,
+        };
+        var committer = new OutputCommitter(client, consumer.Flow, producer, status, log) { DeadLetters = deadLetters, PauseMax = options.RetryBackoffMax };
+        consumer.OnFinished = committer.Wake;
+        return committer;
     }
 
     /// <summary>It gives up early, because the record is written again until it is there, also by the next application, and somebody should hear of the trouble.</summary>
     private Producer<byte[], byte[]> CreateProducer() =>
-        client.CreateProducer(new ProducerOptions<byte[], byte[]> { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromSeconds(30), DisposeTimeout = LastWordsTimeMax });
+        client.CreateProducer(new ProducerOptions<byte[], byte[]> { Linger = TimeSpan.Zero, DeliveryTimeout = DeliveryTimeMax, DisposeTimeout = LastWordsTimeMax });
 }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Reading;
 using RaftLog.Client.Telemetry;
@@ -10,13 +11,17 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// Has a handler work on one record until it succeeds, or the record is in the dead-letter topic. Until then the record is not done, and so nothing is ever
 /// skipped.
 /// </summary>
-internal sealed class RecordWorker<THandler, TKey, TValue>
-    where THandler : class, IRecordHandler<TKey, TValue>
+internal sealed class RecordWorker<TKey, TValue>
 {
     private volatile bool _hasRead;
     private int _unreadable;
 
     internal required Consumer<byte[], byte[]> Consumer { get; init; }
+
+    internal required HandlerCall<TKey, TValue> Call { get; init; }
+
+    /// <summary>Takes the output and the dead letters of a handler that is exactly once; null for another.</summary>
+    internal required OutputCommitter? Committer { get; init; }
 
     internal required IDeserializer<TKey> Keys { get; init; }
 
@@ -44,6 +49,12 @@ internal sealed class RecordWorker<THandler, TKey, TValue>
     /// <exception cref="OperationCanceledException">The record is not done.</exception>
     internal async ValueTask HandleAsync(ConsumedRecord<byte[], byte[]> record, CancellationToken stopping)
     {
+        if (Committer is { IsBehind: true })
+        {
+            using var leaving = CancellationTokenSource.CreateLinkedTokenSource(stopping, Consumer.EndingOf(record));
+            await Committer.CatchUpAsync(leaving.Token).ConfigureAwait(false);
+        }
+
         if (await TryAsync(record).ConfigureAwait(false) is { } failure) await InsistAsync(record, failure, stopping).ConfigureAwait(false);
         Status.Reads();
     }
@@ -90,6 +101,13 @@ internal sealed class RecordWorker<THandler, TKey, TValue>
     private async Task BuryAsync(ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt, CancellationToken leaving)
     {
         var partition = new TopicPartition(record.Topic, record.Partition);
+        if (Committer is not null)
+        {
+            Committer.Put(record, [DeadLetters!.Of(record, reason, attempt)], isDeadLetter: true); // the caller looked
+            HandlerLog.BecomesDeadLetter(Log, reason, Status.Handler, partition, record.Offset, DeadLetters.Topic);
+            return;
+        }
+
         var pauses = new Backoff(Options.RetryBackoff, Options.RetryBackoffMax);
         while (true)
         {
@@ -118,7 +136,7 @@ internal sealed class RecordWorker<THandler, TKey, TValue>
             var typed = Deserialize(record);
             isRead = true;
             if (!record.IsTombstone) _hasRead = true; // a tombstone's value fits any type
-            await Telemetry.ProcessAsync(HandleInScopeAsync, typed, OutOfTime).ConfigureAwait(false);
+            await Telemetry.ProcessAsync((read, ct) => HandleInScopeAsync(record, read, ct), typed, OutOfTime).ConfigureAwait(false);
             return null;
         }
         catch (OperationCanceledException) when (OutOfTime.IsCancellationRequested)
@@ -136,10 +154,12 @@ internal sealed class RecordWorker<THandler, TKey, TValue>
         }
     }
 
-    private async ValueTask HandleInScopeAsync(ConsumedRecord<TKey, TValue> record, CancellationToken ct)
+    private async ValueTask HandleInScopeAsync(ConsumedRecord<byte[], byte[]> source, ConsumedRecord<TKey, TValue> record, CancellationToken ct)
     {
         var scope = Scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false)) await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(record, ct).ConfigureAwait(false);
+        IReadOnlyList<OutputRecord> output;
+        await using (scope.ConfigureAwait(false)) output = await Call(scope.ServiceProvider, record, ct).ConfigureAwait(false);
+        Committer?.Put(source, output);
     }
 
     private ConsumedRecord<TKey, TValue> Deserialize(in ConsumedRecord<byte[], byte[]> record) => new()

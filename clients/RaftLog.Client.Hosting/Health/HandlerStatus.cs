@@ -11,6 +11,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), long> _begun = new();
     private readonly ConcurrentDictionary<string, bool> _missing = new();
     private volatile Silence? _silence;
+    private volatile string? _uncommitted;
 
     internal string Handler => handler;
 
@@ -33,6 +34,9 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     /// <summary>No records came for as long as the client tries, which does so again.</summary>
     internal void ReadsNothing(string reason) => _silence = new Silence(reason, client.Options.TimeProvider.GetTimestamp());
 
+    /// <summary>Transactions keep failing; null when they work again.</summary>
+    internal void CannotCommit(string? reason) => _uncommitted = reason;
+
     /// <summary>A topic that the handler reads does not exist.</summary>
     internal void Lacks(string topic) => _missing[topic] = true;
 
@@ -53,6 +57,8 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
             var others = _waiting.Count > 1 ? $" (and {_waiting.Count - 1} others)" : "";
             return $"{handler}: {partition} waits at offset {offset}{others}, which {reason}";
         }
+
+        if (_uncommitted is { } failure) return $"{handler}: nothing can be committed. {failure}";
 
         // If it lasted, the client would have said so again by now.
         var options = client.Options;

@@ -1,0 +1,201 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.Client.Consuming;
+using RaftLog.Client.Hosting.Handlers;
+using RaftLog.Client.Hosting.Health;
+using RaftLog.Client.Producing;
+using RaftLog.Protocol;
+
+namespace RaftLog.Client.Hosting.ExactlyOnce;
+
+/// <summary>
+/// Writes a handler's output with its offsets, one transaction after the other: each has what became due during the last. One that is aborted is made again
+/// from the <see cref="Backlog"/>, without the handler. Thread-safe.
+/// </summary>
+internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, ProducerOptions<byte[], byte[]> options, HandlerStatus status, ILogger log)
+{
+    /// <summary>So many failures in a row are more than a rebalance or an election.</summary>
+    private const int FailuresMax = 5;
+
+    /// <summary>Offsets also move without a record: at the start, and over the markers of other transactions.</summary>
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DrainTimeMax = TimeSpan.FromSeconds(10);
+
+    private readonly Backlog _backlog = new();
+    private readonly AsyncSignal _due = new();
+    private readonly AsyncSignal _progress = new();
+    private Producer<byte[], byte[]> _producer = client.CreateProducer(options);
+
+    /// <summary>The last round with its transaction, until it is known what became of that.</summary>
+    private (Round Round, Transaction<byte[], byte[]> Transaction)? _unsettled;
+    private volatile int _failures;
+
+    internal required DeadLetters? DeadLetters { get; init; }
+
+    internal required TimeSpan PauseMax { get; init; }
+
+    /// <summary>True while handlers have to wait. Not when nothing is due: the record that all output waits for has to be worked on.</summary>
+    internal bool IsBehind => _backlog.IsFull && flow.Owned.Values.Any(Backlog.IsDue);
+
+    private TimeProvider Time => client.Options.TimeProvider;
+
+    /// <inheritdoc cref="Backlog.Put"/>
+    internal void Put(in ConsumedRecord<byte[], byte[]> record, IReadOnlyList<OutputRecord> output, bool isDeadLetter = false)
+    {
+        if (flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition))
+            _backlog.Put(new HandledRecord(partition, record, output, isDeadLetter));
+    }
+
+    /// <summary>More may be due.</summary>
+    internal void Wake() => _due.Set();
+
+    internal Task CatchUpAsync(CancellationToken ct) => WhileAsync(() => IsBehind, ct);
+
+    /// <summary>Waits a while until all that is done of some partitions is committed. The rest is worked on again where they go.</summary>
+    internal async ValueTask DrainAsync(PartitionsChange change, CancellationToken ct)
+    {
+        using var limit = new CancellationTokenSource(client.Options.WithinCall(DrainTimeMax), Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
+        await WhileAsync(() => _failures < FailuresMax && change.Partitions.Any(p => Backlog.IsDue(flow.Owned[p])), either.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Ends only by the token, and does not throw.</summary>
+    internal async Task RunAsync(CancellationToken ct)
+    {
+        using var ending = ct.Register(Wake);
+        Backoff? pauses = null;
+        for (var due = _due.Next; !ct.IsCancellationRequested; due = _due.Next)
+        {
+            try
+            {
+                var isIdle = !await TryCommitAsync(ct).ConfigureAwait(false);
+                (_failures, pauses) = (0, null);
+                status.CannotCommit(null);
+                _progress.Set();
+                if (isIdle) await AsyncSignal.WaitAsync(due, LookInterval, Time).ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                // The seam: nobody else would try again.
+                if (ct.IsCancellationRequested) break;
+                if (++_failures >= FailuresMax) status.CannotCommit(e.Message);
+                HandlerLog.CommitsAgain(log, e, status.Handler);
+                _progress.Set();
+                pauses ??= new Backoff(client.Options.RetryBackoff, PauseMax);
+                await Task.Delay(pauses.Next(), Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        await _producer.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>True for what is wrong with a record itself, so that no later transaction would take it either.</summary>
+    private static bool IsRefusal(Exception e) =>
+        e is ArgumentException || (e is RaftLogException { ErrorCode: var code } && (Judgement.IsAboutRecords(code) || code == ErrorCode.InvalidTopicException));
+
+    private async Task WhileAsync(Func<bool> holds, CancellationToken ct)
+    {
+        for (var progress = _progress.Next; holds(); progress = _progress.Next)
+        {
+            Wake();
+            await progress.WaitAsync(ct).ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>False when nothing was due.</returns>
+    private async Task<bool> TryCommitAsync(CancellationToken ct)
+    {
+        await SettleAsync(ct).ConfigureAwait(false);
+        if (_backlog.Next(flow.Owned.Values) is not { } round) return false;
+        var transaction = await BeginAsync(ct).ConfigureAwait(false);
+        _unsettled = (round, transaction);
+        await using (transaction.ConfigureAwait(false)) await WriteAsync(round, transaction, ct).ConfigureAwait(false);
+        await SettleAsync(ct).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task<Transaction<byte[], byte[]>> BeginAsync(CancellationToken ct)
+    {
+        try
+        {
+            return await _producer.BeginTransactionAsync(ct).ConfigureAwait(false);
+        }
+        catch (RaftLogException e) when (e.IsFatal)
+        {
+            // Nobody else has its id, so a transaction has run out of time. It is the group that fences instances (KIP-447).
+            await _producer.DisposeAsync().ConfigureAwait(false);
+            _producer = client.CreateProducer(options);
+            return await _producer.BeginTransactionAsync(ct).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Commits a round, unless a record of it turns out to be a dead letter: that goes with the next.</summary>
+    private async Task WriteAsync(Round round, Transaction<byte[], byte[]> transaction, CancellationToken ct)
+    {
+        var deliveries = new List<(HandledRecord Record, Delivery Delivery)>(round.Records.Count);
+        HandledRecord? current = null;
+        try
+        {
+            foreach (var record in round.Records)
+            {
+                current = record;
+                foreach (var (topic, key, value, extras) in record.Output) // the producer writes null as null
+                    deliveries.Add((record, await transaction.EnqueueAsync(topic, key!, value!, extras, ct).ConfigureAwait(false)));
+            }
+
+            current = null;
+            await transaction.Work.SendOffsetsAsync(flow.Offsets, round.Offsets, ct).ConfigureAwait(false);
+            await transaction.CommitAsync(ct).ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsRefusal(e))
+        {
+            await transaction.DisposeAsync().ConfigureAwait(false);
+            var (record, reason) = await FindRefusedAsync(deliveries, ct).ConfigureAwait(false) ?? (current, e);
+            if (record is null) throw;
+            Bury(record, reason);
+        }
+    }
+
+    private static async Task<(HandledRecord?, Exception)?> FindRefusedAsync(List<(HandledRecord Record, Delivery Delivery)> deliveries, CancellationToken ct)
+    {
+        foreach (var (record, delivery) in deliveries)
+        {
+            try
+            {
+                await delivery.AsTask(ct).ConfigureAwait(false);
+            }
+            catch (RaftLogException e)
+            {
+                if (IsRefusal(e)) return (record, e);
+            }
+        }
+
+        return null;
+    }
+
+    private void Bury(HandledRecord record, Exception reason)
+    {
+        var (partition, offset) = (record.Partition.Id.Name, record.Source.Offset);
+        if (record.IsDeadLetter || DeadLetters is null)
+            throw new InvalidOperationException($"{partition} waits at offset {offset}, whose {(record.IsDeadLetter ? "dead letter" : "output")} is refused: {reason.Message}", reason);
+        _backlog.Put(new HandledRecord(record.Partition, record.Source, [DeadLetters.Of(record.Source, reason, attempts: 1)], IsDeadLetter: true));
+        HandlerLog.BecomesDeadLetter(log, reason, status.Handler, partition, offset, DeadLetters.Topic);
+    }
+
+    /// <summary>Finds out what became of the last round. Nothing is written before that is known.</summary>
+    private async Task SettleAsync(CancellationToken ct)
+    {
+        if (_unsettled is not var (round, transaction)) return;
+        if (transaction.Outcome == TransactionOutcome.Unknown) await transaction.Work.Ended.WaitAsync(client.Options.CallTimeout, Time, ct).ConfigureAwait(false);
+        var isCommitted = transaction.Outcome == TransactionOutcome.Committed;
+        if (transaction.Outcome == TransactionOutcome.Unknown)
+        {
+            // The group's offsets tell, in those partitions where nobody else has committed since. The others no longer matter.
+            var stored = await flow.Offsets.FetchAsync([.. round.Offsets.Select(static o => o.Partition.Id)], ct).ConfigureAwait(false);
+            isCommitted = round.Offsets.TrueForAll(o => o.Partition.IsGone || stored.GetValueOrDefault(o.Partition.Id.Name, -1) == o.Offset);
+        }
+
+        if (isCommitted) _backlog.Settle(round);
+        _unsettled = null;
+    }
+}

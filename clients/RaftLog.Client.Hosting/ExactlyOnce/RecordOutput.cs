@@ -1,0 +1,43 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using RaftLog.Client.Producing;
+using RaftLog.Client.Telemetry;
+using RaftLog.Records;
+
+namespace RaftLog.Client.Hosting.ExactlyOnce;
+
+/// <summary>Collects the output of one attempt.</summary>
+/// <param name="services">Has the formats.</param>
+/// <param name="cluster">The application's name for the cluster.</param>
+internal sealed class RecordOutput(IServiceProvider services, string cluster) : IRecordOutput
+{
+    private readonly Lock _gate = new();
+    private readonly List<OutputRecord> _records = [];
+    private bool _isClosed;
+
+    public void Add<TKey, TValue>(string topic, TKey key, TValue value, RecordOptions options = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        var formats = services.GetRequiredService<IOptionsMonitor<ProducerOptions<TKey, TValue>>>().Get(cluster);
+        var keys = formats.KeySerializer ?? Serdes.Default<TKey>("AddProducer's KeySerializer");
+        var values = formats.ValueSerializer ?? Serdes.Default<TValue>("AddProducer's ValueSerializer");
+        var record = new SerializedRecord();
+        record.Write(topic, key, keys, value, isTombstone: false, values);
+
+        // By the time it is written the handler may have changed its headers, and its span is over.
+        if (options.Headers is { } headers) options = options with { Headers = [.. headers.Select(static h => new RecordHeader(h.Key, h.Value?.ToArray()))] };
+        if (ProducerTelemetry.IsTraced) options = TraceContext.AddTo(options, span: null);
+        lock (_gate)
+        {
+            if (_isClosed) throw new InvalidOperationException("The handler's call has ended, and takes no more output. Await all that adds to it.");
+            _records.Add(new OutputRecord(topic, record.Key.ToArray(), record.Value.ToArray(), options));
+        }
+    }
+
+    /// <summary>Takes no more, and says what it has.</summary>
+    internal IReadOnlyList<OutputRecord> Close()
+    {
+        lock (_gate) _isClosed = true;
+        return _records;
+    }
+}
