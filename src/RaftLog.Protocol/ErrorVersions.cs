@@ -42,6 +42,9 @@ public static class ErrorVersions
         new(ApiKey.AddPartitionsToTxn, ErrorCode.TransactionAbortable, 5, ErrorCode.InvalidTxnState),
         new(ApiKey.TxnOffsetCommit, ErrorCode.TransactionAbortable, 4, ErrorCode.InvalidTxnState),
 
+        // KP-51: the first transactional producers give up on a coordinator that loads.
+        new(ApiKey.TxnOffsetCommit, ErrorCode.CoordinatorLoadInProgress, 2, ErrorCode.CoordinatorNotAvailable),
+
         // KIP-460: the first version knows preferred leaders only, and a partition that has its own as a success.
         new(ApiKey.ElectLeaders, ErrorCode.ElectionNotNeeded, 1, ErrorCode.None),
         new(ApiKey.ElectLeaders, ErrorCode.EligibleLeadersNotAvailable, 1, ErrorCode.PreferredLeaderNotAvailable),

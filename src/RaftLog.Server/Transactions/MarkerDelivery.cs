@@ -67,7 +67,7 @@ internal sealed class MarkerDelivery
     internal async Task<ErrorCode> AppendAsync(RaftGroupId id, TransactionMarker marker, MarkerKind kind)
     {
         if (!_services.Partitions.TryGet(id, out var partition)) return ErrorCode.NotLeaderOrFollower;
-        var appended = partition.AppendMarkerAsync(marker, kind);
+        var appended = partition.Name.Topic == TopicNames.ConsumerOffsets ? _groups.WriteMarkerAsync(partition, marker, kind) : partition.AppendMarkerAsync(marker, kind);
         return ProduceAnswers.ErrorOf((await appended).Status);
     }
 

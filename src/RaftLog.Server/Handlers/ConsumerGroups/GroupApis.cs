@@ -21,6 +21,7 @@ internal static class GroupApis
         Row(ApiKey.SyncGroup, new SyncGroupHandler(services), OnGroup(Read)),
         Row(ApiKey.DescribeGroups, new DescribeGroupsHandler(services), OnGroup(Describe)),
         Row(ApiKey.ListGroups, new ListGroupsHandler(services), new AccessCheck(Describe, AclResource.Cluster), OnGroup(Describe)),
+        Row(ApiKey.TxnOffsetCommit, new TxnOffsetCommitHandler(services), new(Write, AclResource.TransactionalId), OnGroup(Read), OnTopic(Read)),
         Row(ApiKey.DeleteGroups, new DeleteGroupsHandler(services), OnGroup(Delete)),
         Row(ApiKey.OffsetDelete, new OffsetDeleteHandler(services), OnGroup(Delete), OnTopic(Read)),
         Row(ApiKey.ConsumerGroupHeartbeat, new ConsumerGroupHeartbeatHandler(services), OnGroup(Read), OnTopic(Describe)),

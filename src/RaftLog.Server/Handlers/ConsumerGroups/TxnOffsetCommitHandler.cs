@@ -1,0 +1,110 @@
+using RaftLog.Coordination;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Handlers.Transactions;
+using RaftLog.Server.Requests;
+
+namespace RaftLog.Server.Handlers.ConsumerGroups;
+
+/// <summary>TxnOffsetCommit (key 28), versions 0-5.</summary>
+/// <remarks>
+/// v2 leader epochs; v3 flexible, and names the consumer, which the group may have fenced (KIP-447); v4 TRANSACTION_ABORTABLE; v5 adds the group's
+/// partition to the transaction, which before is the job of AddOffsetsToTxn (KIP-890). Divergences from Kafka: none.
+/// </remarks>
+internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(services)
+{
+    private const short AddsPartitionFromVersion = 5;
+
+    /// <inheritdoc/>
+    protected override void Handle(RequestContext context, TxnOffsetCommitRequest request)
+    {
+        if (Check(context, request) is var error and not ErrorCode.None)
+        {
+            Deny(context, request, error);
+            return;
+        }
+
+        var commit = new ScreenedCommit(Services, context, CommitOf(request), hasTopicIds: false);
+        if (commit.Accepted.Topics.Count == 0)
+        {
+            Answer(context, ResponseOf(commit.Merge(null)));
+            return;
+        }
+
+        var call = new Commit(this, context, request, commit);
+        context.Pend(call);
+        Services.Groups.Post(request.GroupId, call);
+    }
+
+    /// <inheritdoc/>
+    protected override TxnOffsetCommitResponse Refuse(RequestContext context, TxnOffsetCommitRequest request, ErrorCode error) =>
+        ResponseOf(ScreenedCommit.Refusal(CommitOf(request), error));
+
+    /// <inheritdoc/>
+    protected override ErrorCode ErrorOf(TxnOffsetCommitResponse response) => response.Topics
+        .SelectMany(static topic => topic.Partitions)
+        .FirstOrDefault(static row => row.ErrorCode != ErrorCode.None)?.ErrorCode ?? ErrorCode.None;
+
+    private static OffsetCommitRequest CommitOf(TxnOffsetCommitRequest request) => new()
+    {
+        GroupId = request.GroupId,
+        GenerationIdOrMemberEpoch = request.GenerationId,
+        MemberId = request.MemberId,
+        GroupInstanceId = request.GroupInstanceId,
+        Topics = request.Topics.ConvertAll(static topic => new OffsetCommitRequest.Topic
+        {
+            Name = topic.Name,
+            Partitions = topic.Partitions.ConvertAll(static row => new OffsetCommitRequest.Partition
+            {
+                PartitionIndex = row.PartitionIndex,
+                CommittedOffset = row.CommittedOffset,
+                CommittedLeaderEpoch = row.CommittedLeaderEpoch,
+                CommittedMetadata = row.CommittedMetadata,
+            }),
+        }),
+    };
+
+    private static TxnOffsetCommitResponse ResponseOf(OffsetCommitResponse response) => new()
+    {
+        Topics = response.Topics.ConvertAll(static topic => new TxnOffsetCommitResponse.Topic
+        {
+            Name = topic.Name,
+            Partitions = topic.Partitions.ConvertAll(
+                static row => new TxnOffsetCommitResponse.Partition { PartitionIndex = row.PartitionIndex, ErrorCode = row.ErrorCode }),
+        }),
+    };
+
+    private ErrorCode Check(RequestContext context, TxnOffsetCommitRequest request)
+    {
+        if (!Producers.MayUse(Services, context, request.TransactionalId)) return ErrorCode.TransactionalIdAuthorizationFailed;
+        if (!AllowsGroup(context, AclOperation.Read, request.GroupId)) return ErrorCode.GroupAuthorizationFailed;
+        return request.GroupId.Length == 0 ? ErrorCode.InvalidGroupId : ErrorCode.None;
+    }
+
+    private sealed class Commit(TxnOffsetCommitHandler handler, RequestContext context, TxnOffsetCommitRequest request, ScreenedCommit commit)
+        : TransactionalCommit(request.TransactionalId, request.ProducerId, request.ProducerEpoch), IPendingWork
+    {
+        public void Abandon()
+        {
+            // The offsets share the fate of their transaction, whether or not the producer hears of them.
+        }
+
+        public void Hurry() => Fail(ErrorCode.NotCoordinator);
+
+        internal override Task<ErrorCode> VerifyAsync(TopicPartition partition) => handler.Services.Transactions.JoinAsync(
+            TransactionalId, ProducerId, ProducerEpoch, [partition], adds: context.Version >= AddsPartitionFromVersion);
+
+        internal override GroupDecision Decide(GroupMachine machine, in Moment now) =>
+            machine.DecideTransactionalCommit(ClientsOf.Caller(this, context), commit.Accepted, now);
+
+        internal override void Answer(object response) => handler.Answer(context, ResponseOf(commit.Merge((OffsetCommitResponse)response)));
+
+        internal override void Fail(ErrorCode error)
+        {
+            if (!context.IsAnswered) Answer(ScreenedCommit.Refusal(commit.Accepted, error));
+        }
+    }
+}
