@@ -28,6 +28,9 @@ public sealed class BrokerOptions
     /// <summary>Kafka's broker configs of group coordinators, by Kafka's own names. Only what differs from the built-in default is here.</summary>
     public Dictionary<string, string> Groups { get; set; } = new(StringComparer.Ordinal);
 
+    /// <summary>Kafka's broker configs of transaction coordinators, by Kafka's own names. Only what differs from the built-in default is here.</summary>
+    public Dictionary<string, string> Transactions { get; set; } = new(StringComparer.Ordinal);
+
     /// <summary>Whether a topic is created when a client first asks for it.</summary>
     public bool AutoCreateTopics { get; set; } = true;
 

@@ -173,6 +173,13 @@ public static class BrokerConfigs
     /// <summary>The fewest connections that can be set at run time: there must be room for the tools that alter it back.</summary>
     private const int ConnectionsMin = 10;
 
+    /// <summary>What transaction coordinators go by.</summary>
+    public static IReadOnlyList<string> OfTransactions { get; } =
+    [
+        TransactionMaxTimeoutMs, TransactionalIdExpirationMs, TransactionalIdExpiryCheckMs,
+        TransactionStateLogNumPartitions, TransactionStateLogReplicationFactor, TransactionStateLogSegmentBytes,
+    ];
+
     /// <summary>What group coordinators go by.</summary>
     public static IReadOnlyList<string> OfGroups { get; } =
     [

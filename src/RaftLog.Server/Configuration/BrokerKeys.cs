@@ -23,11 +23,11 @@ internal static class BrokerKeys
         { ItemsMin = 1, ItemsByDefault = 1 },
         Admin(),
         new KafkaConfigsKey("topicDefaults", "topic config", o => o.TopicDefaults, r => r.TopicNames, rules,
-            "Kafka's topic configs under Kafka's own names, for topics that do not set them. Names that end in `.ms` or `.bytes` also take units.")
-        { Neighbour = ("groups", r => r.GroupNames) },
+            "Kafka's topic configs under Kafka's own names, for topics that do not set them. Names that end in `.ms` or `.bytes` also take units."),
         new KafkaConfigsKey("groups", "config of group coordinators", o => o.Groups, r => r.GroupNames, rules,
-            "Configs of the group coordinators: Kafka's broker configs `group.*`, `offsets.*` and `offset.metadata.max.bytes`, under Kafka's own names and with the same units. By default a new group waits 3 s for further members in a cluster, and not at all on a broker that is alone (`group.initial.rebalance.delay.ms`).")
-        { Neighbour = ("topicDefaults", r => r.TopicNames) },
+            "Configs of the group coordinators: Kafka's broker configs `group.*`, `offsets.*` and `offset.metadata.max.bytes`, under Kafka's own names and with the same units. By default a new group waits 3 s for further members in a cluster, and not at all on a broker that is alone (`group.initial.rebalance.delay.ms`)."),
+        new KafkaConfigsKey("transactions", "config of transaction coordinators", o => o.Transactions, r => r.TransactionNames, rules,
+            "Configs of the transaction coordinators: Kafka's broker configs such as `transaction.max.timeout.ms` and `transactional.id.expiration.ms`, under Kafka's own names and with the same units."),
         Value("autoCreateTopics", new TrueOrFalse(), o => o.AutoCreateTopics, (o, v) => o.AutoCreateTopics = v,
             "Create a topic when a client first names it. Handy for development; switch it off in production."),
         new SectionKey<BrokerOptions, StorageOptions>("storage", o => o.Storage, "How the disk is used.",

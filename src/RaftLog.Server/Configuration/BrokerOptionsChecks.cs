@@ -7,7 +7,7 @@ public static class BrokerOptionsChecks
 {
     /// <summary>Checks options made by hand: every bound and everything that must hold between them.</summary>
     /// <param name="options">The options; they are not changed.</param>
-    /// <param name="rules">Judges <see cref="BrokerOptions.TopicDefaults"/> and <see cref="BrokerOptions.Groups"/>; null accepts all of them.</param>
+    /// <param name="rules">Judges the sections that hold Kafka's configs; null accepts all of them.</param>
     /// <returns>All errors; empty when the options can be started.</returns>
     public static IReadOnlyList<ConfigError> Of(BrokerOptions options, IKafkaConfigRules? rules = null)
     {

@@ -18,9 +18,6 @@ internal sealed class KafkaConfigsKey(
     IKafkaConfigRules? rules,
     string doc) : ConfigKey<BrokerOptions>(name, doc)
 {
-    /// <summary>A section that people may take this one for; names of its configs are sent there.</summary>
-    internal (string Section, Func<IKafkaConfigRules, IReadOnlyCollection<string>> NamesOf)? Neighbour { get; init; }
-
     /// <summary>Which names may stand in it; none when nobody judges them.</summary>
     internal IReadOnlyCollection<string> ConfigNames => rules is null ? [] : namesOf(rules);
 
@@ -76,9 +73,16 @@ internal sealed class KafkaConfigsKey(
     {
         if (rules is null) return null;
         if (namesOf(rules).Contains(config)) return rules.ProblemWith(config, value);
-        if (Neighbour is { } other && other.NamesOf(rules).Contains(config)) return $"is no {kind}; it belongs under '{other.Section}'";
+        if (SectionOf(config, rules) is { } other) return $"is no {kind}; it belongs under '{other}'";
         return $"unknown {kind}" + (Suggestion.For(config, namesOf(rules)) is { } near ? $"; did you mean '{near}'?" : "");
     }
+
+    /// <summary>People take one section for another; names are sent to their own.</summary>
+    private static string? SectionOf(string config, IKafkaConfigRules rules) =>
+        rules.TopicNames.Contains(config) ? "topicDefaults"
+        : rules.GroupNames.Contains(config) ? "groups"
+        : rules.TransactionNames.Contains(config) ? "transactions"
+        : null;
 
     /// <summary>Kafka knows plain numbers only; a size or duration with a unit becomes one. Anything else stays as written.</summary>
     private static string WithoutUnit(string config, string text)

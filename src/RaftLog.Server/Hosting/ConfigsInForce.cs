@@ -15,7 +15,7 @@ internal static class ConfigsInForce
         var path = BrokerStorage.PathOf(options.Node);
         var nodeId = Text(options.Node.Id);
         var fetch = new FetchOptions();
-        var pairs = new Dictionary<string, string>(options.TopicDefaults.Concat(options.Groups), StringComparer.Ordinal)
+        var pairs = new Dictionary<string, string>(options.TopicDefaults.Concat(options.Groups).Concat(options.Transactions), StringComparer.Ordinal)
         {
             [BrokerConfigs.NodeId] = nodeId,
             [BrokerConfigs.BrokerId] = nodeId,

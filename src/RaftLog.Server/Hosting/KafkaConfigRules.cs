@@ -5,7 +5,7 @@ namespace RaftLog.Server.Hosting;
 
 /// <summary>
 /// What may stand under <c>topicDefaults</c>: the topic configs that have a broker-wide default, the counts for new topics, and what partitions go by that
-/// holds for the whole broker; and under <c>groups</c>: what group coordinators go by.
+/// holds for the whole broker; and under <c>groups</c> and <c>transactions</c>: what their coordinators go by.
 /// </summary>
 public sealed class KafkaConfigRules : IKafkaConfigRules
 {
@@ -21,6 +21,9 @@ public sealed class KafkaConfigRules : IKafkaConfigRules
 
     /// <inheritdoc/>
     public IReadOnlyCollection<string> GroupNames { get; } = [.. BrokerConfigs.OfGroups.Order(StringComparer.Ordinal)];
+
+    /// <inheritdoc/>
+    public IReadOnlyCollection<string> TransactionNames { get; } = [.. BrokerConfigs.OfTransactions.Order(StringComparer.Ordinal)];
 
     /// <inheritdoc/>
     public string? ProblemWith(string name, string value)

@@ -261,6 +261,16 @@ public class ConfigurationErrorTests
     }
 
     [Fact]
+    public void Configs_of_transactions_have_a_section_of_their_own_too()
+    {
+        var configuration = Load.All(
+            "groups:\n  transaction.max.timeout.ms: 5\n", new() { ["RAFTLOG__TRANSACTIONS__TRANSACTION_MAX_TIMEOUT_MS"] = "1h" }, rules: new KafkaConfigRules());
+
+        Assert.Equal(["broker.yaml:2:3: groups.transaction.max.timeout.ms: is no config of group coordinators; it belongs under 'transactions'"], configuration.Lines());
+        Assert.Equal("3600000", configuration.Options.Transactions["transaction.max.timeout.ms"]);
+    }
+
+    [Fact]
     public void Values_of_coordinators_configs_are_judged_as_Kafka_does()
     {
         var configuration = Load.All("groups:\n  offsets.topic.num.partitions: 0\n  group.max.size: many\n", [], rules: new KafkaConfigRules());
