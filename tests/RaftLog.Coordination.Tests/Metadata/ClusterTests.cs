@@ -124,7 +124,7 @@ public class ClusterTests
             newer.Result[0].Error,
             newer.Result[0].Message);
         Assert.Empty(newer.Records);
-        var unknown = machine.DecideUpdateFeatures([new("transaction.version", 2)], false).Result[0];
+        var unknown = machine.DecideUpdateFeatures([new("share.version", 1)], false).Result[0];
         Assert.Equal(ErrorCode.InvalidUpdateVersion, unknown.Error);
         Assert.Single(machine.DecideUpdateFeatures([new("group.version", 0)], false).Records);
         Assert.Equal(ErrorCode.InvalidUpdateVersion, machine.DecideUpdateFeatures([new("group.version", 2)], false).Result[0].Error);

@@ -26,14 +26,14 @@ public sealed class ApiTableTests
             Assert.Equal(expected, answer.ApiKeys.Select(static row => (row.ApiKey, row.MinVersion, row.MaxVersion)));
             if (version < 3) continue;
             Assert.Contains(answer.FinalizedFeatures, static feature => feature.Name == "metadata.version");
-            Assert.DoesNotContain(answer.FinalizedFeatures, static feature => feature.Name == "transaction.version");
+            Assert.Contains(answer.FinalizedFeatures, static feature => feature is { Name: "transaction.version", MaxVersionLevel: 2 });
             Assert.InRange(answer.FinalizedFeaturesEpoch, 0, long.MaxValue);
         }
 
         Assert.Equal(("raftlog-test", "0.1.0"), Assert.Single(broker.Metrics.Software));
         Assert.Contains(expected, static row => row is (0, 0, 13));
         Assert.Contains(expected, static row => row is ((short)ApiKey.JoinGroup, 0, 9));
-        Assert.DoesNotContain(expected, static row => row.Item1 is (short)ApiKey.AddPartitionsToTxn or (short)ApiKey.EndTxn);
+        Assert.Contains(expected, static row => row is ((short)ApiKey.EndTxn, 0, 5));
     }
 
     [Fact]

@@ -32,14 +32,12 @@ public sealed class GroupTests
     }
 
     [Theory]
-    [InlineData(1, 0, ErrorCode.TransactionalIdAuthorizationFailed)]
     [InlineData(2, 6, ErrorCode.InvalidRequest)]
     [InlineData(7, 1, ErrorCode.InvalidRequest)]
     public async Task Other_kinds_of_coordinators_are_refused(sbyte keyType, short version, ErrorCode expected)
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
-        if (version == 0) version = 1;
         var request = new FindCoordinatorRequest { Key = "tx", CoordinatorKeys = ["tx"], KeyType = keyType };
         if (version >= 4) request.Key = "";
         else request.CoordinatorKeys = [];

@@ -138,24 +138,20 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task A_transactional_id_beside_plain_records_is_no_offence_and_transactional_records_are()
+    public async Task A_transactional_id_beside_plain_records_is_no_offence_and_transactional_records_without_one_are()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
         var transactional = new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true };
+        var plain = Batches.Produce("t", 0, Batches.Of("x"));
+        plain.TransactionalId = "tx";
 
-        Assert.Equal((ErrorCode.None, null), await SendAsync(Batches.Of("x")));
-        Assert.Equal(
-            (ErrorCode.TransactionalIdAuthorizationFailed, "This broker does not offer transactions."), await SendAsync(Batches.Of(transactional, "x")));
+        var accepted = (await client.AskAsync<ProduceRequest, ProduceResponse>(plain, 9)).Only();
+        var refused = await client.ProduceAsync("t", Batches.Of(transactional, "x"));
 
-        async Task<(ErrorCode Error, string? Message)> SendAsync(byte[] batch)
-        {
-            var request = Batches.Produce("t", 0, batch);
-            request.TransactionalId = "tx";
-            var answer = (await client.AskAsync<ProduceRequest, ProduceResponse>(request, 9)).Only();
-            return (answer.ErrorCode, answer.ErrorMessage);
-        }
+        Assert.Equal((ErrorCode.None, ErrorCode.TransactionalIdAuthorizationFailed), (accepted.ErrorCode, refused.ErrorCode));
+        Assert.StartsWith("A transactional batch needs a request with a transactional id", refused.ErrorMessage, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -326,23 +322,6 @@ public sealed class ProduceTests
         Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (await client.ProduceAsync("t", ahead)).ErrorCode);
 
         Assert.Equal(batch.Length, broker.Metrics.ReceivedBytes);
-    }
-
-    [Fact]
-    public async Task Everything_transactional_is_refused_with_the_error_all_clients_take_as_fatal()
-    {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
-        var transactional = Batches.Of(
-            new RecordBatchOptions { ProducerId = 1, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true }, "x");
-
-        var produced = await client.ProduceAsync("t", transactional);
-        var init = await client.AskAsync<InitProducerIdRequest, InitProducerIdResponse>(
-            new InitProducerIdRequest { TransactionalId = "tx", TransactionTimeoutMs = 1000 }, 4);
-
-        Assert.Equal(ErrorCode.TransactionalIdAuthorizationFailed, produced.ErrorCode);
-        Assert.Equal((ErrorCode.TransactionalIdAuthorizationFailed, -1L), (init.ErrorCode, init.ProducerId));
     }
 
     [Fact]

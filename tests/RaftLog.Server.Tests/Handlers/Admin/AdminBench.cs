@@ -22,6 +22,7 @@ using RaftLog.Server.Handlers.Admin;
 using RaftLog.Server.Quotas;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Tests.Handlers.Admin;
 
@@ -36,6 +37,7 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
     private readonly ClientQuotas _quotas;
     private readonly DeadlineWheel _deadlines;
     private readonly GroupCoordinator _groups;
+    private readonly TransactionService _transactions;
     private bool _votersFollow;
     private TaskCompletionSource<MetadataImage>? _change;
 
@@ -62,6 +64,7 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
             Logger = NullLogger.Instance,
         };
         _groups = new GroupCoordinator(coordinators, new TestGroupObserver());
+        _transactions = TestTransactions.ServiceOf(coordinators, _groups);
         var services = new HandlerServices
         {
             Cluster = Cluster,
@@ -74,7 +77,7 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
             Blocking = this,
             Quorum = this,
             Groups = _groups,
-            Transactions = TestTransactions.ServiceOf(coordinators, _groups),
+            Transactions = _transactions,
             LogDirectories = this,
             Transfers = Transfers,
             UncleanElections = new UncleanElections(Cluster, static (_, _, _) => [], new NoPeerCalls(), Time, NullLogger.Instance),
@@ -177,6 +180,7 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
 
     public void Dispose()
     {
+        _transactions.Dispose();
         _groups.Dispose();
         _deadlines.Dispose();
     }

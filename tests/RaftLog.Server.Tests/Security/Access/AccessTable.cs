@@ -20,7 +20,7 @@ internal static class AccessTable
     /// <summary>Topics that are deleted.</summary>
     internal static string[] Doomed { get; } = ["doomed-by-name", "doomed-by-id"];
 
-    internal static IReadOnlyList<AccessCase> Cases { get; } = [.. Records(), .. Topics(), .. Configs(), .. ClusterApis(), .. Groups()];
+    internal static IReadOnlyList<AccessCase> Cases { get; } = [.. Records(), .. Topics(), .. Configs(), .. ClusterApis(), .. Groups(), .. TransactionAccess.Cases()];
 
     private static IEnumerable<AccessCase> Records() =>
     [
@@ -218,9 +218,9 @@ internal static class AccessTable
 
     private static string GroupsIn(IWireMessage answer) => string.Join(' ', ((ListGroupsResponse)answer).Groups.Select(static group => group.GroupId).Where(static id => id == Group));
 
-    private static AccessNeed OnTopic(AclOperation operation, string name = Topic, string without = NoTopic) => new(new AccessCheck(operation, AclResource.Topic), name, without);
+    internal static AccessNeed OnTopic(AclOperation operation, string name = Topic, string without = NoTopic) => new(new AccessCheck(operation, AclResource.Topic), name, without);
 
-    private static AccessNeed OnGroup(AclOperation operation, string name = Group, string without = NoGroup) => new(new AccessCheck(operation, AclResource.Group), name, without);
+    internal static AccessNeed OnGroup(AclOperation operation, string name = Group, string without = NoGroup) => new(new AccessCheck(operation, AclResource.Group), name, without);
 
-    private static AccessNeed OnCluster(AclOperation operation, string without = NoCluster) => new(new AccessCheck(operation, AclResource.Cluster), IAuthorizer.ClusterName, without);
+    internal static AccessNeed OnCluster(AclOperation operation, string without = NoCluster) => new(new AccessCheck(operation, AclResource.Cluster), IAuthorizer.ClusterName, without);
 }

@@ -3,6 +3,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Tests.Handlers.Admin;
+using RaftLog.Server.Tests.Transactions;
 
 namespace RaftLog.Server.Tests.Security.Access;
 
@@ -65,7 +66,7 @@ public sealed class AccessTableTests
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
-    /// <summary>Makes the topics, and a group that has committed.</summary>
+    /// <summary>Makes the topics, a group that has committed, and an ongoing transaction.</summary>
     private static async Task<Func<string, Guid>> PrepareAsync(RawClient admin)
     {
         var topics = AdminRequests.Create([.. AccessTable.Doomed.Append(AccessTable.Topic).Select(static name => AdminRequests.Topic(name))]);
@@ -73,6 +74,11 @@ public sealed class AccessTableTests
         Assert.Empty(Answers.ErrorsIn(created));
         await UntilAsync(() => admin.AskAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { CoordinatorKeys = [AccessTable.Group] }, 4), "");
         await UntilAsync(() => admin.AskAsync(ApiKey.OffsetCommit, AccessTable.Commit(AccessTable.Group), 8), "");
+        await UntilAsync(() => admin.AskAsync(ApiKey.FindCoordinator, TransactionRequests.Find(TransactionAccess.Ongoing), 4), "");
+        InitProducerIdResponse given = new();
+        await UntilAsync(async () => given = (InitProducerIdResponse)await admin.AskAsync(ApiKey.InitProducerId, TransactionRequests.Init(TransactionAccess.Ongoing), 4), "");
+        var add = TransactionRequests.Add(TransactionAccess.Ongoing, new(given.ProducerId, given.ProducerEpoch), AccessTable.Topic);
+        await UntilAsync(() => admin.AskAsync(ApiKey.AddPartitionsToTxn, add, 3), "");
         return name => created.Topics.Single(topic => topic.Name == name).TopicId;
     }
 

@@ -10,7 +10,8 @@ internal static class Answers
     /// <summary>All different errors, wherever they are in it; empty when there are none.</summary>
     internal static string ErrorsIn(object answer) => string.Join(' ', CodesIn(answer).Where(static code => code != ErrorCode.None).Distinct().Order());
 
-    private static IEnumerable<ErrorCode> CodesIn(object? value) => value switch
+    /// <summary>All error codes in it, in their order.</summary>
+    internal static IEnumerable<ErrorCode> CodesIn(object? value) => value switch
     {
         ErrorCode code => [code],
         null or string => [],

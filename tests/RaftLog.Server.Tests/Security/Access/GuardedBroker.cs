@@ -107,6 +107,7 @@ internal abstract class GuardedBroker : IAsyncDisposable
                     + $" username=\"{SuperUser}\" password=\"{Password}\"{users};"),
                 "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", $"super.users=User:{SuperUser}",
                 $"log.dirs={folder.FullName}/data", "offsets.topic.replication.factor=1", "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0",
+                "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1", "transaction.state.log.num.partitions=1",
             ], TestContext.Current.CancellationToken);
             using (var format = Start("-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", path))
             {
