@@ -76,7 +76,7 @@ public sealed class TransactionMachine
         _alarms.Set(ExpiryAlarm, now.UptimeMs + Settings.ExpiryCheckMs);
         foreach (var (id, stored) in _open)
         {
-            if (stored.IsCompleting) OrderMarkers(id, TransactionEndCause.Inherited, now);
+            if (stored.IsCompleting) OrderMarkers(id, TransactionEndCause.Inherited);
             else SetTimeout(id, stored, now);
         }
 
@@ -98,7 +98,7 @@ public sealed class TransactionMachine
         ArgumentNullException.ThrowIfNull(order);
         _decision.Begin();
         var entry = _entries[order.TransactionalId];
-        Invariant.Check(entry.Stored.IsCompleting && entry.LastMarker == order.Marker);
+        Invariant.Check(entry.Stored == order.Transaction);
         Write(order.TransactionalId, TransactionRules.Complete(entry.Stored), now);
         foreach (var (ticket, request) in entry.TakeWaiting()) Serve(ticket, request, now);
         return _decision;
@@ -114,7 +114,7 @@ public sealed class TransactionMachine
         {
             case AlarmKind.Timeout when Find(id) is { Status: TransactionStatus.Ongoing } ongoing:
                 Write(id, TransactionRules.Fence(ongoing), now);
-                OrderMarkers(id, TransactionEndCause.TimedOut, now);
+                OrderMarkers(id, TransactionEndCause.TimedOut);
                 break;
             case AlarmKind.Wait when _entries.TryGetValue(id, out var entry):
                 foreach (var (ticket, _) in entry.TakeWaiting()) _decision.Answer(ticket, TransactionAnswer.Refused(ErrorCode.ConcurrentTransactions));
@@ -141,7 +141,7 @@ public sealed class TransactionMachine
             if (next.Status == TransactionStatus.Ongoing && before?.Status != TransactionStatus.Ongoing) SetTimeout(id, next, now);
         }
 
-        if (step.Cause is { } cause) OrderMarkers(id, cause, now);
+        if (step.Cause is { } cause) OrderMarkers(id, cause);
         if (step.Answer is { } answer) _decision.Answer(ticket, answer);
         else if (_entries[id].Hold(ticket, request)) _alarms.Set(new Alarm(AlarmKind.Wait, id), now.UptimeMs + WaitMsMax);
     }
@@ -159,7 +159,7 @@ public sealed class TransactionMachine
 
     private void Write(string id, StoredTransaction? stored, in Moment now)
     {
-        var record = new TransactionRecord(id, stored is null ? null : stored with { UpdatedMs = now.UnixMs });
+        var record = new TransactionRecord(id, stored is null ? null : stored with { UpdatedMs = TransactionRules.TimeOf(Find(id), stored, now.UnixMs) });
         _decision.Append(record);
         Replay(record);
     }
@@ -168,17 +168,12 @@ public sealed class TransactionMachine
     private void SetTimeout(string id, StoredTransaction ongoing, in Moment now) =>
         _alarms.Set(new Alarm(AlarmKind.Timeout, id), now.UptimeMs + ongoing.TimeoutMs - Math.Clamp(now.UnixMs - ongoing.StartedMs, 0, ongoing.TimeoutMs));
 
-    private void OrderMarkers(string id, TransactionEndCause cause, in Moment now)
+    private void OrderMarkers(string id, TransactionEndCause cause)
     {
-        var entry = _entries[id];
-        var (stored, last) = (entry.Stored, entry.LastMarker);
-
-        // By protocol v1 the time is all that tells a partition this marker from a late copy of the one before.
-        var sharesEpochs = new ProducerIdentity(last.ProducerId, last.ProducerEpoch) == stored.Producer;
-        var timestampMs = sharesEpochs ? Math.Max(now.UnixMs, last.TimestampMs + 1) : now.UnixMs;
+        var stored = _entries[id].Stored;
         var type = stored.IsCommitted ? ControlRecordType.Commit : ControlRecordType.Abort;
-        entry.LastMarker = new TransactionMarker(type, stored.Producer.Id, stored.Producer.Epoch, _coordinatorEpoch.Value, timestampMs);
-        _decision.Order(new MarkerOrder(id, stored, entry.LastMarker, cause));
+        var marker = new TransactionMarker(type, stored.Producer.Id, stored.Producer.Epoch, _coordinatorEpoch.Value, stored.UpdatedMs);
+        _decision.Order(new MarkerOrder(id, stored, marker, cause));
     }
 
     private void ForgetUnused(in Moment now)
@@ -196,9 +191,6 @@ public sealed class TransactionMachine
         private List<(ITicket Ticket, TransactionRequest Request)>? _waiting;
 
         internal StoredTransaction Stored { get; set; } = stored;
-
-        /// <summary>The last that this coordinator has ordered.</summary>
-        internal TransactionMarker LastMarker { get; set; }
 
         /// <returns>True for the first that waits.</returns>
         internal bool Hold(ITicket ticket, TransactionRequest request)

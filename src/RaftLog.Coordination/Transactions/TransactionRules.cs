@@ -88,6 +88,13 @@ internal static class TransactionRules
         Partitions = StoredTransaction.NoPartitions,
     };
 
+    /// <summary>
+    /// The time of a record, which a marker takes from its decision. Within one epoch it is all that tells a partition a marker from a late copy of the
+    /// one before, so there it rises with each decision, whatever the clock does.
+    /// </summary>
+    internal static long TimeOf(StoredTransaction? before, StoredTransaction next, long nowMs) =>
+        before is null || before.Producer != next.Producer ? nowMs : Math.Max(nowMs, before.UpdatedMs + (next.IsCompleting ? 1 : 0));
+
     /// <summary>The transaction has ended already: the answer was lost, or it timed out. After a timeout the producer can abort and go on.</summary>
     private static TransactionStep EndAgain(StoredTransaction stored, EndTransaction request)
     {

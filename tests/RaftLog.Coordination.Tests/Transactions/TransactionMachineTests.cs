@@ -1,0 +1,273 @@
+using RaftLog.Coordination.Transactions;
+using RaftLog.Protocol;
+using RaftLog.Records;
+using static RaftLog.Coordination.Tests.Transactions.TransactionBench;
+
+namespace RaftLog.Coordination.Tests.Transactions;
+
+/// <summary>What a transaction coordinator decides, step by step.</summary>
+public sealed class TransactionMachineTests
+{
+    private static readonly ProducerIdentity Exhausted = new(7, ProducerIdentity.EpochMax);
+
+    private readonly TransactionBench _bench = new();
+
+    [Theory]
+    [InlineData(0, 1, ErrorCode.InvalidRequest)]
+    [InlineData(16_384, 1, ErrorCode.InvalidRequest)]
+    [InlineData(1, 0, ErrorCode.InvalidTransactionTimeout)]
+    [InlineData(1, 900_001, ErrorCode.InvalidTransactionTimeout)]
+    [InlineData(1, 900_000, ErrorCode.CoordinatorLoadInProgress)]
+    public void A_start_needs_an_id_that_fits_a_key_a_timeout_within_bounds_and_a_spare_producer_id(int idLength, int timeoutMs, ErrorCode expected)
+    {
+        Assert.Equal(expected, _bench.Ask(new InitProducer(new string('é', idLength), ProducerIdentity.None, timeoutMs)).Error);
+        Assert.Empty(_bench.Log);
+    }
+
+    [Fact]
+    public void Only_a_partition_that_is_new_to_the_transaction_costs_a_record()
+    {
+        var producer = _bench.Begin();
+        var records = _bench.Log.Count;
+
+        Assert.Equal(ErrorCode.None, _bench.Join(producer, 0).Error);
+        Assert.Equal(ErrorCode.None, _bench.Join(producer, 0, adds: false).Error);
+        Assert.Equal(ErrorCode.TransactionAbortable, _bench.Join(producer, 1, adds: false).Error);
+        Assert.Equal(ErrorCode.InvalidProducerIdMapping, _bench.Join(producer with { Id = 5 }, 1).Error);
+        Assert.Equal(ErrorCode.None, _bench.Join(producer, 1).Error);
+
+        Assert.Equal((records + 1, 2), (_bench.Log.Count, _bench.Stored.Partitions.Count));
+    }
+
+    [Theory]
+    [InlineData(true, false, ErrorCode.InvalidTxnState)]
+    [InlineData(false, false, ErrorCode.InvalidTxnState)]
+    [InlineData(true, true, ErrorCode.InvalidTxnState)]
+    [InlineData(false, true, ErrorCode.TransactionAbortable)]
+    public void A_repeated_end_gets_the_same_answer_and_the_opposite_is_refused(bool commits, bool isV2, ErrorCode opposite)
+    {
+        var producer = _bench.Begin();
+        var next = _bench.End(producer, commits, isV2).Given;
+        var marker = Assert.Single(_bench.Orders).Marker;
+        Assert.Equal((commits, isV2 ? 1 : 0), (marker.Type == ControlRecordType.Commit, (int)marker.ProducerEpoch));
+
+        _bench.Load(term: 2);
+        AssertAnswers();
+        var inherited = _bench.WriteMarkers();
+        AssertAnswers();
+
+        Assert.Equal((marker with { CoordinatorEpoch = 2 }, isV2), (inherited.Marker, inherited.Transaction.RaisedEpoch));
+        Assert.Empty(_bench.Orders);
+
+        void AssertAnswers() => Assert.Equal((next, opposite), (_bench.End(producer, commits, isV2).Given, _bench.End(producer, !commits, isV2).Error));
+    }
+
+    [Fact]
+    public void The_next_transaction_waits_for_the_markers_but_not_for_ever_and_a_verification_not_at_all()
+    {
+        var producer = _bench.End(_bench.Begin(), commits: true, isV2: false).Given;
+
+        Assert.Equal(ErrorCode.TransactionAbortable, _bench.Join(producer, 0, adds: false).Error);
+        var tired = _bench.Join(producer, 1);
+        _bench.Pass(TransactionMachine.WaitMsMax);
+        var dismissed = _bench.Join(producer, 2);
+        Assert.Same(dismissed, Assert.Single(_bench.Machine.TakeWaiting()));
+        var served = _bench.Join(producer, 3);
+        Assert.Null(served.Answer);
+        _bench.WriteMarkers();
+
+        Assert.Equal((ErrorCode.ConcurrentTransactions, ErrorCode.None), (tired.Error, served.Error));
+        Assert.Equal(3, Assert.Single(_bench.Stored.Partitions).Partition);
+    }
+
+    [Fact]
+    public void By_protocol_v2_a_late_request_cannot_touch_the_next_transaction()
+    {
+        var first = _bench.Begin();
+        _bench.Join(_bench.End(first, commits: true, isV2: true).Given);
+        _bench.WriteMarkers();
+        var ongoing = _bench.Stored;
+
+        Asked[] late = [_bench.End(first, commits: true, isV2: true), _bench.End(first, commits: false, isV2: true), _bench.Join(first, 1), _bench.Init(first)];
+
+        Assert.All(late, static asked => Assert.Equal(ErrorCode.ProducerFenced, asked.Error));
+        Assert.Same(ongoing, _bench.Stored);
+    }
+
+    [Fact]
+    public void By_protocol_v2_an_empty_transaction_can_be_aborted_but_not_committed()
+    {
+        var producer = _bench.Init().Given;
+
+        Assert.Equal(ErrorCode.InvalidTxnState, _bench.End(producer, commits: false, isV2: false).Error);
+        Assert.Equal(ErrorCode.InvalidTxnState, _bench.End(producer, commits: true, isV2: true).Error);
+        Assert.Equal(1, _bench.End(producer, commits: false, isV2: true).Given.Epoch);
+        Assert.Equal(1, _bench.End(producer, commits: false, isV2: true).Given.Epoch);
+        Assert.Equal(ErrorCode.ProducerFenced, _bench.Join(producer).Error);
+        Assert.Empty(_bench.Orders);
+    }
+
+    [Fact]
+    public void A_successor_waits_for_the_abort_and_the_one_before_has_no_way_back()
+    {
+        var zombie = _bench.Begin();
+
+        var successor = _bench.Init();
+        Assert.Null(successor.Answer);
+        AssertFenced();
+        var order = _bench.WriteMarkers();
+        AssertFenced();
+
+        Assert.Equal((ControlRecordType.Abort, 1, TransactionEndCause.Fenced), (order.Marker.Type, (int)order.Marker.ProducerEpoch, order.Cause));
+        Assert.Equal(zombie with { Epoch = 2 }, successor.Given);
+
+        void AssertFenced() => Assert.All(
+            [_bench.Init(zombie), _bench.Join(zombie), _bench.End(zombie, commits: false, isV2: true)], static asked => Assert.Equal(ErrorCode.ProducerFenced, asked.Error));
+    }
+
+    [Fact]
+    public void A_producer_that_asks_twice_for_a_new_epoch_gets_the_same_until_it_has_a_successor()
+    {
+        var producer = _bench.Begin();
+
+        var asked = _bench.Init(producer);
+        Assert.Equal(ControlRecordType.Abort, _bench.WriteMarkers().Marker.Type);
+        _bench.Load(term: 2);
+
+        Assert.Equal(producer with { Epoch = 1 }, asked.Given);
+        Assert.Equal(asked.Given, _bench.Init(producer).Given);
+        _bench.Init();
+        Assert.Equal(ErrorCode.ProducerFenced, _bench.Init(asked.Given).Error);
+    }
+
+    [Fact]
+    public void A_timeout_counts_from_the_first_partition_of_its_own_transaction()
+    {
+        var producer = _bench.End(_bench.Begin(), commits: true, isV2: true).Given;
+        _bench.WriteMarkers();
+        _bench.Pass(1000);
+        _bench.Join(producer, 0);
+        _bench.Pass(TimeoutMs - 1);
+        Assert.Equal(ErrorCode.None, _bench.Join(producer, 1).Error);
+
+        _bench.Pass(1);
+
+        Assert.Equal(TransactionEndCause.TimedOut, _bench.WriteMarkers().Cause);
+        Assert.Equal(ErrorCode.TransactionAbortable, _bench.End(producer, commits: true, isV2: true).Error);
+        Assert.Equal(ErrorCode.None, _bench.Join(_bench.End(producer, commits: false, isV2: true).Given).Error);
+    }
+
+    [Theory]
+    [InlineData(20_000, 40_000)]
+    [InlineData(-86_400_000, TimeoutMs)]
+    public void The_next_coordinator_grants_what_is_left_of_a_timeout_and_never_more_than_all(long laterMs, long leftMs)
+    {
+        _bench.Begin();
+        _bench.Now = new Moment(_bench.Now.UnixMs + laterMs, 5);
+        _bench.Load(term: 2);
+
+        _bench.Pass(leftMs - 1);
+        Assert.Empty(_bench.Orders);
+        _bench.Pass(1);
+
+        Assert.Equal(TransactionEndCause.TimedOut, Assert.Single(_bench.Orders).Cause);
+    }
+
+    [Fact]
+    public void Markers_of_one_epoch_have_rising_times_although_the_clock_goes_back_and_the_state_is_loaded_again()
+    {
+        var producer = _bench.Init().Given;
+        var lastMs = 0L;
+        for (var i = 0; i < 3; i++)
+        {
+            _bench.End(_bench.Join(producer).Given, commits: true, isV2: false);
+
+            var timestampMs = _bench.WriteMarkers().Marker.TimestampMs;
+
+            Assert.True(timestampMs > lastMs);
+            lastMs = timestampMs;
+            _bench.Now = _bench.Now with { UnixMs = _bench.Now.UnixMs - (i * 1000) };
+            _bench.Load(term: 1);
+        }
+    }
+
+    [Theory]
+    [InlineData("commit")]
+    [InlineData("recover")]
+    [InlineData("succeed")]
+    [InlineData("time out")]
+    public void The_last_epoch_is_followed_by_a_new_producer_id(string how)
+    {
+        var bench = new TransactionBench(new TransactionRecord(Id, new StoredTransaction { Producer = Exhausted, TimeoutMs = TimeoutMs }));
+        bench.Join(Exhausted);
+        if (how == "time out") bench.Pass(TimeoutMs);
+
+        var asked = how == "succeed" ? bench.Init() : AskAsOwner();
+        Assert.Equal(ErrorCode.ProducerFenced, bench.Join(Exhausted with { Epoch = short.MaxValue }).Error);
+        var marker = bench.WriteMarkers().Marker;
+        bench.Load(term: 2);
+
+        Assert.Equal((Exhausted.Id, short.MaxValue), (marker.ProducerId, marker.ProducerEpoch));
+        Assert.Equal(new ProducerIdentity(100, 0), asked.Given);
+        Assert.Equal(how == "succeed" ? TransactionAnswer.Refused(ErrorCode.InvalidProducerIdMapping) : asked.Answer, AskAsOwner().Answer);
+        Assert.Equal(ErrorCode.None, bench.Join(asked.Given).Error);
+
+        Asked AskAsOwner() => how == "recover" ? bench.Init(Exhausted) : bench.End(Exhausted, commits: how == "commit", isV2: true);
+    }
+
+    [Fact]
+    public void Unused_ids_are_forgotten_some_at_a_time_but_not_with_markers_to_write_or_by_a_clock_in_doubt()
+    {
+        var settings = _bench.Machine.Settings;
+        _bench.End(_bench.Begin(), commits: true, isV2: true);
+        for (var i = 0; i < 1500; i++) _bench.Ask(new InitProducer($"idle-{i}", ProducerIdentity.None, TimeoutMs) { SpareProducerId = 1000 + i });
+
+        Assert.Equal(1501, CountAfter(settings.IdExpirationMs - 1, isDateTrusted: true));
+        Assert.Equal(1501, CountAfter(settings.ExpiryCheckMs, isDateTrusted: false));
+        Assert.Equal(501, CountAfter(settings.ExpiryCheckMs, isDateTrusted: true));
+        Assert.Equal(1, CountAfter(100, isDateTrusted: true));
+        _bench.Load(term: 2);
+        Assert.Equal(Id, Assert.Single(_bench.Machine.All).TransactionalId);
+
+        int CountAfter(long ms, bool isDateTrusted)
+        {
+            _bench.Now = _bench.Now with { IsDateTrusted = isDateTrusted };
+            _bench.Pass(ms);
+            return _bench.Machine.Count;
+        }
+    }
+
+    /// <summary>Requests in any order, by recent identities, around the last epoch. The bench checks that none is answered twice, and each load.</summary>
+    [Fact]
+    public void Whatever_is_asked_a_decision_stands_until_its_markers_are_written()
+    {
+        for (var seed = 0; seed < 200; seed++)
+        {
+            var random = new Random(seed);
+            var bench = new TransactionBench(new TransactionRecord(Id, new StoredTransaction { Producer = new(7, ProducerIdentity.EpochMax - 3), TimeoutMs = TimeoutMs }));
+            List<ProducerIdentity> seen = [];
+            for (var step = 2; step < 100; step++)
+            {
+                var before = bench.Stored;
+                seen.AddRange(before.Producer, before.Owner);
+                var producer = seen[^random.Next(1, Math.Min(seen.Count, 8) + 1)];
+                Action[] moves =
+                [
+                    () => bench.Init(random.Next(2) == 0 ? producer : null),
+                    () => bench.Join(producer, random.Next(3)),
+                    () => bench.End(producer, commits: random.Next(2) == 0, isV2: random.Next(2) == 0),
+                    () => bench.Pass(random.Next(TimeoutMs)),
+                    () => bench.Load(step),
+                ];
+
+                moves[random.Next(moves.Length)]();
+
+                if (before.IsCompleting) Assert.Equal(before, bench.Stored with { Partitions = before.Partitions });
+                Assert.True(bench.Stored.Partitions.IsSupersetOf(before.Partitions));
+                Assert.True(bench.Stored.Producer.Id != before.Producer.Id || bench.Stored.Producer.Epoch >= before.Producer.Epoch);
+                Assert.Equal(bench.Stored.IsCompleting ? 1 : 0, bench.Orders.Count);
+                if (bench.Stored.IsCompleting && random.Next(3) == 0) bench.WriteMarkers();
+            }
+        }
+    }
+}
