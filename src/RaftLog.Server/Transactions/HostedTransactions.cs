@@ -73,9 +73,12 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
         metrics.Ended(order.Cause);
         if (order.Cause == TransactionEndCause.TimedOut) Log.TimedOut(services.Logger, LoggedId.Of(order.TransactionalId), order.Transaction.TimeoutMs);
         if (order.Cause == TransactionEndCause.Fenced) Log.Fenced(services.Logger, LoggedId.Of(order.TransactionalId));
-        if (!await markers.DeliverAsync(order, isWanted: () => !_hasEnded)) return;
+        var delivery = markers.DeliverAsync(order, isWanted: () => !_hasEnded);
+        await ((Task)delivery).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         shard.Post(this, () =>
         {
+            // Should the delivery have broken, this throws at the shard's seam, which reports it and loads the transaction again.
+            if (!delivery.GetAwaiter().GetResult()) return;
             var now = services.Now;
             CarryOut(Machine.DecideMarkersWritten(order, now), now);
         });
