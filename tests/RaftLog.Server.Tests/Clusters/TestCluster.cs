@@ -133,11 +133,14 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Waits until something holds; looks, because what is waited for happens on other threads that say nothing.</summary>
-    internal static async Task EventuallyAsync(Func<bool> holds, [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(holds))] string? claim = null)
+    internal static Task EventuallyAsync(Func<bool> holds, [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(holds))] string? claim = null) =>
+        EventuallyAsync(() => Task.FromResult(holds()), claim);
+
+    internal static async Task EventuallyAsync(Func<Task<bool>> holds, [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(holds))] string? claim = null)
     {
         var clock = Stopwatch.StartNew();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (!holds())
+        while (!await holds())
         {
             Assert.True(clock.Elapsed < Patience, $"not within {Patience}: {claim}");
             await timer.WaitForNextTickAsync();

@@ -195,11 +195,13 @@ public sealed class AuditTests
         await using var broker = await StartAsync(log, ListenerSecurity.Plaintext, auditTopic: "audit");
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "gone" }], TimeoutMs = 20_000 }, 6);
-        await TestCluster.EventuallyAsync(() => broker.Member.Metadata.Image.TryGetTopic("audit", out _));
 
-        var answer = await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("audit", 0, 0, maxWaitMs: 10_000), 11);
-
-        Assert.Contains("\"resource\":\"topic gone\"", Encoding.UTF8.GetString(answer.Only().Records.Bytes.Span), StringComparison.Ordinal);
+        // The topic is made for the first event, and is in the metadata before its partition is led.
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            var answer = await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("audit", 0, 0, maxWaitMs: 100), 11);
+            return Encoding.UTF8.GetString(answer.Only().Records.Bytes.Span).Contains("\"resource\":\"topic gone\"", StringComparison.Ordinal);
+        });
     }
 
     [Fact]
