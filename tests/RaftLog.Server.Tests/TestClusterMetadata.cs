@@ -105,6 +105,7 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     {
         ImmutableArray<NewTopic> topics = [.. names.Select(name => new NewTopic { Name = name, Id = NewTopicId() })];
         var results = await DecideAsync(machine => machine.DecideAutoCreateTopics(topics, seedBrokers: 1), cancellationToken);
+        foreach (var result in results.Where(result => topics.Any(topic => topic.Id == result.TopicId))) created?.Invoke(result.Name);
         return results.ToDictionary(static result => result.Name);
     }
 

@@ -46,8 +46,7 @@ internal sealed class MetadataHandler(HandlerServices services)
     {
         try
         {
-            var creation = _cluster.AutoCreateAsync(missing, TopicNews.NameOf(context), name => services.Audit?.Created(context, name), CancellationToken.None);
-            foreach (var (name, result) in await creation.WaitAsync(CreationWait, services.Time))
+            foreach (var (name, result) in await CreateAndSettleAsync(context, missing).WaitAsync(CreationWait, services.Time))
             {
                 if (result.Error != ErrorCode.None) refusals[name] = ErrorOfCreation(result.Error);
             }
@@ -59,6 +58,27 @@ internal sealed class MetadataHandler(HandlerServices services)
         }
 
         return () => Answer(context, request, refusals);
+    }
+
+    /// <summary>Clients ask again and again until a topic is there. Only the request that made it pays, also when its answer has long left.</summary>
+    private async Task<IReadOnlyDictionary<string, CreateTopicResult>> CreateAndSettleAsync(RequestContext context, List<string> missing)
+    {
+        var partitions = _cluster.Configs.BrokerSettings(_cluster.Image).NumPartitions;
+        var notCreated = missing.Count;
+        try
+        {
+            return await _cluster.AutoCreateAsync(missing, TopicNews.NameOf(context), Created, CancellationToken.None);
+        }
+        finally
+        {
+            new MutationQuota(services.Quotas, context, strictFrom: 0).GiveBack(notCreated * partitions);
+        }
+
+        void Created(string name)
+        {
+            Interlocked.Decrement(ref notCreated);
+            services.Audit?.Created(context, name);
+        }
     }
 
     /// <summary>What a client can do nothing about by itself stays "unknown topic", which it retries, as in Kafka.</summary>

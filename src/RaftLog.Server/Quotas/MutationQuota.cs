@@ -25,4 +25,10 @@ internal sealed class MutationQuota(ClientQuotas quotas, RequestContext context,
         if (pause > _pause) _pause = pause;
         return isStrict && pause > TimeSpan.Zero ? (ErrorCode.ThrottlingQuotaExceeded, KafkaTexts.Of(ErrorCode.ThrottlingQuotaExceeded)) : null;
     }
+
+    /// <summary>Gives back what <see cref="Veto"/> took for topics that this request has not changed after all.</summary>
+    internal void GiveBack(int partitions)
+    {
+        if (quotas.AreSet && partitions > 0) quotas.Mutate(context, -partitions, isStrict: false);
+    }
 }

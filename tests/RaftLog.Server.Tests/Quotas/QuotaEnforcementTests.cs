@@ -123,6 +123,22 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_topic_that_is_created_on_demand_counts_once_however_often_it_was_asked_for()
+    {
+        using var client = await ConnectAsync();
+        await SetAsync(Everybody, QuotaKeys.ControllerMutationRate, 1);
+        Task AskForAsync(string topic) => client.AskAsync<MetadataRequest, MetadataResponse>(new() { Topics = [new() { Name = topic }], AllowAutoTopicCreation = true }, 9);
+
+        _broker.Cluster.Unavailable = ErrorCode.NotController;
+        for (var i = 0; i < 20; i++) await AskForAsync("t0");
+        _broker.Cluster.Unavailable = ErrorCode.None;
+        for (var i = 0; i < 20; i++) await AskForAsync($"t{i}");
+
+        // Ten seconds' worth, and the one that makes the debt.
+        Assert.Equal(11, _broker.Cluster.Image.TopicsByName.Count);
+    }
+
+    [Fact]
     public async Task Connections_beyond_the_rate_of_their_address_wait_for_their_turn()
     {
         using var first = await ConnectAsync();
