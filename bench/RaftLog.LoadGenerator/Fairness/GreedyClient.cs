@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using RaftLog.LoadGenerator.Load;
 using RaftLog.LoadGenerator.Systems;
@@ -30,7 +31,7 @@ internal sealed class GreedyClient : IAsyncDisposable
         return client;
     }
 
-    /// <summary>Megabytes a second, as of its last second.</summary>
+    /// <summary>Megabytes a second, since it began.</summary>
     internal double MegaBytesPerSecond => double.Parse(_process.LastLines().Split('\n')[^1].Split(' ')[^1], CultureInfo.InvariantCulture);
 
     /// <inheritdoc/>
@@ -43,10 +44,14 @@ internal sealed class GreedyClient : IAsyncDisposable
         using var topic = await Topic.CreateAsync(bootstrap, new TopicOptions(workload.Partitions, workload.Configs));
         await using ILoad load = kind == Produces ? new RawProduce(workload, topic) : new CatchUp(workload, topic);
         await load.DriveAsync(TimeSpan.Zero);
-        while (true)
-        {
-            await load.DriveAsync(TimeSpan.FromSeconds(1));
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Ready} {load.Records * workload.RecordBytes / MegaByte:F0}"));
-        }
+
+        // In one go: between two the broker would run dry.
+        var driving = load.DriveAsync(TimeSpan.FromDays(1));
+        var clock = Stopwatch.StartNew();
+        using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        while (await seconds.WaitForNextTickAsync() && !driving.IsCompleted)
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Ready} {load.Records * workload.RecordBytes / MegaByte / clock.Elapsed.TotalSeconds:F0}"));
+        await driving;
+        return 1;
     }
 }
