@@ -10,6 +10,9 @@ public sealed class ManualFlushScheduler : IFlushScheduler
     /// <summary>How many flushables are due.</summary>
     public int Due => _due.Count;
 
+    /// <inheritdoc/>
+    public DiskTurns? Turns { get; init; }
+
     public void Schedule(IFlushable flushable)
     {
         if (!_due.Contains(flushable)) _due.Add(flushable);

@@ -60,7 +60,10 @@ internal sealed class BrokerStorage : IDisposable
         Flusher? flusher = null;
         try
         {
-            flusher = new Flusher(dependencies.DiskThreads ?? 0, new FlushObserver(logger));
+            flusher = new Flusher(dependencies.DiskThreads ?? 0, new FlushObserver(logger))
+            {
+                Turns = options.Storage.FairSyncs && !options.Node.IsInMemory ? new DiskTurns(time) : null,
+            };
             var journal = StateJournal.Open(directory, flusher);
             var checkpoint = RecoveryCheckpoint.Load(disk);
             var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.UsualThreads, onEscapedException: (job, e) => Log.EscapedException(logger, job.GetType().Name, e));

@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
@@ -144,7 +145,8 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
 
         var written = 0L;
-        while (written < FlushBytesMax && TakeOperation() is { } operation) written += CarryOut(operation);
+        var bytesMax = store.Share.IsSliced ? DiskTurns.SliceBytesMin : FlushBytesMax;
+        while (written < bytesMax && TakeOperation() is { } operation) written += CarryOut(operation);
 
         // In memory mode what is written is acknowledged at once, and not after a sync that only bounds what a power cut can take.
         if (options.Current.SyncMode == SyncMode.Memory && !_syncComesFirst) Report();
@@ -238,6 +240,11 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         {
             store.Write(append, encoder);
             SetUnsynced(_unsyncedBytes + encoder.Bytes);
+            if (!store.Share.IsSliceNearlyFull) continue;
+
+            // Many answers at once would bring as many new batches at once, and keep a socket's thread from its other clients.
+            SyncWritten();
+            Report();
         }
 
         return bytes;

@@ -41,6 +41,9 @@ internal sealed class SegmentStore(
 
     public bool HasActive => _file is not null;
 
+    /// <summary>Appends and their syncs go through it.</summary>
+    public DiskShare Share => field ??= new(services.Scheduler.Turns, options, () => SyncFile(File.File, files.LogPath(Active)));
+
     private IDisk Disk => files.Disk;
 
     private Segment Active => _created[^1];
@@ -126,7 +129,7 @@ internal sealed class SegmentStore(
     /// <exception cref="StorageFailedException">The sync failed; that is final, whatever the reason was.</exception>
     public void Sync()
     {
-        SyncFile(File.File, files.LogPath(Active));
+        Share.Sync();
         SyncedIndex = WrittenIndex;
         NoteSynced();
     }
@@ -381,11 +384,7 @@ internal sealed class SegmentStore(
         }
     }
 
-    private void WriteEntries(EntryEncoder encoder, long position)
-    {
-        if (encoder.Pieces.Count == 1) File.File.Write(encoder.Pieces[0].Span, position);
-        else File.File.Write(encoder.Pieces, position);
-    }
+    private void WriteEntries(EntryEncoder encoder, long position) => Share.Write(File.File, encoder.Pieces, position, encoder.Bytes);
 
     private void SyncFile(IDiskFile file, string path)
     {

@@ -7,10 +7,11 @@ namespace RaftLog.Storage.Node;
 /// ones are being synced. The flush policy lives in this type alone.
 /// </summary>
 /// <remarks>
-/// Policy now: parallel fdatasyncs, one flushable per thread, urgent ones first, and few threads for those that nobody waits for. Each
-/// flushable is in the queue at most once, so the queue is bounded by the number of open replicas. A thread is cheap here and the disk serves
+/// Policy now: parallel fdatasyncs, one flushable per thread, urgent ones first, and few threads for those that nobody waits for. While the disk
+/// is shared out (<see cref="DiskTurns"/>), those with a backlog have one thread, in turn.
+/// Each flushable is in the queue at most once, so the queue is bounded by the number of open replicas. A thread is cheap here and the disk serves
 /// several syncs at once, hence more threads than processors.
-/// Invariant: while a thread idles, nothing is queued, or only what nobody waits for, and then a thread at work comes for that. So what is
+/// Invariant: while a thread idles, nothing is queued, or only what is held to fewer threads, and then a thread at work comes for that. So what is
 /// scheduled then is handed to the thread that idled last, outside the lock: it wakes with its work in hand, and need not ask the one who woke
 /// it for the lock.
 /// </remarks>
@@ -21,12 +22,14 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     private readonly Lock _gate = new();
     private readonly Queue<IFlushable> _urgent = new();
     private readonly Queue<IFlushable> _ordinary = new();
+    private readonly Queue<IFlushable> _backlogged = new();
     private readonly Queue<IFlushable> _background = new();
     private readonly Dictionary<IFlushable, FlushState> _states = new(ReferenceEqualityComparer.Instance);
     private readonly WorkerThread<IFlushable>[] _workers;
     private readonly Stack<WorkerThread<IFlushable>> _idle = new();
     private readonly IFlushObserver? _observer;
     private readonly WritePace _pace;
+    private IFlushable? _inTurn;
     private int _inBackground;
     private bool _stopping;
 
@@ -64,9 +67,12 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     {
         get
         {
-            lock (_gate) return _urgent.Count + _ordinary.Count + _background.Count;
+            lock (_gate) return _urgent.Count + _ordinary.Count + _backlogged.Count + _background.Count;
         }
     }
+
+    /// <inheritdoc/>
+    public DiskTurns? Turns { get; init; }
 
     /// <inheritdoc/>
     public bool TakesSmallWritesAtOnce => _pace.IsFast();
@@ -79,7 +85,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     public void Schedule(IFlushable flushable)
     {
         ArgumentNullException.ThrowIfNull(flushable);
-        WorkerThread<IFlushable>? idle;
+        WorkerThread<IFlushable> idle;
+        IFlushable? next;
         lock (_gate)
         {
             if (_states.TryGetValue(flushable, out var state))
@@ -89,16 +96,12 @@ public sealed class Flusher : IFlushScheduler, IDisposable
             }
 
             if (_stopping) return;
-            if ((flushable.Priority == FlushPriority.Background && _inBackground == BackgroundThreadsMax) || !_idle.TryPop(out idle))
-            {
-                Enqueue(flushable);
-                return;
-            }
-
-            Begin(flushable);
+            Enqueue(flushable);
+            if (_idle.Count == 0 || (next = BeginNext()) is null) return;
+            idle = _idle.Pop();
         }
 
-        idle.Wake(flushable);
+        idle.Wake(next);
     }
 
     /// <summary>
@@ -129,6 +132,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
                 var dirty = _states[flushable] == FlushState.RunningAndDirty;
                 _states.Remove(flushable);
                 if (flushable.Priority == FlushPriority.Background) _inBackground--;
+                if (flushable == _inTurn) _inTurn = null;
                 if (again || dirty) Enqueue(flushable);
             }
         }
@@ -153,10 +157,10 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     {
         lock (_gate)
         {
-            if (_urgent.TryDequeue(out var flushable) || _ordinary.TryDequeue(out flushable)
-                || (_inBackground < BackgroundThreadsMax && _background.TryDequeue(out flushable)))
+            if (BeginNext() is { } flushable)
             {
-                Begin(flushable);
+                // Seldom: backlogs that took turns need not any more.
+                while (_idle.Count > 0 && BeginNext() is { } other) _idle.Pop().Wake(other);
                 return flushable;
             }
 
@@ -186,9 +190,31 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         queue.Enqueue(flushable);
     }
 
-    private void Begin(IFlushable flushable)
+    /// <summary>Takes what a free thread should flush now; null when nothing may begin.</summary>
+    private IFlushable? BeginNext()
     {
-        _states[flushable] = FlushState.Running;
-        if (flushable.Priority == FlushPriority.Background) _inBackground++;
+        if (!_urgent.TryDequeue(out var next) && (next = NextOrdinary()) is null)
+        {
+            if (_inBackground == BackgroundThreadsMax || !_background.TryDequeue(out next)) return null;
+            _inBackground++;
+        }
+
+        _states[next] = FlushState.Running;
+        return next;
+    }
+
+    private IFlushable? NextOrdinary()
+    {
+        if (_ordinary.Count + _backlogged.Count == 0) return null;
+        var sliceBytes = Turns?.SliceBytes ?? long.MaxValue;
+        while (true)
+        {
+            if (_inTurn is null && _backlogged.TryDequeue(out _inTurn)) return _inTurn;
+            if (!_ordinary.TryDequeue(out var next)) break;
+            if (next.BacklogBytes < sliceBytes) return next;
+            _backlogged.Enqueue(next);
+        }
+
+        return sliceBytes == long.MaxValue && _backlogged.TryDequeue(out var released) ? released : null;
     }
 }

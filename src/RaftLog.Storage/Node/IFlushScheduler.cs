@@ -9,6 +9,9 @@ public interface IFlushScheduler
     /// </summary>
     void Schedule(IFlushable flushable);
 
+    /// <summary>How logs share the disk; null when each takes what it can.</summary>
+    DiskTurns? Turns => null;
+
     /// <summary>
     /// True when the page cache is likely to take a small write at once, so that a pump may make it itself. Otherwise it would sleep, and with it the
     /// connections or the ticks that its thread serves. Never waits.

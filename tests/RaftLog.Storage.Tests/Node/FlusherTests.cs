@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Time.Testing;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
@@ -62,6 +63,25 @@ public sealed class FlusherTests
         flusher.Dispose();
 
         Assert.Equal(["journal", "a", "b"], order);
+    }
+
+    [Fact]
+    public void Backlogs_take_turns_and_leave_the_threads_to_modest_logs_as_long_as_there_are_any()
+    {
+        var time = new FakeTimeProvider();
+        var turns = new DiskTurns(time);
+        turns.BeginModest();
+        turns.EndModest(turns.Now);
+        using var flusher = new Flusher(threads: 4) { Turns = turns };
+        using Gated first = new() { BacklogBytes = 1 << 20 }, second = new() { BacklogBytes = 1 << 20 }, third = new() { BacklogBytes = 1 << 20 }, modest = new();
+
+        foreach (var flushable in (Gated[])[first, second, third, modest]) flusher.Schedule(flushable);
+        Assert.True(first.Entered.WaitOne(Patience) && modest.Entered.WaitOne(Patience));
+        Assert.Equal(2, flusher.Waiting);
+
+        time.Advance(DiskTurns.Expectation);
+        first.Release.Set();
+        Assert.True(second.Entered.WaitOne(Patience) && third.Entered.WaitOne(Patience));
     }
 
     [Fact]
@@ -185,6 +205,8 @@ public sealed class FlusherTests
     private sealed class Gated(FlushPriority priority = FlushPriority.Ordinary) : IFlushable, IDisposable
     {
         public FlushPriority Priority => priority;
+
+        public long BacklogBytes { get; init; }
 
         public ManualResetEvent Entered { get; } = new(initialState: false);
 
