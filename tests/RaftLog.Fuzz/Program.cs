@@ -12,7 +12,8 @@ if (FuzzOptions.TryParse(args) is not { } options)
 (FuzzTarget Target, int Share)[] targets =
 [
     (RequestTarget.Real, 740),
-    (new LoginTarget(), 10),
+    (new LoginTarget(), 9),
+    (new TokenTarget(), 1),
     (new ResponseTarget(), 70),
     (new WireRecordTarget(), 30),
     (new BatchTarget(), 85),
