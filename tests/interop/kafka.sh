@@ -17,10 +17,16 @@ become_tool() {
     case $argument in --bootstrap-server | --producer-props) arguments+=(${RAFTLOG_LOGIN:+--command-config "$RAFTLOG_LOGIN/client.properties"}) ;; esac
     arguments+=("$argument")
   done
-  exec java -Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dlog4j2.configurationFile="$work/log4j2.yaml" -cp "$kafka/libs/*" "${arguments[@]}" 2>&1
+  exec java -Xlog:disable "${classes:--XX:SharedArchiveFile=$work/classes.jsa}" -Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dlog4j2.configurationFile="$work/log4j2.yaml" -cp "$kafka/libs/*" "${arguments[@]}" 2>&1
 }
 
-tool() { (become_tool "$@"); }
+# The first tool that succeeds leaves the classes that it has loaded: with them, the others start in half the time.
+tool() {
+  if [ -e "$work/classes.jsa" ]; then (become_tool "$@"); return; fi
+  local own=$work/classes.$BASHPID
+  (classes=-XX:ArchiveClassesAtExit=$own become_tool "$@") || return
+  [ ! -e "$own" ] || mv -f "$own" "$work/classes.jsa"
+}
 
 expect() { # PATTERN COMMAND... : the command succeeds and its output holds the pattern
   local pattern=$1 out
