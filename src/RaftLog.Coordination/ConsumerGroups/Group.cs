@@ -1,6 +1,5 @@
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -52,11 +51,8 @@ public abstract class Group(string id)
     /// <summary>Appends the records that end the group itself; its offsets are somebody else's.</summary>
     internal abstract void AppendEnd(GroupDecision decision);
 
-    /// <summary>
-    /// The records that make the group again, as far as the newest of them lies before <paramref name="before"/> in the log; its offsets
-    /// are somebody else's.
-    /// </summary>
-    internal abstract IEnumerable<GroupRecord> Stored(Offset before);
+    /// <summary>The records that make the group again; its offsets are somebody else's.</summary>
+    internal abstract IEnumerable<GroupRecord> Stored();
 
     /// <summary>Everybody who waits for an answer; they are forgotten.</summary>
     internal abstract IEnumerable<ITicket> TakeWaiting();

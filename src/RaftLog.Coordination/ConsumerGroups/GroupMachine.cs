@@ -15,7 +15,7 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// <para>
 /// Durable is what records say: committed offsets, of each classic group the generation whose assignment was stored last, and everything about
 /// consumer groups. Only <see cref="Replay"/> and its kin change it; the steps of one decision about a consumer group build on each other, so
-/// that they do so as they are decided, and the shell's replay of the same records adds their places in the log. Soft is where a rebalance stands, who waits for an answer, and every timer; decisions change
+/// that they do so as they are decided, and the shell's replay of the same records changes nothing. Soft is where a rebalance stands, who waits for an answer, and every timer; decisions change
 /// it, and a failover loses it.
 /// </para>
 /// <para>
@@ -77,18 +77,16 @@ public sealed class GroupMachine
     public long? NextTimerMs => _toExpire.Count > 0 ? long.MinValue : _context.Timers.NextMs;
 
     /// <summary>Takes in a record that was appended or read back.</summary>
-    /// <param name="record">The record.</param>
-    /// <param name="writtenAt">Its offset, or an earlier one while that is not known.</param>
-    public void Replay(GroupRecord record, Offset writtenAt)
+    public void Replay(GroupRecord record)
     {
         switch (record)
         {
             case OffsetRecord offset:
-                _context.Offsets.Replay(offset, writtenAt);
+                _context.Offsets.Replay(offset);
                 if (offset.Committed is not null) ExistAtLeast(offset.GroupId);
                 break;
             case ClassicGroupRecord { Stored: { } stored } group:
-                ClassicOf(group.GroupId).Replay(stored, writtenAt);
+                ClassicOf(group.GroupId).Replay(stored);
                 break;
             case ClassicGroupRecord group:
                 // One that has become a consumer group is that.
@@ -96,7 +94,7 @@ public sealed class GroupMachine
                 break;
             case ConsumerGroupRecord or ConsumerMemberRecord or TargetEpochRecord or TargetAssignmentRecord or CurrentAssignmentRecord
                 or ResolvedPatternRecord:
-                ReplayConsumer(record, writtenAt);
+                ReplayConsumer(record);
                 break;
             default:
                 throw new InvariantBrokenException($"A record of kind {record?.GetType().Name} cannot be replayed.");
@@ -104,11 +102,11 @@ public sealed class GroupMachine
     }
 
     /// <summary>Takes in a record of a transactional batch; it counts when <see cref="ReplayTransactionEnd"/> says so.</summary>
-    public void ReplayInTransaction(GroupRecord record, Offset writtenAt, long producerId)
+    public void ReplayInTransaction(GroupRecord record, long producerId)
     {
         // Transactions commit offsets and nothing else.
         if (record is not OffsetRecord offset) return;
-        _context.Offsets.ReplayInTransaction(offset, writtenAt, producerId);
+        _context.Offsets.ReplayInTransaction(offset, producerId);
         ExistAtLeast(offset.GroupId);
     }
 
@@ -279,28 +277,12 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>
-    /// The records that make the durable state again, as far as the newest record of each key lies before <paramref name="before"/>. Groups
-    /// come one by one, so that the caller may stop in between; nothing may be replayed meanwhile.
-    /// </summary>
-    public IEnumerable<GroupRecord> StoredRecords(Offset before) => GroupIds.SelectMany(id => StoredRecords(id, before));
-
-    /// <summary>The groups there are.</summary>
-    public IReadOnlyCollection<string> GroupIds => _context.Groups.Keys;
-
-    /// <summary>The records of one group as in <see cref="StoredRecords(Offset)"/>; none when it is gone.</summary>
-    public IEnumerable<GroupRecord> StoredRecords(string groupId, Offset before)
-    {
-        if (!_context.TryFind(groupId, out var group)) yield break;
-        foreach (var record in group.Stored(before)) yield return record;
-        foreach (var (topic, partition, stored) in _context.Offsets.Of(groupId))
-        {
-            if (stored.WrittenAt < before) yield return new OffsetRecord(groupId, topic, partition, stored.Committed);
-        }
-    }
-
     /// <summary>Returns all requests that wait, because another broker leads now. The machine answers none of them any more.</summary>
     public IReadOnlyList<ITicket> TakeWaiting() => [.. _context.Groups.Values.SelectMany(static group => group.TakeWaiting())];
+
+    /// <summary>The records that make the durable state again, without open transactions; for tests, which compare states by them.</summary>
+    internal IEnumerable<GroupRecord> StoredRecords() => _context.Groups.Values.SelectMany(group => group.Stored()
+        .Concat(_context.Offsets.Of(group.Id).Select(row => new OffsetRecord(group.Id, row.Topic, row.Partition, row.Stored.Committed))));
 
     /// <summary>A group, for tests.</summary>
     internal Group? Find(string groupId) => _context.Groups.GetValueOrDefault(groupId);
@@ -352,17 +334,17 @@ public sealed class GroupMachine
         return group;
     }
 
-    private void ReplayConsumer(GroupRecord record, Offset writtenAt)
+    private void ReplayConsumer(GroupRecord record)
     {
         if (_context.FindConsumer(record.GroupId) is not { } group)
         {
-            // A deletion without a group: it is classic by now, or the log no longer has its beginning.
+            // A deletion without a group: it is classic by now, or compaction has taken its beginning.
             if (record.IsEnd) return;
             group = new ConsumerGroup(record.GroupId);
             _context.Groups[group.Id] = group;
         }
 
-        group.Replay(record, writtenAt);
+        group.Replay(record);
         if (record is ConsumerGroupRecord { Stored: null } && group.MembersCount == 0) Forget(group.Id);
     }
 

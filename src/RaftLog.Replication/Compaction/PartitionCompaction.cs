@@ -35,6 +35,9 @@ internal sealed class PartitionCompaction : IDeferred
     /// <summary>Any thread.</summary>
     internal CompactionProgress Progress => _progress;
 
+    /// <summary>That of the order in force. Any thread.</summary>
+    internal Offset Horizon => _order.Horizon;
+
     /// <summary>True while a committed order is not carried out here. Any thread.</summary>
     internal bool IsPending => !_progress.Fulfils(_order);
 

@@ -121,6 +121,9 @@ public sealed class Partition : IReplicaListener
     /// <summary>How far this replica has compacted its log.</summary>
     public CompactionProgress CompactionProgress => Compaction.Progress;
 
+    /// <summary>Below it, tombstones and markers may go at any moment. What they ended was gone before it moved there.</summary>
+    public Offset CompactionHorizon => Compaction.Horizon;
+
     internal PartitionCompaction Compaction { get; }
 
     /// <summary>How many idempotent producers are remembered, as of the last round of the pump.</summary>

@@ -12,7 +12,6 @@ namespace RaftLog.Server.ConsumerGroups;
 internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices services, SharedTopicView topics, IGroupObserver observer) : HostedMachine
 {
     private readonly GroupMachine _machine = new(Guid.NewGuid, observer);
-    private ShardRewrite? _rewrite;
 
     /// <summary>Where offsets of transactions and markers come in.</summary>
     internal OffsetTransactions Transactions => field ??= new OffsetTransactions(shard, this);
@@ -30,8 +29,8 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     internal override bool TryLoad(in LoadedRecord record)
     {
         if (GroupRecordCodec.Read(record.Key, record.Value) is not { } read) return false;
-        if (record.TransactionOf is { } producerId) _machine.ReplayInTransaction(read, record.Offset, producerId);
-        else _machine.Replay(read, record.Offset);
+        if (record.TransactionOf is { } producerId) _machine.ReplayInTransaction(read, producerId);
+        else _machine.Replay(read);
         return true;
     }
 
@@ -57,9 +56,6 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     internal override void FireNextTimer(in Moment now) => Apply(_machine.DecideNextTimer(now), now);
 
     /// <inheritdoc/>
-    internal override void Sweep() => (_rewrite ??= new ShardRewrite(shard, this, _machine, services)).Consider();
-
-    /// <inheritdoc/>
     internal override void End(ErrorCode error)
     {
         foreach (var ticket in _machine.TakeWaiting()) ((ShardCall)ticket).Fail(error);
@@ -79,21 +75,16 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     /// <summary>Ends the offsets of topics that were deleted.</summary>
     internal void ForgetTopics(IReadOnlyDictionary<Guid, string> deleted) => Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
 
-    /// <summary>Appends records, and replays them.</summary>
-    internal void Append(IReadOnlyList<GroupRecord> records, in Moment now, ITransactionWriter? writer = null)
+    private void Apply(GroupDecision decision, in Moment now, ITransactionWriter? writer = null)
     {
-        foreach (var record in records)
+        foreach (var record in decision.Records)
         {
             var (key, value) = GroupRecordCodec.Write(record);
             shard.Append(key, value, now.UnixMs, writer);
-            if (writer is null) _machine.Replay(record, shard.Floor);
-            else _machine.ReplayInTransaction(record, shard.Floor, writer.ProducerId);
+            if (writer is null) _machine.Replay(record);
+            else _machine.ReplayInTransaction(record, writer.ProducerId);
         }
-    }
 
-    private void Apply(GroupDecision decision, in Moment now, ITransactionWriter? writer = null)
-    {
-        Append(decision.Records, now, writer);
         foreach (var (ticket, response) in decision.Answers)
         {
             if (decision.AnswersAtOnce) ((ShardCall)ticket).Answer(response);

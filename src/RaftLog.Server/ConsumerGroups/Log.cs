@@ -1,16 +1,11 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Primitives;
-using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.ConsumerGroups;
 
-/// <summary>What the group coordinator writes to the log. Event ids 4204 and 4206-4299.</summary>
+/// <summary>What the group coordinator writes to the log. Event ids 4206-4299.</summary>
 /// <remarks>Generations are <c>long</c>: an <c>int</c> names something, and each generation would be a line that has not been written before.</remarks>
 internal static partial class Log
 {
-    [LoggerMessage(4204, LogLevel.Debug, "{Partition} was rewritten without its outdated records and begins at {LogStart} ({Status})")]
-    internal static partial void Rewritten(ILogger logger, TopicPartition partition, Offset logStart, ReadStatus status);
-
     [LoggerMessage(4206, LogLevel.Information, "Group {Group}: client {ClientId} at {Address} joined, members: {Members}")]
     internal static partial void MemberJoined(ILogger logger, string group, string clientId, string address, int members);
 

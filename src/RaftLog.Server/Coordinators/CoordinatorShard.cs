@@ -48,7 +48,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private ShardLoader? _loader;
     private Term _term;
     private Offset? _unreadFrom;
-    private Offset _floor;
     private int _servedTerm = -1;
     private readonly List<TaskCompletionSource> _awaitingService = [];
     private long _nextTimerMs = long.MaxValue;
@@ -78,12 +77,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
     /// <summary>The leader epoch that the machine was loaded for, and in which alone its records are appended; for the drain.</summary>
     internal Term Term => _term;
-
-    /// <summary>No record that is appended from now on lies before it; for the drain.</summary>
-    internal Offset Floor => _floor;
-
-    /// <summary>Bytes appended and not yet committed; for the drain.</summary>
-    internal long InFlightBytes => _inFlight.Bytes;
 
     /// <summary>
     /// Completes when calls are served here, or are not to be: this broker does not lead the partition. It may lead it for a moment before its
@@ -128,7 +121,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         if (servable != Volatile.Read(ref _servedTerm)) Post(new Reconcile());
     }
 
-    /// <summary>Looks at everything that nobody announces: timers that were far away, a load to try again, the size of the log.</summary>
+    /// <summary>Looks at everything that nobody announces: timers that were far away, a load to try again.</summary>
     internal void Sweep() => Post(new SweepOperation());
 
     // What follows runs on the drain.
@@ -206,7 +199,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         Volatile.Write(ref _loader, null);
         if (loader.HasFailed)
         {
-            // Leadership moved, or the disk refused: the sweep looks again.
+            // Leadership moved, the disk refused or compaction overtook it: the next call or sweep looks again.
             BecomeIdle();
             return;
         }
@@ -216,7 +209,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         var machine = loader.Machine;
         var level = LevelOf(machine);
         Log.Loaded(_services.Logger, level, _kind.Subject, _partition.Name, machine.Contents, loader.RecordsCount, tookMs);
-        BeginLeading(machine, loader.End);
+        BeginLeading(machine);
     }
 
     /// <summary>An append is committed, or has failed.</summary>
@@ -244,7 +237,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
         while (_inFlight.TryTakeOldest(out var oldest))
         {
-            _floor = Offset.Max(_floor, oldest.Outcome.BaseOffset);
             Deliver(oldest.Answers);
             oldest.Committed?.Invoke();
         }
@@ -361,7 +353,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         var machine = _kind.NewMachine(this);
         if (status.LogStartOffset >= status.HighWatermark)
         {
-            BeginLeading(machine, status.HighWatermark);
+            BeginLeading(machine);
             return;
         }
 
@@ -374,10 +366,9 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         BecomeIdle();
     }
 
-    private void BeginLeading(HostedMachine machine, Offset end)
+    private void BeginLeading(HostedMachine machine)
     {
         _machine = machine;
-        _floor = end;
         _followed = null;
         FollowMetadata();
         State = ShardState.Active;
@@ -476,7 +467,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         ReconcileNow();
         FollowMetadata();
         FireTimers();
-        _machine?.Sweep();
     }
 
     /// <summary>What a machine has posted for itself.</summary>

@@ -40,12 +40,6 @@ internal abstract class HostedMachine
     /// <summary>Does what the next timer that is due asks for.</summary>
     internal abstract void FireNextTimer(in Moment now);
 
-    /// <summary>Called about once a second while it leads.</summary>
-    internal virtual void Sweep()
-    {
-        // Most work has a timer.
-    }
-
     /// <summary>It leads no more: it fails the calls that it still holds with <paramref name="error"/>, and stops what it has begun.</summary>
     internal abstract void End(ErrorCode error);
 }

@@ -10,6 +10,10 @@ namespace RaftLog.Server.Coordinators;
 /// Makes a coordinator's state from its partition: reads it from start to end, a piece at a time, on threads that may block. The machine is
 /// the loader's until it is done.
 /// </summary>
+/// <remarks>
+/// Compaction may go on meanwhile: a record that goes has a successor further on. But a tombstone or a marker might go for records that were read
+/// already, so the load is given up when the horizon moves.
+/// </remarks>
 internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
 {
     private const int PieceBytes = 1 << 20;
@@ -19,18 +23,17 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
     private readonly Partition _partition;
     private readonly IBlockingThreads _threads;
     private readonly Offset _end;
+    private readonly Offset _horizon;
     private Offset _next;
 
     internal ShardLoader(CoordinatorShard shard, Partition partition, IBlockingThreads threads, HostedMachine machine, Offset from, Offset end)
     {
         (_shard, _partition, _threads, Machine, _next, _end) = (shard, partition, threads, machine, from, end);
+        _horizon = partition.CompactionHorizon;
     }
 
     /// <summary>What is being loaded.</summary>
     internal HostedMachine Machine { get; }
-
-    /// <summary>Where the partition ended when the load began: all that earlier terms committed lies before it.</summary>
-    internal Offset End => _end;
 
     /// <summary>Records read.</summary>
     internal long RecordsCount { get; private set; }
@@ -49,7 +52,7 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
     {
         while (_shard.IsWaitingFor(this))
         {
-            HasFailed = !TryReadPiece();
+            HasFailed = !TryReadPiece() || _partition.CompactionHorizon != _horizon;
             if (HasFailed || _next >= _end)
             {
                 _shard.Post(this);
@@ -108,7 +111,7 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
         try
         {
             long? producerId = header.IsTransactional ? header.ProducerId : null;
-            return Machine.TryLoad(new LoadedRecord(view.Key.Span.ToArray(), view.Value.ToArray(), header.BaseOffset + view.OffsetDelta, producerId));
+            return Machine.TryLoad(new LoadedRecord(view.Key.Span.ToArray(), view.Value.ToArray(), producerId));
         }
         catch (MalformedMessageException)
         {

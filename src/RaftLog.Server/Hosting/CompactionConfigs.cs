@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Compaction;
 
 namespace RaftLog.Server.Hosting;
@@ -7,6 +8,26 @@ namespace RaftLog.Server.Hosting;
 internal static class CompactionConfigs
 {
     private const int KeyMapBytesMin = 1 << 20;
+
+    /// <summary>About 50,000 committed offsets.</summary>
+    private const int InternalSegmentBytesMax = 4 << 20;
+
+    private const long InternalDeleteRetentionMsMax = 5 * 60_000;
+
+    /// <summary>
+    /// A new coordinator reads all of its partition before it answers, so an internal topic keeps little that compaction may not touch: the segment
+    /// that is written to, and one marker for each recent transaction. Kafka's defaults, which existing topics have stored, would make that gigabytes.
+    /// </summary>
+    internal static TopicSettings ForQuickLoads(TopicImage topic, TopicSettings settings, int formatLevel)
+    {
+        if (!topic.IsInternal || formatLevel < ClusterFeatures.CompactionLevel) return settings;
+        var retentionMsMax = topic.Configs.ContainsKey(TopicConfigs.DeleteRetentionMs) ? long.MaxValue : InternalDeleteRetentionMsMax;
+        return settings with
+        {
+            SegmentBytes = Math.Min(settings.SegmentBytes, InternalSegmentBytesMax),
+            DeleteRetentionMs = Math.Min(settings.DeleteRetentionMs, retentionMsMax),
+        };
+    }
 
     /// <summary>Null when the topic is not compacted, or some broker could not read the outcome.</summary>
     internal static CompactionSettings? OfTopic(TopicSettings topic, int formatLevel)

@@ -394,7 +394,7 @@ internal sealed class PartitionApplier
             topic.GroupOf(partition.Index),
             new TopicPartition(topic.Name, partition.Index),
             [.. partition.FirstVoters.Select(v => new Member(v.Node, v.NodeUuid))],
-            PartitionSettingsOf(_configs.TopicSettings(image, topic), image.FormatLevel),
+            PartitionSettingsOf(image, topic),
             partition.State.IsReported ? new RaftConfiguration { Voters = MembersOf(partition.State.Voters), Learners = MembersOf(partition.State.Learners) } : null,
             partition.State.ConfigurationIndex);
     }
@@ -452,10 +452,13 @@ internal sealed class PartitionApplier
         foreach (var partition in _host.Partitions)
         {
             if (!image.TryGetTopic(partition.Id.TopicId, out var topic)) continue;
-            var settings = PartitionSettingsOf(_configs.TopicSettings(image, topic), image.FormatLevel);
+            var settings = PartitionSettingsOf(image, topic);
             if (settings != partition.Settings) ReplicationHost.Configure(partition, settings);
         }
     }
+
+    private PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic) =>
+        PartitionSettingsOf(CompactionConfigs.ForQuickLoads(topic, _configs.TopicSettings(image, topic), image.FormatLevel), image.FormatLevel);
 
     private static PartitionSettings PartitionSettingsOf(TopicSettings topic, int formatLevel) => new()
     {

@@ -59,7 +59,11 @@ public sealed class CoordinatorLifeTests
     [Fact]
     public async Task The_topic_stays_small_and_a_reader_from_its_start_finds_every_live_offset()
     {
-        await using var broker = await StartAsync(static o => o.Groups["offsets.topic.segment.bytes"] = "16384");
+        await using var broker = await StartAsync(static o =>
+        {
+            o.Groups["offsets.topic.segment.bytes"] = "16384";
+            o.TopicDefaults["log.cleaner.backoff.ms"] = "100";
+        });
         await Client.CreateTopicAsync(broker.Bootstrap, "small", 8);
         using var admin = Client.Admin(broker.Bootstrap);
         string[] groups = ["a", "b", "c"];
@@ -70,19 +74,10 @@ public sealed class CoordinatorLifeTests
             foreach (var group in round == 1 ? groups : groups[1..]) await CommitAsync(admin, group, round);
         }
 
-        await GroupClient.UntilAsync("old segments go", () => Starts(broker.Bootstrap).Any(static start => start > 0));
+        List<OffsetRecord> records = [];
+        await GroupClient.UntilAsync("half of the records go", () => (records = OffsetRecords(broker.Bootstrap)).Count < 8 * Rounds);
         var found = new Dictionary<(string, int), long>();
-        for (var partition = 0; partition < OffsetsPartitions; partition++)
-        {
-            // The start may move on while somebody reads: then it is where reading goes on.
-            foreach (var record in Client.ReadToEnd(
-                broker.Bootstrap, "__consumer_offsets", partition, configure: static c => c.AutoOffsetReset = AutoOffsetReset.Earliest))
-            {
-                if (GroupRecordCodec.Read(record.Message.Key!, record.Message.Value) is not OffsetRecord offset) continue;
-                found[(offset.GroupId, offset.Partition)] = offset.Committed!.Position; // nothing was deleted
-            }
-        }
-
+        foreach (var offset in records) found[(offset.GroupId, offset.Partition)] = offset.Committed!.Position; // nothing was deleted
         foreach (var group in groups)
         {
             for (var partition = 0; partition < 8; partition++) Assert.Equal(group == "a" ? 1 : Rounds, found[(group, partition)]);
@@ -107,15 +102,13 @@ public sealed class CoordinatorLifeTests
         }
     }
 
-    private static List<long> Starts(string bootstrap)
-    {
-        using var consumer = Client.Consumer(bootstrap);
-        return
-        [
-            .. Enumerable.Range(0, OffsetsPartitions)
-                .Select(partition => consumer.QueryWatermarkOffsets(new TopicPartition("__consumer_offsets", partition), Client.WaitMax).Low.Value),
-        ];
-    }
+    private static List<OffsetRecord> OffsetRecords(string bootstrap) =>
+    [
+        .. Enumerable.Range(0, OffsetsPartitions)
+            .SelectMany(partition => Client.ReadToEnd(bootstrap, "__consumer_offsets", partition))
+            .Select(static record => GroupRecordCodec.Read(record.Message.Key!, record.Message.Value)) // all have keys
+            .OfType<OffsetRecord>(),
+    ];
 
     private static void Patient(ConsumerConfig config)
     {

@@ -1,7 +1,5 @@
 using System.Text;
 using RaftLog.Coordination.ConsumerGroups;
-using RaftLog.Coordination.ConsumerGroups.Records;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -92,36 +90,17 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public void Rewriting_what_is_stored_makes_the_same_state_again()
+    public void A_compacted_log_makes_the_same_state_again()
     {
         var bench = new GroupBench();
         var members = bench.StableGroup(2);
         for (var i = 0; i < 100; i++) bench.Commit(i, members[0], 1, partition: i % 3);
         var before = GroupBench.StoredBytes(bench.Machine);
 
-        var copied = bench.Machine.StoredRecords(new Offset(bench.Log.Count)).ToList();
-        var other = new GroupBench();
-        foreach (var record in copied)
-        {
-            var (key, value) = GroupRecordCodec.Write(record);
-            other.Take(key, value);
-        }
+        var compacted = bench.Load(compactedEnd: bench.Log.Count);
 
-        Assert.Equal(4, copied.Count);
-        Assert.Equal(before, GroupBench.StoredBytes(other.Machine));
-    }
-
-    [Fact]
-    public void Only_what_lies_before_the_point_is_rewritten()
-    {
-        var bench = new GroupBench();
-        bench.Commit(1, partition: 0);
-        bench.Commit(2, partition: 1);
-        bench.Commit(3, partition: 0);
-
-        var record = Assert.Single(bench.Machine.StoredRecords(new Offset(2)));
-
-        Assert.Equal(1, Assert.IsType<OffsetRecord>(record).Partition);
+        Assert.Equal(4, before.Count);
+        Assert.Equal(before, GroupBench.StoredBytes(compacted));
     }
 
     [Theory]

@@ -1,6 +1,5 @@
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
-using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
@@ -24,14 +23,14 @@ internal sealed class BenchLog
     internal void ReplayInto(GroupMachine machine, int from, int end)
     {
         var removed = RemovedBefore(end, keepsTombstones: from > 0);
-        foreach (var (at, entry) in _entries.Index().Where(row => row.Index < from || !removed.Contains(row.Index)))
+        foreach (var entry in _entries.Where((_, at) => at < from || !removed.Contains(at)))
         {
             if (entry is Marker marker) machine.ReplayTransactionEnd(marker.ProducerId, marker.Commits);
             if (entry is not Data data) continue;
             var record = GroupRecordCodec.Read(data.Key, data.Value);
             Assert.NotNull(record);
-            if (data.ProducerId is { } producerId) machine.ReplayInTransaction(record, new Offset(at), producerId);
-            else machine.Replay(record, new Offset(at));
+            if (data.ProducerId is { } producerId) machine.ReplayInTransaction(record, producerId);
+            else machine.Replay(record);
         }
     }
 

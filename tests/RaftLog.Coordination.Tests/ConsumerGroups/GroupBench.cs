@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Records;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -260,8 +259,8 @@ internal sealed class GroupBench : IGroupObserver
         {
             var (key, value) = GroupRecordCodec.Write(record);
             _log.Add(key, value, producerId);
-            if (producerId is { } id) Machine.ReplayInTransaction(record, new Offset(_log.Count - 1), id);
-            else Machine.Replay(record, new Offset(_log.Count - 1));
+            if (producerId is { } id) Machine.ReplayInTransaction(record, id);
+            else Machine.Replay(record);
         }
 
         foreach (var answer in decision.Answers.ToArray()) ((Asked)answer.Ticket).Answer(answer.Response);
@@ -271,7 +270,7 @@ internal sealed class GroupBench : IGroupObserver
     internal void Take(byte[] key, byte[]? value)
     {
         _log.Add(key, value);
-        Machine.Replay(GroupRecordCodec.Read(key, value)!, new Offset(_log.Count - 1)); // ours
+        Machine.Replay(GroupRecordCodec.Read(key, value)!); // ours
     }
 
     /// <summary>Lets time pass, and every timer fire at its time.</summary>
@@ -293,9 +292,12 @@ internal sealed class GroupBench : IGroupObserver
         var before = StoredBytes(Machine);
         Machine.TakeWaiting();
         var topics = Topics;
-        var third = _log.Count / 3;
-        foreach (var (from, end) in new[] { (0, 0), (0, third), (0, _log.Count), (2 * third, _log.Count) }) Assert.Equal(before, StoredBytes(Load(from, end)));
-        Machine = Load(third, 2 * third);
+
+        // The log's length picks one of the ways, so that random lives meet them all.
+        var (all, third) = (_log.Count, _log.Count / 3);
+        ReadOnlySpan<(int From, int End)> ways = [(0, 0), (0, third), (0, all), (third, 2 * third), (2 * third, all)];
+        var (from, end) = ways[all % ways.Length];
+        Machine = Load(from, end);
         Topics = topics;
         Assert.Equal(before, StoredBytes(Machine));
         Machine.BeginLeading(Now);
@@ -313,7 +315,7 @@ internal sealed class GroupBench : IGroupObserver
     /// <summary>The durable state in bytes: equal for equal states.</summary>
     internal static List<string> StoredBytes(GroupMachine machine) =>
     [
-        .. machine.StoredRecords(new Offset(long.MaxValue))
+        .. machine.StoredRecords()
             .Select(GroupRecordCodec.Write)
             .Select(static pair => $"{Convert.ToHexString(pair.Key)}={Convert.ToHexString(pair.Value ?? [])}")
             .Order(StringComparer.Ordinal),

@@ -4,9 +4,11 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Coordinators;
+using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.ConsumerGroups;
 
@@ -100,41 +102,40 @@ public sealed class GroupShardTests
         Assert.Equal(ErrorCode.NotCoordinator, (await AskAsync(broker.Groups)).ErrorCode);
     }
 
-    [Fact]
-    public async Task A_rewrite_keeps_every_live_offset_while_commits_go_on_and_the_log_gets_a_new_start()
+    /// <summary>The first piece has a group whose tombstones lie in the last.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_load_that_compaction_overtakes_loses_no_offset_and_brings_none_back(bool tombstonesGo)
     {
-        await using var broker = await StartAsync(new PartitionSettings { SegmentBytes = 16 << 10 });
+        var compaction = new CompactionSettings { DeleteRetentionMs = tombstonesGo ? 0 : 86_400_000 };
+        await using var broker = await StartAsync(new PartitionSettings { SegmentBytes = 16 << 10, Compaction = compaction });
+        broker.Host.Cleaner.Options = new CleanerOptions { IsPaused = true };
+        var partition = broker.PartitionOf(TopicNames.ConsumerOffsets);
         using var client = await broker.ConnectAsync();
         await CommitAsync(client, 3, "early");
-        var partition = broker.PartitionOf(TopicNames.ConsumerOffsets);
-        var position = 0L;
-        await EventuallyAsync(async () =>
+        await CommitAsync(client, 4, "deleted");
+        await CommitManyAsync(client, rows: 400, position: 1, metadataLength: 4000);
+        await client.AskAsync<DeleteGroupsRequest, DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = ["deleted"] }, 2);
+        var tombstonesEnd = partition.Status.HighWatermark;
+        await CommitManyAsync(client, rows: 150, position: 2, metadataLength: 4000);
+        broker.Groups.Dispose();
+        var work = new HeldWork();
+        using var next = Successor(broker, work);
+        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
+        work.RunOne();
+
+        broker.Host.Cleaner.Options = new CleanerOptions();
+        await TestCluster.EventuallyAsync(() =>
         {
-            await CommitAsync(client, ++position);
-            return partition.Status.LogStartOffset.Value > 0;
+            broker.Host.Cleaner.LookNow();
+            return (tombstonesGo ? partition.CompactionProgress.Horizon : partition.CompactionProgress.End) >= tombstonesEnd;
         });
+        work.LetGo();
 
-        broker.Groups.Dispose();
-        using var next = Successor(broker);
         await EventuallyAsync(async () => (await AskAsync(next)).ErrorCode == ErrorCode.None);
-        Assert.Equal(position, PositionIn(await AskAsync(next)));
-        Assert.Equal(3, PositionIn(await AskAsync(next, "early")));
-    }
-
-    [Fact]
-    public async Task A_log_with_many_records_for_few_offsets_is_rewritten_while_it_is_still_one_segment()
-    {
-        await using var broker = await StartAsync();
-        using var client = await broker.ConnectAsync();
-        await CommitAsync(client, 3, "early");
-        for (var i = 1; i <= 11; i++) await CommitManyAsync(client, rows: 5000, i);
-        var partition = broker.PartitionOf(TopicNames.ConsumerOffsets);
-        await EventuallyAsync(() => Task.FromResult(partition.Status.LogStartOffset.Value > 50_000));
-
-        broker.Groups.Dispose();
-        using var next = Successor(broker);
-        await EventuallyAsync(async () => (await AskAsync(next)).ErrorCode == ErrorCode.None);
-        Assert.Equal((11, 3), (PositionIn(await AskAsync(next)), PositionIn(await AskAsync(next, "early"))));
+        Assert.Equal((2, 3), (PositionIn(await AskAsync(next)), PositionIn(await AskAsync(next, "early"))));
+        Assert.Empty((await AskAsync(next, "deleted")).Topics);
     }
 
     /// <summary>Another coordinator of the same partitions, as the next process would have.</summary>
@@ -233,6 +234,14 @@ public sealed class GroupShardTests
                 _held.Add(work);
                 return true;
             }
+        }
+
+        /// <summary>Runs one piece, here.</summary>
+        internal void RunOne()
+        {
+            var work = Assert.Single(_held);
+            _held.Clear();
+            work.Execute();
         }
 
         /// <summary>Runs what was held to its end, here.</summary>

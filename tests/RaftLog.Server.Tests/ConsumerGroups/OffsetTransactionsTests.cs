@@ -111,6 +111,24 @@ public sealed class OffsetTransactionsTests : IDisposable
         await AssertPositionAsync(1);
     }
 
+    /// <summary>The shard loads in between, and the coordinator's next attempt is a repeat to the partition.</summary>
+    [Fact]
+    public async Task A_marker_that_fails_on_a_full_disk_and_is_committed_later_takes_effect()
+    {
+        SendVerified(2);
+        _bench.FillDisk();
+        var failed = Mark(decision: 2);
+        _bench.FlushAll();
+        Assert.Equal(ProduceStatus.NotLeader, (await failed.Outcome).Status);
+        _bench.Shard.Sweep();
+        Assert.NotNull(_bench.Shard.Machine);
+
+        await _bench.FreeDiskAsync();
+        Mark(decision: 2);
+
+        await AssertPositionAsync(2);
+    }
+
     public void Dispose() => _bench.Dispose();
 
     private Commit Send(long position, short epoch = 0)

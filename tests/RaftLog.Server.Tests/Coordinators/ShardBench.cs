@@ -11,6 +11,7 @@ using RaftLog.Server.Cluster;
 using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Coordinators;
 using RaftLog.Server.Hosting;
+using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -23,6 +24,7 @@ namespace RaftLog.Server.Tests.Coordinators;
 internal sealed class ShardBench : IDisposable
 {
     private readonly FlushesByHand _flushes = new();
+    private readonly SimulatedDisk _disk = new(seed: 1);
     private readonly DataDirectory _directory;
     private readonly StateJournal _journal;
     private readonly ReplicationHost _host;
@@ -33,7 +35,7 @@ internal sealed class ShardBench : IDisposable
         var time = new FakeTimeProvider();
         var payloads = new PayloadPool(poisonOnReturn: true);
         _directory = DataDirectory.Open(
-            Disk, new DataDirectoryOptions { Location = "memory", NodeId = new NodeId(1), BootId = "boot", CreatedBy = "test" });
+            _disk, new DataDirectoryOptions { Location = "memory", NodeId = new NodeId(1), BootId = "boot", CreatedBy = "test" });
         _journal = StateJournal.Open(_directory, _flushes);
         _host = new ReplicationHost(new ReplicationEnvironment
         {
@@ -66,13 +68,20 @@ internal sealed class ShardBench : IDisposable
         Shard = NewShard();
     }
 
-    internal MemoryDisk Disk { get; } = new();
-
     internal Partition Partition { get; }
 
     internal CoordinatorShard Shard { get; private set; }
 
     internal void FlushAll() => _flushes.FlushAll();
+
+    internal void FillDisk() => _disk.Inject(new SimulatedFault(DiskOperation.Write, ".log", Times: int.MaxValue) { Failure = DiskFailure.Full });
+
+    internal async Task FreeDiskAsync()
+    {
+        _disk.HealFaults();
+        await _host.CareNowAsync();
+        FlushAll();
+    }
 
     /// <summary>Another shard takes over, which has the log and nothing else.</summary>
     internal void Reload()

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -17,7 +16,6 @@ internal sealed class ClassicGroup(string id) : Group(id)
     private readonly Dictionary<string, string> _staticMembers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _offeredBy = new(StringComparer.Ordinal);
     private StoredClassicGroup? _stored;
-    private Offset _writtenAt;
     private HashSet<string>? _subscribedTopics;
 
     public override GroupType Type => GroupType.Classic;
@@ -76,7 +74,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
     internal int RebalanceTimeoutMs => _members.Count == 0 ? 0 : _members.Values.Max(static member => member.RebalanceTimeoutMs);
 
     /// <summary>Takes in a record of this group; the live part is not touched.</summary>
-    internal void Replay(StoredClassicGroup stored, Offset writtenAt) => (_stored, _writtenAt) = (stored, writtenAt);
+    internal void Replay(StoredClassicGroup stored) => _stored = stored;
 
     /// <summary>Makes the live part from what is stored: the coordinator begins to lead.</summary>
     internal void Restore()
@@ -276,9 +274,9 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal override void AppendEnd(GroupDecision decision) => decision.Append(new ClassicGroupRecord(Id, null));
 
-    internal override IEnumerable<GroupRecord> Stored(Offset before)
+    internal override IEnumerable<GroupRecord> Stored()
     {
-        if (_stored is not null && _writtenAt < before) yield return new ClassicGroupRecord(Id, _stored);
+        if (_stored is not null) yield return new ClassicGroupRecord(Id, _stored);
     }
 
     internal override IEnumerable<ITicket> TakeWaiting()

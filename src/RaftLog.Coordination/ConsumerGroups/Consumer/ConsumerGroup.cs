@@ -26,11 +26,9 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     private readonly SortedDictionary<string, ConsumerMember> _members = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _staticMembers = new(StringComparer.Ordinal);
     private readonly Dictionary<TopicIdPartition, string> _owners = [];
-    private readonly SortedDictionary<string, (ResolvedPattern Resolved, Offset At)> _patterns = new(StringComparer.Ordinal);
-    private StoredConsumerGroup _epoch = new(0, 0);
-    private Offset? _epochAt;
-    private Offset? _targetEpochAt;
-    private StoredTargetEpoch _target = new(0, 0);
+    private readonly SortedDictionary<string, ResolvedPattern> _patterns = new(StringComparer.Ordinal);
+    private StoredConsumerGroup? _epoch;
+    private StoredTargetEpoch? _target;
 
     public override GroupType Type => GroupType.Consumer;
 
@@ -40,13 +38,13 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     public override int MembersCount => _members.Count;
 
-    internal int Epoch => _epoch.Epoch;
+    internal int Epoch => _epoch?.Epoch ?? 0;
 
     /// <summary>The hash of the subscribed topics at the time of <see cref="Epoch"/>.</summary>
-    internal long MetadataHash => _epoch.MetadataHash;
+    internal long MetadataHash => _epoch?.MetadataHash ?? 0;
 
     /// <summary>The group epoch the target was made for; 0 before the first.</summary>
-    internal int TargetEpoch => _target.Epoch;
+    internal int TargetEpoch => _target?.Epoch ?? 0;
 
     /// <summary>The topics that <see cref="MetadataHash"/> has been compared with; soft.</summary>
     internal TopicView? SeenTopics { get; set; }
@@ -55,8 +53,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     internal IReadOnlyCollection<ConsumerMember> Members => _members.Values;
 
     /// <summary>The regular expressions its members subscribe with, and what they stand for.</summary>
-    internal IEnumerable<KeyValuePair<string, ResolvedPattern>> Patterns =>
-        _patterns.Select(static row => KeyValuePair.Create(row.Key, row.Value.Resolved));
+    internal IEnumerable<KeyValuePair<string, ResolvedPattern>> Patterns => _patterns;
 
     internal ConsumerGroupState State
     {
@@ -78,7 +75,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     internal ConsumerMember? FindStatic(string instanceId) =>
         _staticMembers.TryGetValue(instanceId, out var memberId) ? _members.GetValueOrDefault(memberId) : null;
 
-    internal ResolvedPattern? FindPattern(string pattern) => _patterns.TryGetValue(pattern, out var row) ? row.Resolved : null;
+    internal ResolvedPattern? FindPattern(string pattern) => _patterns.GetValueOrDefault(pattern);
 
     /// <summary>Whether nobody, or this member, has a partition.</summary>
     internal bool IsFreeFor(ConsumerMember member, TopicIdPartition partition) =>
@@ -91,30 +88,30 @@ internal sealed class ConsumerGroup(string id) : Group(id)
             : member.Metadata.Topics;
 
     /// <summary>Takes in a record of this group.</summary>
-    internal void Replay(GroupRecord record, Offset writtenAt)
+    internal void Replay(GroupRecord record)
     {
         switch (record)
         {
             case ConsumerGroupRecord group:
-                (_epoch, _epochAt) = group.Stored is { } stored ? (stored, writtenAt) : (new StoredConsumerGroup(0, 0), (Offset?)null);
+                _epoch = group.Stored;
                 break;
             case TargetEpochRecord target:
-                (_target, _targetEpochAt) = target.Stored is { } epoch ? (epoch, writtenAt) : (new StoredTargetEpoch(0, 0), (Offset?)null);
+                _target = target.Stored;
                 break;
             case ConsumerMemberRecord member:
-                ReplayMember(member, writtenAt);
+                ReplayMember(member);
                 break;
             case TargetAssignmentRecord { Target: { } partitions } target:
-                Put(MemberOf(target.MemberId) with { Target = partitions, TargetAt = writtenAt });
+                Put(MemberOf(target.MemberId) with { Target = partitions, HasTarget = true });
                 break;
             case TargetAssignmentRecord target:
-                if (Find(target.MemberId) is { } untargeted) Put(untargeted with { Target = PartitionSet.Empty, TargetAt = null });
+                if (Find(target.MemberId) is { } untargeted) Put(untargeted with { Target = PartitionSet.Empty, HasTarget = false });
                 break;
             case CurrentAssignmentRecord current:
-                ReplayCurrent(current, writtenAt);
+                ReplayCurrent(current);
                 break;
             case ResolvedPatternRecord { Resolved: { } resolved } pattern:
-                _patterns[pattern.Pattern] = (resolved, writtenAt);
+                _patterns[pattern.Pattern] = resolved;
                 break;
             case ResolvedPatternRecord pattern:
                 _patterns.Remove(pattern.Pattern);
@@ -165,32 +162,28 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         }
 
         foreach (var pattern in _patterns.Keys) decision.Append(new ResolvedPatternRecord(Id, pattern, null));
-        if (_targetEpochAt is not null) decision.Append(new TargetEpochRecord(Id, null));
+        if (_target is not null) decision.Append(new TargetEpochRecord(Id, null));
         decision.Append(new ConsumerGroupRecord(Id, null));
     }
 
     /// <summary>The records that end a member, in Kafka's order.</summary>
     internal IEnumerable<GroupRecord> EndOf(ConsumerMember member)
     {
-        if (member.CurrentAt is not null) yield return new CurrentAssignmentRecord(Id, member.Id, null);
-        if (member.TargetAt is not null) yield return new TargetAssignmentRecord(Id, member.Id, null);
-        if (member.MetadataAt is not null) yield return new ConsumerMemberRecord(Id, member.Id, null);
+        if (member.HasCurrent) yield return new CurrentAssignmentRecord(Id, member.Id, null);
+        if (member.HasTarget) yield return new TargetAssignmentRecord(Id, member.Id, null);
+        if (member.HasMetadata) yield return new ConsumerMemberRecord(Id, member.Id, null);
     }
 
-    internal override IEnumerable<GroupRecord> Stored(Offset before)
+    internal override IEnumerable<GroupRecord> Stored()
     {
-        if (_epochAt < before) yield return new ConsumerGroupRecord(Id, _epoch);
-        if (_targetEpochAt < before) yield return new TargetEpochRecord(Id, _target);
-        foreach (var (pattern, (resolved, at)) in _patterns)
-        {
-            if (at < before) yield return new ResolvedPatternRecord(Id, pattern, resolved);
-        }
-
+        if (_epoch is not null) yield return new ConsumerGroupRecord(Id, _epoch);
+        if (_target is not null) yield return new TargetEpochRecord(Id, _target);
+        foreach (var (pattern, resolved) in _patterns) yield return new ResolvedPatternRecord(Id, pattern, resolved);
         foreach (var member in _members.Values)
         {
-            if (member.MetadataAt < before) yield return new ConsumerMemberRecord(Id, member.Id, member.Metadata);
-            if (member.TargetAt < before) yield return new TargetAssignmentRecord(Id, member.Id, member.Target);
-            if (member.CurrentAt < before) yield return new CurrentAssignmentRecord(Id, member.Id, member.Current);
+            if (member.HasMetadata) yield return new ConsumerMemberRecord(Id, member.Id, member.Metadata);
+            if (member.HasTarget) yield return new TargetAssignmentRecord(Id, member.Id, member.Target);
+            if (member.HasCurrent) yield return new CurrentAssignmentRecord(Id, member.Id, member.Current);
         }
     }
 
@@ -212,26 +205,26 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         && topics.All(topic => topic.Partitions.TrueForAll(
             row => member.Current.Since.Find(new TopicIdPartition(topic.TopicId, row.PartitionIndex)) <= epoch));
 
-    /// <summary>The member a record is about. A log whose start has moved on may hold its other records later, or no longer.</summary>
+    /// <summary>The member a record is about. A compacted log may hold its other records later, or no longer.</summary>
     private ConsumerMember MemberOf(string memberId) => Find(memberId) ?? new ConsumerMember(memberId);
 
-    private void ReplayMember(ConsumerMemberRecord record, Offset writtenAt)
+    private void ReplayMember(ConsumerMemberRecord record)
     {
         if (record.Stored is { } metadata)
         {
             var member = MemberOf(record.MemberId);
             if (member.Metadata.InstanceId is { } former && former != metadata.InstanceId) ForgetStatic(former, member.Id);
             if (metadata.InstanceId is { } instanceId) _staticMembers[instanceId] = member.Id;
-            Put(member with { Metadata = metadata, MetadataAt = writtenAt });
+            Put(member with { Metadata = metadata, HasMetadata = true });
         }
         else if (Find(record.MemberId) is { } gone)
         {
             if (gone.Metadata.InstanceId is { } instanceId) ForgetStatic(instanceId, gone.Id);
-            Put(gone with { Metadata = ConsumerMember.NothingSaid, MetadataAt = null });
+            Put(gone with { Metadata = ConsumerMember.NothingSaid, HasMetadata = false });
         }
     }
 
-    private void ReplayCurrent(CurrentAssignmentRecord record, Offset writtenAt)
+    private void ReplayCurrent(CurrentAssignmentRecord record)
     {
         if (record.Current is null && Find(record.MemberId) is null) return;
         var member = MemberOf(record.MemberId);
@@ -239,13 +232,13 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         Disown(member.Id, member.Current.PendingRevocation);
         if (record.Current is not { } current)
         {
-            Put(member with { Current = MemberAssignment.None, CurrentAt = null });
+            Put(member with { Current = MemberAssignment.None, HasCurrent = false });
             return;
         }
 
         Own(member.Id, current.Assigned);
         Own(member.Id, current.PendingRevocation);
-        Put(member with { Current = current, CurrentAt = writtenAt });
+        Put(member with { Current = current, HasCurrent = true });
     }
 
     private void Put(ConsumerMember member)

@@ -1,11 +1,10 @@
 using RaftLog.Coordination.ConsumerGroups.Records;
-using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// A member of a consumer group: what it said, what it shall have, what it has. Immutable; each part is a record of its own, and says where in
-/// the log that lies (null while there is none).
+/// A member of a consumer group: what it said, what it shall have, what it has. Immutable; each part is a record of its own, which may
+/// not be there.
 /// </summary>
 /// <param name="Id">Its id.</param>
 internal sealed record ConsumerMember(string Id)
@@ -21,17 +20,17 @@ internal sealed record ConsumerMember(string Id)
 
     public PartitionSet Target { get; init; } = PartitionSet.Empty;
 
-    public Offset? MetadataAt { get; init; }
+    public bool HasMetadata { get; init; }
 
-    public Offset? CurrentAt { get; init; }
+    public bool HasCurrent { get; init; }
 
-    public Offset? TargetAt { get; init; }
+    public bool HasTarget { get; init; }
 
     /// <summary>Whether it speaks the classic protocol (JoinGroup, SyncGroup).</summary>
     internal bool IsClassic => Metadata.Classic is not null;
 
     /// <summary>Whether any record of it is left.</summary>
-    internal bool IsStored => MetadataAt is not null || CurrentAt is not null || TargetAt is not null;
+    internal bool IsStored => HasMetadata || HasCurrent || HasTarget;
 
     /// <summary>Whether it has all of its target.</summary>
     internal bool IsReconciledTo(int targetEpoch) => Current.State == MemberState.Stable && Current.Epoch == targetEpoch;

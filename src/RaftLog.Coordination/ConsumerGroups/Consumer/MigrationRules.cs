@@ -1,6 +1,5 @@
 using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Records;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -62,7 +61,7 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
             now.UnixMs,
             [.. members.Select(member => StoredOf(member, protocol.Name))]);
         var classic = new ClassicGroup(group.Id);
-        classic.Replay(stored, Offset.Zero);
+        classic.Replay(stored);
         classic.Restore();
         context.Groups[group.Id] = classic;
         context.Decision.Append(new ClassicGroupRecord(group.Id, stored));

@@ -18,7 +18,7 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
     internal void Decide(ConsumerGroup group, GroupRecord record)
     {
         context.Decision.Append(record);
-        group.Replay(record, Offset.Zero);
+        group.Replay(record);
     }
 
     /// <summary>
@@ -70,7 +70,7 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
     {
         var member = group.Find(memberId)!; // the callers have put it there
         if (Reconciliation.Next(group, member, owned) is not { } next) return false;
-        if (member.CurrentAt is not null && next == member.Current) return true;
+        if (member.HasCurrent && next == member.Current) return true;
         Decide(group, new CurrentAssignmentRecord(group.Id, memberId, next));
         timers.AwaitRevocation(group, group.Find(memberId)!, now);
         if (group.State == ConsumerGroupState.Stable) context.Observer.RebalanceCompleted(group.Id, group.Epoch, group.MembersCount);
@@ -200,7 +200,7 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
         for (var i = 0; i < members.Count; i++)
         {
             var member = group.Find(members[i].Id)!; // just seen
-            if (member.TargetAt is null || !member.Target.Equals(targets[i]))
+            if (!member.HasTarget || !member.Target.Equals(targets[i]))
                 Decide(group, new TargetAssignmentRecord(group.Id, member.Id, targets[i]));
         }
 

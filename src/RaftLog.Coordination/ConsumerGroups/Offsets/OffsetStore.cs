@@ -1,5 +1,4 @@
 using RaftLog.Coordination.ConsumerGroups.Records;
-using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 
@@ -57,14 +56,12 @@ internal sealed class OffsetStore
     }
 
     /// <summary>Takes in a record.</summary>
-    /// <param name="record">The record.</param>
-    /// <param name="writtenAt">Where it lies in the log, or an offset before that.</param>
-    internal void Replay(OffsetRecord record, Offset writtenAt)
+    internal void Replay(OffsetRecord record)
     {
         var key = new OffsetKey(record.GroupId, record.Topic, record.Partition);
         if (record.Committed is { } committed)
         {
-            Put(key, new StoredOffset(committed, ++_replayed, writtenAt));
+            Put(key, new StoredOffset(committed, ++_replayed));
             return;
         }
 
@@ -73,10 +70,10 @@ internal sealed class OffsetStore
     }
 
     /// <summary>Takes in a record of a transactional batch: it counts once the transaction has committed.</summary>
-    internal void ReplayInTransaction(OffsetRecord record, Offset writtenAt, long producerId)
+    internal void ReplayInTransaction(OffsetRecord record, long producerId)
     {
         if (record.Committed is not { } committed) return;
-        _pending.Put(producerId, new OffsetKey(record.GroupId, record.Topic, record.Partition), new StoredOffset(committed, ++_replayed, writtenAt));
+        _pending.Put(producerId, new OffsetKey(record.GroupId, record.Topic, record.Partition), new StoredOffset(committed, ++_replayed));
     }
 
     /// <summary>A transaction has ended: its offsets count, unless something later was committed meanwhile, or are forgotten.</summary>
@@ -114,5 +111,5 @@ internal sealed class OffsetStore
     }
 }
 
-/// <summary>A committed offset, its place among the records replayed, and where its record lies in the log, or an offset before that.</summary>
-internal readonly record struct StoredOffset(CommittedOffset Committed, long Place, Offset WrittenAt);
+/// <summary>A committed offset, and its place among the records replayed.</summary>
+internal readonly record struct StoredOffset(CommittedOffset Committed, long Place);
