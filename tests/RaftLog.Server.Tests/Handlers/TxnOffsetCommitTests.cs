@@ -1,26 +1,23 @@
 using RaftLog.Protocol;
 using RaftLog.Server.Tests.ConsumerGroups;
+using RaftLog.Server.Tests.Transactions;
 
 namespace RaftLog.Server.Tests.Handlers;
 
 /// <summary>Offsets in transactions, with both coordinators at work.</summary>
 public sealed class TxnOffsetCommitTests : IAsyncLifetime
 {
-    private TestBroker _broker = null!; // InitializeAsync
+    private TransactionCluster _cluster = null!; // InitializeAsync
     private OffsetProducer _producer = null!; // likewise
 
     public async ValueTask InitializeAsync()
     {
-        _broker = await TestBroker.StartAsync(new TestBrokerOptions
-        {
-            Configs = new() { ["offsets.topic.num.partitions"] = "1", ["transaction.state.log.num.partitions"] = "1" },
-        });
-        _broker.Cluster.CreateOn(OffsetProducer.Topic, [1]);
-        _producer = new OffsetProducer(() => [_broker.EndPoint]);
-        Assert.Equal((ErrorCode.None, ErrorCode.None), (await _producer.FindGroupAsync(), await _producer.InitAsync()));
+        _cluster = await TransactionCluster.StartAsync(brokers: 1);
+        _producer = await OffsetProducer.StartAsync(_cluster);
+        await _producer.InitAsync();
     }
 
-    public ValueTask DisposeAsync() => _broker.DisposeAsync();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task Offsets_share_the_fate_of_their_transaction_in_every_version()
@@ -44,7 +41,7 @@ public sealed class TxnOffsetCommitTests : IAsyncLifetime
     public async Task Offsets_that_come_after_their_transaction_has_ended_are_refused(short version, ErrorCode expected)
     {
         _producer.Version = version;
-        var epoch = _producer.Epoch;
+        var epoch = _producer.Identity.Epoch;
         await _producer.SendAsync(1);
         await _producer.EndAsync(commits: true);
         Assert.Equal(1, await _producer.StablePositionAsync());
@@ -58,7 +55,7 @@ public sealed class TxnOffsetCommitTests : IAsyncLifetime
     {
         await _producer.SendAsync(1);
 
-        Assert.Equal(ErrorCode.None, await new OffsetProducer(() => [_broker.EndPoint]).InitAsync());
+        await new OffsetProducer(_cluster).InitAsync();
 
         Assert.Equal([ErrorCode.InvalidProducerEpoch], await _producer.TrySendAsync(2));
         Assert.Equal(-1, await _producer.StablePositionAsync());

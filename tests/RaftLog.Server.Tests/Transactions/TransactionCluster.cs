@@ -24,6 +24,7 @@ internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
 
     internal Task StartBrokerAsync(int id) => nodes.StartAsync(id, static options =>
     {
+        options.TopicDefaults["log.cleaner.backoff.ms"] = "100";
         options.Groups[BrokerConfigs.OffsetsTopicNumPartitions] = "1";
         options.Transactions[BrokerConfigs.TransactionStateLogNumPartitions] = "1";
         options.Transactions[BrokerConfigs.TransactionMaxTimeoutMs] = $"{TransactionRequests.LongMs}";

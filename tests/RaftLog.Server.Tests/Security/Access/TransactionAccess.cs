@@ -2,6 +2,7 @@ using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Security;
+using RaftLog.Server.Tests.ConsumerGroups;
 using RaftLog.Server.Tests.Transactions;
 using static RaftLog.Protocol.AclOperation;
 using static RaftLog.Server.Tests.Security.Access.AccessTable;
@@ -28,6 +29,7 @@ internal static class TransactionAccess
         new("add partitions to a transaction", ApiKey.AddPartitionsToTxn, 3, _ => TransactionRequests.Add(Ongoing, Stranger, Topic), NotTheOwner, OnId(Write), OnTopic(Write)),
         new("verify a transaction as a broker", ApiKey.AddPartitionsToTxn, 5, _ => TransactionRequests.Verify(Ongoing, Stranger, Topic), NotTheOwner, OnCluster(ClusterAction)),
         new("add offsets to a transaction", ApiKey.AddOffsetsToTxn, 3, _ => TransactionRequests.AddOffsets(Ongoing, Stranger, Group), NotTheOwner, OnId(Write), OnGroup(Read)),
+        new("commit offsets in a transaction", ApiKey.TxnOffsetCommit, 3, _ => OffsetProducer.Request(Ongoing, Stranger, Group, Topic, 1), NotTheOwner, OnId(Write), OnGroup(Read), OnTopic(Read)),
         new("end a transaction", ApiKey.EndTxn, 3, _ => TransactionRequests.End(Ongoing, Stranger, commits: true), NotTheOwner, OnId(Write)),
         new("abort a transaction as an operator", ApiKey.WriteTxnMarkers, 1, _ => TransactionRequests.Marker(Stranger, "nowhere"), NoPartition, OnCluster(Alter)),
         new("abort a transaction as a broker", ApiKey.WriteTxnMarkers, 1, _ => TransactionRequests.Marker(Stranger, "nowhere"), NoPartition, OnCluster(ClusterAction)),
