@@ -28,4 +28,8 @@ internal sealed class Observed : IReplicationObserver
     public void SnapshotSent() => SnapshotsSent++;
 
     public void SnapshotReceived() => SnapshotsReceived++;
+
+    internal int CompactionFailures { get; private set; }
+
+    public void CompactionFailed() => CompactionFailures++;
 }

@@ -70,13 +70,12 @@ public sealed class CompactedPartitionTests : IDisposable
     public void A_tombstone_waits_for_a_replica_whose_cleaner_is_paused()
     {
         Open(Compacted);
-        var cleaner = _cluster[3].Host!.Cleaner;
-        cleaner.Options = cleaner.Options with { IsPaused = true };
+        Pause(3, true);
         Write("a=1 a= b=1");
 
         _cluster.Run(3 * DeleteRetentionMs);
-        Assert.Equal(("1:a= 2:b=1", "0:a=1 1:a= 2:b=1", 1), (Holds(_cluster[1]), Holds(_cluster[3]), cleaner.PendingCount));
-        cleaner.Options = cleaner.Options with { IsPaused = false };
+        Assert.Equal(("1:a= 2:b=1", "0:a=1 1:a= 2:b=1", 1), (Holds(_cluster[1]), Holds(_cluster[3]), _cluster[3].Host!.Cleaner.PendingCount));
+        Pause(3, false);
 
         AllComeToHold("2:b=1");
     }
@@ -179,6 +178,42 @@ public sealed class CompactedPartitionTests : IDisposable
         Assert.InRange(taken.TotalSeconds, 3, 8);
     }
 
+    [Fact]
+    public void A_replica_without_room_keeps_its_records_and_tries_again_ever_more_seldom()
+    {
+        Open(Compacted with { SegmentBytes = 1024 });
+        Pause(3, true);
+        Write($"a={new string('x', 1024)} a=2");
+        _cluster.Run(1000);
+        var before = Holds(_cluster[3]);
+        _cluster[3].Disk.CapacityBytes = _cluster[3].Disk.UsedBytes;
+
+        Pause(3, false);
+        _cluster.Run(6000);
+
+        Assert.Equal((before, 3), (Holds(_cluster[3]), _cluster[3].Observed.CompactionFailures));
+        _cluster[3].Disk.CapacityBytes = null;
+        AllComeToHold("1:a=2");
+    }
+
+    [Fact]
+    public void An_order_is_fulfilled_when_all_that_it_names_was_trimmed()
+    {
+        Open(Compacted);
+        Write("a=1 a=2");
+        AllComeToHold("1:a=2");
+        Pause(3, true);
+        Write("a=3");
+        _cluster.Run(1000);
+        _ = Leader.TrimAsync(new Offset(3));
+        _cluster.Run(1000);
+        Assert.Equal(1, _cluster[3].Host!.Cleaner.PendingCount);
+
+        Pause(3, false);
+
+        _cluster.RunUntil(() => _cluster[3].Host!.Cleaner.PendingCount == 0, 1000, "the pass");
+    }
+
     private static RecordBatchOptions Producer(int sequence) => new() { ProducerId = 7, ProducerEpoch = 0, BaseSequence = sequence };
 
     private static string Holds(TestNode node) => string.Join(' ', BatchesOf(node).SelectMany(TextRecords.Of));
@@ -203,6 +238,8 @@ public sealed class CompactedPartitionTests : IDisposable
         _cluster.Open(settings: settings);
         _cluster.RunUntil(() => _cluster[1].Partition().Status.CanServe, 3000, "a leader");
     }
+
+    private void Pause(int node, bool isPaused) => _cluster[node].Host!.Cleaner.Options = _cluster.Options.Cleaner with { IsPaused = isPaused };
 
     private void Configure(PartitionSettings settings)
     {
