@@ -44,6 +44,11 @@ internal sealed class PartitionCompaction : IDeferred
     /// <summary>How many passes have failed in a row, and when the last one did; the cleaner's own.</summary>
     internal (int Count, long Timestamp) Failures { get; set; }
 
+    /// <summary>Below it this replica knows what was aborted. Above it an aborted record could take the place of a committed one.</summary>
+    private Offset DecidedEnd => _state.Transactions.Undecided is [var first, ..]
+        ? Offset.Min(first.FirstOffset, Partition.Status.LastStableOffset)
+        : Partition.Status.LastStableOffset;
+
     /// <summary>Goes on with what is pending, or else has a leader decide on a new order. Any thread.</summary>
     internal void Look(bool mayOrder)
     {
@@ -89,7 +94,7 @@ internal sealed class PartitionCompaction : IDeferred
 
         // The horizon and not the end: a fetch under way may have read aborted records just before they went.
         Partition.ForgetAborted(progress.Horizon);
-        if (progress.Fulfils(_order) || _replica.Health != PartitionHealth.Healthy || Partition.Status.LastStableOffset < _order.End) return;
+        if (progress.Fulfils(_order) || _replica.Health != PartitionHealth.Healthy || DecidedEnd < _order.End) return;
 
         // Each replica has segments of its own, so the order may end within the one that is written to.
         var segments = _log.SegmentBoundaries;
@@ -106,7 +111,7 @@ internal sealed class PartitionCompaction : IDeferred
         if (settings.Compaction is not { } compaction || _state.Compaction.HasUncommitted || !progress.Fulfils(_order)) return null;
 
         // A trim into an open transaction lifts the last stable offset to the log's start.
-        var stableEnd = Offset.Min(Partition.Status.LastStableOffset, _state.Producers.FirstOpenOffset ?? _log.EndOffset);
+        var stableEnd = Offset.Min(DecidedEnd, _state.Producers.FirstOpenOffset ?? _log.EndOffset);
         if (Planner().WantsRoll(_log.EndOffset, settings.SegmentMs)) _replica.Roll();
         var cleanedByAll = CompactionPlanner.WantsMark(_order, progress) ? _replica.Cleaned.ByAll() : Offset.Zero;
         var next = Planner().Next(_order, progress, cleanedByAll);

@@ -351,6 +351,7 @@ public sealed class Partition : IReplicaListener
         HighWatermark = Replica.HighWatermark,
         LastStableOffset = _state.Transactions.LastStableOffset,
         Aborted = _state.Transactions.StableAborted,
+        Undecided = _state.Transactions.Undecided,
         LogEndOffset = _log.EndOffset,
     };
 }

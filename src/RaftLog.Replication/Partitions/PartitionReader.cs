@@ -12,6 +12,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     {
         var status = partition.Status;
         if (!IsWithin(status, from, onlyStable, out var end, out var read)) return read;
+        if (onlyStable && FindUndecided(status, from, ref end) is not null) return new PartitionRead(ReadStatus.NotInMemory, status, null);
         var batches = new BatchLease();
         switch (log.TryReadTail(from, end, bytesMax, atLeastOne, batches))
         {
@@ -28,6 +29,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     {
         var status = partition.Status;
         if (!IsWithin(status, from, onlyStable, out var end, out var read)) return read;
+        if (onlyStable && FindUndecided(status, from, ref end) is { } undecided) return Refuse(undecided);
         var batches = new BatchLease();
         try
         {
@@ -55,6 +57,26 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             var isLost = partition.Replica.Care.IsOnlyCopy && e.Damage.HidesRecords;
             return new PartitionRead(isLost ? ReadStatus.Damaged : ReadStatus.StorageError, status, null) { EndOfDamage = e.Damage.EndOffset };
         }
+    }
+
+    /// <summary>The range that holds <paramref name="from"/>; otherwise null, and <paramref name="end"/> is kept before the next one.</summary>
+    private static UndecidedRange? FindUndecided(in PartitionStatus status, Offset from, ref Offset end)
+    {
+        foreach (var range in status.Undecided.AsSpan())
+        {
+            if (range.FirstOffset > from) end = Offset.Min(end, range.FirstOffset);
+            else if (range.EndOffset > from) return range;
+        }
+
+        return null;
+    }
+
+    /// <summary>Answers as the damage behind the range does. To meet it has the replica filled again, where others have the records.</summary>
+    private PartitionRead Refuse(UndecidedRange range)
+    {
+        var read = ReadFromDisk(range.EndOffset, 1, atLeastOne: true, onlyStable: false);
+        read.Batches?.Dispose();
+        return read.Status == ReadStatus.Ok ? new PartitionRead(ReadStatus.Damaged, read.Partition, null) { EndOfDamage = range.EndOffset } : read;
     }
 
     /// <summary>False when <paramref name="read"/> is the answer already: an error, or nothing to read yet.</summary>

@@ -13,7 +13,8 @@ namespace RaftLog.Replication.Partitions;
 /// </summary>
 /// <remarks>
 /// Snapshot: <c>u8 version (1), i64 log start offset</c>, then the producer table (<see cref="ProducerTable.WriteTo"/>). Version 2 is
-/// written only when sections follow: <c>u8 tag, i32 length, bytes</c>. Tag 1 has the aborted transactions (<see cref="AbortedHistory.WriteTo"/>).
+/// written only when sections follow: <c>u8 tag, i32 length, bytes</c>. Tag 1 has the aborted transactions (<see cref="AbortedHistory.WriteTo"/>),
+/// tag 2 the last order of compaction, and each with tag 3 an <see cref="UndecidedRange"/>.
 /// </remarks>
 internal sealed class PartitionState : IReplicatedState
 {
@@ -21,6 +22,7 @@ internal sealed class PartitionState : IReplicatedState
     private const byte SnapshotVersionWithSections = 2;
     private const byte TransactionsSection = 1;
     private const byte CompactionSection = 2;
+    private const byte UndecidedSection = 3;
     private const int SectionHeadBytes = 1 + 4;
 
     private readonly Queue<(LogIndex Index, Offset Start)> _uncommittedStarts = new();
@@ -80,6 +82,9 @@ internal sealed class PartitionState : IReplicatedState
     public bool MayLackEntries => true;
 
     /// <inheritdoc/>
+    public void RecordsAreLeftOut(Offset from) => Transactions.PassOver(from);
+
+    /// <inheritdoc/>
     public void Committed(LogIndex index)
     {
         Compaction.Committed(index);
@@ -105,6 +110,11 @@ internal sealed class PartitionState : IReplicatedState
         {
             BeginSection(output, TransactionsSection, Transactions.Aborted.SnapshotBytes);
             Transactions.Aborted.WriteTo(output);
+            foreach (var range in Transactions.Undecided)
+            {
+                BeginSection(output, UndecidedSection, UndecidedRange.Bytes);
+                range.WriteTo(output);
+            }
         }
 
         if (Compaction.Last.IsEmpty) return;
@@ -149,6 +159,7 @@ internal sealed class PartitionState : IReplicatedState
             var section = sections.Slice(SectionHeadBytes, length);
             if (sections[0] == TransactionsSection) Transactions.Restore(lastIndex, section);
             else if (sections[0] == CompactionSection) Compaction.Replay(lastIndex, section);
+            else if (sections[0] == UndecidedSection) Transactions.AddUndecided(UndecidedRange.Read(section));
             else throw new InvalidDataException($"Section {sections[0]} of the partition's snapshot was written by another version of RaftLog.");
             sections = sections[(SectionHeadBytes + length)..];
         }

@@ -50,6 +50,9 @@ public readonly record struct PartitionStatus
     /// <summary>Complete from <see cref="LogStartOffset"/> to <see cref="LastStableOffset"/>; null in a status that no partition made.</summary>
     internal AbortedHistory? Aborted { get; init; }
 
+    /// <summary>What is not served with read_committed, in order; null likewise.</summary>
+    internal UndecidedRange[]? Undecided { get; init; }
+
     /// <summary>The aborted transactions that reach into a range of stable offsets; <paramref name="end"/> is exclusive.</summary>
     public AbortedTransactions AbortedBetween(Offset from, Offset end) => Aborted?.Between(from, end) ?? AbortedTransactions.None;
 }

@@ -25,11 +25,14 @@ internal sealed class PartitionTransactions(ProducerTable producers)
     /// <summary>With every marker appended so far.</summary>
     internal AbortedHistory Aborted { get; private set; } = AbortedHistory.Empty;
 
+    /// <summary>In the order of their offsets; replaced, never changed.</summary>
+    internal UndecidedRange[] Undecided { get; private set; } = [];
+
     /// <summary>Takes in a batch of records that belongs to a transaction.</summary>
     internal void ReplayBatch(in LogEntry entry, RecordBatchHeader header, long logAppendTimeMs)
     {
-        // No leader appends a new epoch into an open transaction, so its marker is gone: compacted with all its records, or among entries that no
-        // longer read back. What it said is unknown, and the next commit must not show records that may have been aborted.
+        // No leader appends a new epoch into an open transaction, so its marker is gone: compacted with all its records, or lost with the end of
+        // the only log. What it said is unknown, and the next commit must not show records that may have been aborted.
         if (producers.Find(header.ProducerId) is { IsInTransaction: true } producer && producer.Epoch != header.ProducerEpoch)
             End(producer, entry.BaseOffset - 1, isAborted: true);
 
@@ -44,6 +47,18 @@ internal sealed class PartitionTransactions(ProducerTable producers)
         producers.AppendMarker(entry, marker);
         if (producers.Find(marker.ProducerId) is { IsInTransaction: true } producer) End(producer, entry.BaseOffset, marker.Type == ControlRecordType.Abort);
     }
+
+    /// <summary>
+    /// Entries from <paramref name="offset"/> on are left out. What is open ends here, undecided: otherwise it might stay open for ever, or share the fate of
+    /// its producer's next transaction.
+    /// </summary>
+    internal void PassOver(Offset offset)
+    {
+        if (producers.FirstOpenOffset is { } first) AddUndecided(new UndecidedRange(first, offset));
+        while (producers.FirstInTransaction is { } producer) End(producer, offset, isAborted: false);
+    }
+
+    internal void AddUndecided(UndecidedRange range) => Undecided = [.. Undecided, range];
 
     /// <summary>
     /// Takes a leader's word that the log is stable below <paramref name="end"/>. A replica that began from a snapshot may know of a transaction there
@@ -68,6 +83,7 @@ internal sealed class PartitionTransactions(ProducerTable producers)
         if (commitIndex < _restoredIndex) stable = LastStableOffset;
         LastStableOffset = Offset.Max(LastStableOffset, Offset.Min(Offset.Max(stable, logStartOffset), highWatermark));
         StableAborted = Aborted = Aborted.From(logStartOffset);
+        while (Undecided is [var oldest, ..] && oldest.EndOffset <= logStartOffset) Undecided = Undecided[1..];
     }
 
     /// <summary>No aborted record can be read below <paramref name="before"/> any more.</summary>
@@ -77,7 +93,7 @@ internal sealed class PartitionTransactions(ProducerTable producers)
     internal void Clear()
     {
         _uncommittedEnds.Clear();
-        (_restoredIndex, Aborted) = (LogIndex.Zero, AbortedHistory.Empty);
+        (_restoredIndex, Aborted, Undecided) = (LogIndex.Zero, AbortedHistory.Empty, []);
     }
 
     /// <summary>After <see cref="Clear"/>, for a snapshot of a log that has had transactions.</summary>

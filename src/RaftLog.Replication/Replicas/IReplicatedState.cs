@@ -29,6 +29,11 @@ public interface IReplicatedState
     /// </summary>
     bool MayLackEntries => false;
 
+    /// <summary>Called in the place of such entries when they held records, with the first offset of those.</summary>
+    void RecordsAreLeftOut(Offset from)
+    {
+    }
+
     /// <summary>Everything up to <paramref name="index"/> (inclusive) is committed and will never be taken back.</summary>
     void Committed(LogIndex index);
 

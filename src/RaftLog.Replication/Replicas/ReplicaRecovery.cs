@@ -228,7 +228,11 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             state.Replay(entry, payload);
         }
 
-        void PassOver(LogDamage damage) => passedOver?.Add(damage);
+        void PassOver(LogDamage damage)
+        {
+            passedOver?.Add(damage);
+            if (damage.HidesRecords) state.RecordsAreLeftOut(damage.Offset);
+        }
     }
 
     /// <summary>The newest readable snapshot, or saved state, at or before the log's end. Blocks.</summary>
