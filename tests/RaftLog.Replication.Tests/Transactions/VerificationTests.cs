@@ -1,0 +1,95 @@
+using RaftLog.Replication.Partitions;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Replication.Tests.Transactions;
+
+/// <summary>The first batch of a transaction waits for its coordinator (KIP-890, KP-49).</summary>
+public sealed class VerificationTests : IDisposable
+{
+    private readonly Broker _broker = new(new MemoryDisk());
+    private readonly TransactionSteps _steps;
+
+    public VerificationTests()
+    {
+        _steps = TransactionSteps.On(_broker);
+        _steps.Verifies = true;
+    }
+
+    public void Dispose() => _broker.Dispose();
+
+    [Fact]
+    public void One_question_serves_a_transaction_whose_batches_keep_their_order_while_others_pass()
+    {
+        var (first, second) = (_steps.Write(7, 0), _steps.Write(7, 1));
+        var other = _steps.Write(8, 0, isTransactional: false);
+
+        _steps.Answer(ProduceStatus.Ok);
+
+        Assert.Equal((0, 1, 2, 3), (other.Offset, first.Offset, second.Offset, _steps.Write(7, 2).Offset));
+        _steps.End(7, commits: true);
+        Assert.True(_steps.Write(7, 2).IsDuplicate);
+        Assert.Empty(_steps.Asked);
+    }
+
+    [Fact]
+    public void A_yes_that_a_marker_has_overtaken_opens_no_transaction()
+    {
+        var batch = _steps.Write(7, 0);
+        var overtaken = _steps.Asked.Peek();
+        _steps.End(7, commits: false);
+
+        _steps.Answer(ProduceStatus.Ok);
+        overtaken.Complete(ProduceStatus.Ok);
+        Assert.Null(batch.Status);
+        _steps.Answer(ProduceStatus.InvalidTransactionState);
+
+        Assert.Equal((ProduceStatus.InvalidTransactionState, (1, 1)), (batch.Status, _steps.Ends));
+    }
+
+    [Fact]
+    public void With_protocol_v2_the_marker_of_the_transaction_before_costs_no_second_question()
+    {
+        _steps.Write(7, 0);
+        _steps.Answer(ProduceStatus.Ok);
+        var next = _steps.Write(7, 0, epoch: 1);
+
+        _steps.End(7, commits: true, epoch: 1, kind: MarkerKind.RaisesEpoch);
+        _steps.Answer(ProduceStatus.Ok);
+
+        Assert.Equal((ProduceStatus.Ok, (2, 3)), (next.Status, _steps.Ends));
+    }
+
+    [Fact]
+    public void An_answer_counts_for_its_own_epoch_only()
+    {
+        var (old, newer) = (_steps.Write(7, 0), _steps.Write(7, 0, epoch: 1));
+
+        _steps.Answer(ProduceStatus.InvalidProducerEpoch);
+        _steps.Answer(ProduceStatus.Ok);
+
+        Assert.Equal((ProduceStatus.InvalidProducerEpoch, ProduceStatus.Ok), (old.Status, newer.Status));
+    }
+
+    [Fact]
+    public void What_was_sent_behind_an_unverified_batch_does_not_pass_its_retry()
+    {
+        _steps.Write(7, 0);
+        _steps.Answer(ProduceStatus.Unverified);
+
+        var (behind, retry) = (_steps.Write(7, 1), _steps.Write(7, 0));
+        _steps.Answer(ProduceStatus.Ok);
+
+        Assert.Equal((ProduceStatus.Unverified, ProduceStatus.Ok), (behind.Status, retry.Status));
+    }
+
+    [Fact]
+    public void A_partition_that_closes_answers_what_waits()
+    {
+        var batch = _steps.Write(7, 0);
+
+        _broker.Host.Stop();
+        _steps.Answer(ProduceStatus.Ok);
+
+        Assert.Equal(ProduceStatus.Deleted, batch.Status);
+    }
+}
