@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace RaftLog.BugBank;
@@ -28,7 +29,10 @@ public static partial class Bank
         if (changes.Count == 0) throw Wrong("has no ```diff");
         if (!changes.Exists(change => change.Replacement.Any(line => line.Text.Contains($"Bugs.{name}", StringComparison.Ordinal))))
             throw Wrong($"does not ask Bugs.{name} in any line with a '+', so it would always be there");
-        return new PlantedBug(name, text.First(line => line.Length > 0), TestName().Match(foundBy) is { Success: true } test ? test.Groups[1].Value : null, changes);
+        return new PlantedBug(name, text.First(line => line.Length > 0), TestName().Match(foundBy) is { Success: true } test ? test.Groups[1].Value : null, changes)
+        {
+            Seed = SeedNumber().Match(foundBy) is { Success: true } seed ? ulong.Parse(seed.Groups[1].Value, CultureInfo.InvariantCulture) : 0,
+        };
 
         FormatException Wrong(string what) => new($"{file}({from + 1}): {name} {what}.");
     }
@@ -57,4 +61,7 @@ public static partial class Bank
 
     [GeneratedRegex("^- Found by: (?:test `(.+)`|nothing yet.*)$")]
     private static partial Regex TestName();
+
+    [GeneratedRegex(", seed ([0-9]+),")]
+    private static partial Regex SeedNumber();
 }

@@ -5,7 +5,11 @@ namespace RaftLog.BugBank;
 /// <param name="Mistake">What is done wrong, in one sentence.</param>
 /// <param name="FoundBy">The test that finds it where the simulator's swarm does not, empty when nothing does yet; null for what the swarm finds.</param>
 /// <param name="Changes">All are made, or none.</param>
-public sealed record PlantedBug(string Name, string Mistake, string? FoundBy, IReadOnlyList<Change> Changes);
+public sealed record PlantedBug(string Name, string Mistake, string? FoundBy, IReadOnlyList<Change> Changes)
+{
+    /// <summary>The seed that found it last, which says in what kind of run it shows; 0 without one.</summary>
+    public ulong Seed { get; init; }
+}
 
 /// <summary>A piece of the product's code and what is compiled in its place.</summary>
 /// <param name="File">The file of the bank that says so, relative to the repository.</param>

@@ -22,6 +22,16 @@ public sealed class SimulatorTests
     }
 
     [Fact]
+    public void Transactions_keep_their_promises_whatever_breaks()
+    {
+        var outcomes = Enumerable.Range(0, 6).Select(static i => Cluster.Run(1_000_000 + (2 * (ulong)i), 4000)).ToList();
+
+        Assert.All(outcomes, static outcome => Assert.Null(outcome.Violation));
+        Assert.Contains(outcomes, static outcome => outcome.Statistics.Reached("committed record read") > 0 && outcome.Statistics.Reached("aborted record dropped") > 0);
+        Assert.Equal(outcomes[0].TraceHash, Cluster.Run(1_000_000, 4000).TraceHash);
+    }
+
+    [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Cluster.Run(7, 3000).TraceHash, Cluster.Run(7, 3000).TraceHash);
 
     /// <summary>What earlier runs found is in the bank, and a seed of each is in its table: these have to pass without the bug.</summary>

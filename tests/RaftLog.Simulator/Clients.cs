@@ -9,6 +9,9 @@ namespace RaftLog.Simulator;
 internal sealed class Clients(
     World world, Swarm swarm, IReadOnlyList<Node> nodes, IReadOnlyList<Node> machines, IReadOnlyList<RaftGroupId> groups, Invariants invariants, LostMembers lost)
 {
+    /// <summary>About when a run begins. Records and markers are stamped from here on, whatever the clocks of the nodes do.</summary>
+    internal const long FirstTimestampMs = 1_767_225_600_000;
+
     private const long RetryAfterMs = 1500;
     private readonly PayloadPool _pool = new(poisonOnReturn: true);
     private readonly List<(RaftGroupId Group, Offset Offset, uint Crc)> _acknowledged = [];
@@ -71,7 +74,7 @@ internal sealed class Clients(
     }
 
     /// <summary>Half of the time the leader, otherwise anybody who believes to lead: clients know no better.</summary>
-    private Node? SomeLeader(int group)
+    internal Node? SomeLeader(int group)
     {
         if (world.Random.Chance(0.5)) return Leader(group);
         var found = (Node?)null;
@@ -163,7 +166,7 @@ internal sealed class Clients(
         Span<byte> value = stackalloc byte[20 + (producer.Value * 37 % 200)];
         value.Clear();
         BinaryPrimitives.WriteInt32LittleEndian(value, producer.Value);
-        for (var i = 0; i < records; i++) builder.Append(1_767_225_600_000 + producer.Value, default, value);
+        for (var i = 0; i < records; i++) builder.Append(FirstTimestampMs + producer.Value, default, value);
         producer.Records = records;
         return new ProducedBatch
         {

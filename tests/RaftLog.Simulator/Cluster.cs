@@ -37,7 +37,7 @@ public sealed partial class Cluster
     private Cluster(ulong seed, TextWriter? trace)
     {
         _world = new World(seed, trace);
-        _swarm = new Swarm(_world.Random);
+        _swarm = new Swarm(seed, _world.Random);
         trace?.WriteLine(_swarm);
         _invariants = new Invariants(_world, _swarm, _machines) { ReplicaFailed = RestartLater };
         _network = new Network(_world, _swarm, _invariants);
@@ -59,6 +59,7 @@ public sealed partial class Cluster
         _clients = new Clients(_world, _swarm, _nodes, _machines, _groups, _invariants, _lost);
         _invariants.LossReported = LossIsReported;
         _faults = new Faults(_world, _swarm, _network, _machines, _lost, _clients, Down, Stop);
+        if (_swarm.HasTransactions) _invariants.Transactions = new(_world, _swarm.Groups, _network, _nodes, _clients);
     }
 
     private Node? Witness => _machines[^1] is { IsWitness: true } witness ? witness : null;
@@ -71,6 +72,7 @@ public sealed partial class Cluster
         {
             cluster.Break(events);
             cluster.Recover();
+            cluster.SettleTransactions();
             cluster.LoseMajority();
             return cluster.Outcome(null);
         }
@@ -198,6 +200,7 @@ public sealed partial class Cluster
             _invariants.Committed[group] = new CommittedPrefixesAgree(_world, RaftConfiguration.Create(_voters))
             {
                 CommitsWhatIsGone = node => GiveUp(node, group.Partition),
+                BatchCommitted = batch => _invariants.Transactions?.Committed(group.Partition, batch),
             };
         }
     }
@@ -232,6 +235,7 @@ public sealed partial class Cluster
     private void LossIsReported(int group, Offset end, LogIndex kept)
     {
         _clients.WereTold(group, end);
+        _invariants.Transactions?.GiveUp(group);
         foreach (var node in _nodes)
         {
             if (node.IsUp) GiveUpIfAhead(node, group, kept);
@@ -293,6 +297,7 @@ public sealed partial class Cluster
         // What is still on its way belongs to the time before: a late TimeoutNow, say, deposes a leader as it should.
         var settled = Math.Max(_network.LastArrival, _machines.Max(node => node.PausedUntil));
         _network.Heal();
+        _invariants.Transactions?.KillProducers();
         foreach (var node in _machines) Heal(node);
         var acknowledged = _groups.Select((_, group) => _clients.AcknowledgementsOf(group)).ToArray();
         var problem = "";

@@ -37,7 +37,7 @@ internal sealed class ContinuousIntegration
 
     /// <summary>Each commit looks at seeds of its own; without a commit, always at the same.</summary>
     private static ulong Seed(string commit) =>
-        commit.Length == 0 ? 1 : BitConverter.ToUInt32(SHA256.HashData(Encoding.UTF8.GetBytes(commit))) * 1_000_000UL;
+        commit.Length == 0 ? Swarm.FirstWideSeed : BitConverter.ToUInt32(SHA256.HashData(Encoding.UTF8.GetBytes(commit))) * 1_000_000UL;
 
     private void Seeds(Arguments arguments, ulong first)
     {

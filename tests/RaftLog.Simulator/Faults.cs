@@ -240,10 +240,14 @@ internal sealed class Faults(World world, Swarm swarm, Network network, IReadOnl
     {
         if (node.Disk.IsDown || !node.HasDirectory(group)) return false;
         var isSpare = lost.MayLose(node, group);
+
+        // To look through a whole log that may not be struck takes half of a run's time. Named seeds depend on the numbers that it draws.
+        var looksBriefly = !isSpare && swarm.IsWide;
+        if (looksBriefly && (isUnreadable || !lost.MayDecay(node, group, LogIndex.Zero))) return false;
         var directory = node.DirectoryOf(group);
         var logs = node.Disk.ListFiles(directory).Where(name => name.EndsWith(".log", StringComparison.Ordinal)).ToList();
         var first = world.Random.Next(Math.Max(1, logs.Count));
-        for (var i = 0; i < logs.Count; i++)
+        for (var i = 0; i < (looksBriefly ? Math.Min(logs.Count, 3) : logs.Count); i++)
         {
             var at = (first + i) % logs.Count;
             var path = $"{directory}/{logs[at]}";

@@ -2,6 +2,7 @@ using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Partitions;
 using RaftLog.Simulator.Claims;
+using RaftLog.Simulator.Transactions;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Simulator;
@@ -32,6 +33,9 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
 
     /// <summary>Told when a replica has failed, as it was made to.</summary>
     internal Action<Node>? ReplicaFailed { get; set; }
+
+    /// <summary>Null in a run without them.</summary>
+    internal TransactionWorkload? Transactions { get; set; }
 
     private HighWatermarkNeverRetreats HighWatermarks { get; } = new();
 
@@ -119,6 +123,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         if (isReconfigured && core.ConfigurationIndex <= group.CommitIndex) CheckConfiguration(node, group, committed);
         HighWatermarks.Seen(node, group, seen.HighWatermark, committed.EndOffset);
         seen.HighWatermark = group.HighWatermark;
+        Transactions?.Check(node, at);
         var start = partition.Status.LogStartOffset;
         if (start == seen.Start) return;
         world.Statistics.Sometimes("log trimmed");

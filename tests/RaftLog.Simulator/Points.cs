@@ -13,6 +13,8 @@ internal static class Points
         "lost member replaced", "lost log refilled", "disk rolled back", "log that went back filled up", "replica created late", "group created one by one",
         "cluster formed", "cluster formed after a restart", "forming went on after a restart", "look without an answer", "wiped node joined as a stranger",
         "leader fell asleep", "leader woke", "suspect replica", "suspicion lifted", "replica damaged", "damage found by a reader", "decay without a spare copy", "replica failed by a sync", "failed replica opened again", "damaged replica opened again", "disk full", "room again",
+        "transaction committed", "transaction aborted", "transaction timed out", "markers inherited", "repeated marker recognised", "coordinator fenced",
+        "verification overtaken by a marker", "committed record read", "aborted record dropped",
         "committed by a witness's word", "witness overtaken",
         "stopped in order", "stop cut short", "stopped with unsynced entries", "checkpoint used", "start cut short", "unreadable end given back", "crash in a flush", "crash lost what was not flushed", "crash while starting", "all down at once", "unacknowledged loss reported",
         "message to a node that is down", "message across incarnations", "clock jumped by years",

@@ -5,17 +5,22 @@ namespace RaftLog.Simulator;
 /// <summary>What one seed turns on and how its knobs stand: many narrow worlds find more than one wide one.</summary>
 internal sealed class Swarm
 {
-    internal Swarm(DeterministicRandom random)
+    /// <summary>Seeds below it, which tests and the bank name, have plain topics only. From here on they take turns at what else a topic can have.</summary>
+    internal const ulong FirstWideSeed = 1_000_000;
+
+    internal Swarm(ulong seed, DeterministicRandom random)
     {
+        HasTransactions = seed >= FirstWideSeed && seed % 2 == 0;
         int[] sizes = [1, 2, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7];
         Nodes = sizes[random.Next(sizes.Length)];
+        IsWide = seed >= FirstWideSeed;
         Groups = 1 + random.Next(3);
         InitialVoters = random.Chance(0.7) ? Nodes : 1 + random.Next(Nodes);
         MemoryGroups = [.. Enumerable.Range(0, Groups).Select(_ => random.Chance(0.25))];
         var enabled = 0.3 + (random.Next(50) / 100.0);
         Faults = [.. Enum.GetValues<FaultKind>().Where(_ => random.Chance(enabled)).SelectMany(kind => Enumerable.Repeat(kind, WeightOf(kind)))];
         FaultIntervalMs = 80 + random.Next(1250);
-        OperationIntervalMs = 1 + random.Next(40);
+        OperationIntervalMs = (HasTransactions ? 20 : 1) + random.Next(40);
         DelayMaxMs = 1 + random.Next(40);
         FlushMaxMs = random.Chance(0.3) ? 200 : 1 + random.Next(20);
         Drifts = random.Chance(0.5);
@@ -38,9 +43,15 @@ internal sealed class Swarm
         if (HasWitness && random.Chance(0.5)) MinInSync = (InitialVoters / 2) + 1;
     }
 
+    /// <summary>True from <see cref="FirstWideSeed"/> on.</summary>
+    internal bool IsWide { get; }
+
     internal int Nodes { get; }
 
     internal int Groups { get; }
+
+    /// <summary>Transactional producers write to the groups beside the others, which do less then.</summary>
+    internal bool HasTransactions { get; }
 
     /// <summary>The first so many nodes vote at first; the others get a replica that is added later, or never.</summary>
     internal int InitialVoters { get; }
@@ -97,7 +108,7 @@ internal sealed class Swarm
 
     public override string ToString() =>
         $"{Nodes} nodes, {InitialVoters} voters, {Groups} groups ({MemoryGroups.Count(memory => memory)} in memory){(Forms ? ", forming" : "")}{(HasWitness ? ", a witness" : "")}, segments {SegmentBytes}, "
-        + $"min.insync {MinInSync}, faults every {FaultIntervalMs} ms: {string.Join(", ", Faults.Distinct())}";
+        + $"{(HasTransactions ? "transactions, " : "")}min.insync {MinInSync}, faults every {FaultIntervalMs} ms: {string.Join(", ", Faults.Distinct())}";
 
     /// <summary>Some seldom find anything to strike, and would be too rare. Where they find nothing another class takes their place.</summary>
     private static int WeightOf(FaultKind kind) => kind switch

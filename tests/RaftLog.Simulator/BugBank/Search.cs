@@ -45,7 +45,8 @@ internal static class Search
         planted.SetValue(null, true);
         var (events, eventsToFirst, found) = (0L, 0L, 0);
         (ulong Seed, string Violation)? first = null;
-        for (var seed = arguments.First; found < arguments.Times && events < budget; seed += (ulong)arguments.Threads)
+        var firstSeed = bug.Seed >= Swarm.FirstWideSeed ? Math.Max(arguments.First, Swarm.FirstWideSeed) : arguments.First;
+        for (var seed = firstSeed; found < arguments.Times && events < budget; seed += (ulong)arguments.Threads)
         {
             var (totals, failures) = SeedRun.Run(seed, seed + (ulong)arguments.Threads - 1, EventsPerSeed, arguments.Threads);
             events += totals.Events;

@@ -15,7 +15,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     private readonly List<Ghost> _ghost = [];
     private readonly LostHistory _lost = new();
     private readonly Dictionary<long, (uint Crc, LogIndex Index)> _batches = [];
-    private readonly Dictionary<(long Producer, int Sequence), long> _idempotent = [];
+    private readonly Dictionary<(long Producer, short Epoch, int Sequence), long> _idempotent = [];
     private readonly List<(LogIndex Index, RaftConfiguration Configuration)> _configurations = [(LogIndex.Zero, initial)];
     private Offset _unseenEnd;
     private Offset _endOffset;
@@ -35,6 +35,9 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
 
     /// <summary>Told of a replica that commits what is gone, because it has not heard of the loss.</summary>
     internal Action<Node>? CommitsWhatIsGone { get; set; }
+
+    /// <summary>Told of each batch when it is first seen committed.</summary>
+    internal Action<LogEntry>? BatchCommitted { get; init; }
 
     /// <summary>False once some committed entry was trimmed before anybody looked.</summary>
     private bool IsComplete { get; set; } = true;
@@ -223,7 +226,8 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         if (entry.Kind != EntryKind.Data) return;
         _batches.Add(entry.BaseOffset.Value, (ghost.Crc, entry.Index));
         var batch = new Records.RecordBatchHeader(entry.PayloadSpan);
-        if (batch.ProducerId >= 0 && !_idempotent.TryAdd((batch.ProducerId, batch.BaseSequence), entry.BaseOffset.Value) && !MayRepeatBatches)
+        BatchCommitted?.Invoke(entry);
+        if (batch.BaseSequence >= 0 && !_idempotent.TryAdd((batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence), entry.BaseOffset.Value) && !MayRepeatBatches)
             throw new ViolationException("IdempotentBatchesAppearOnce", $"{group.Id} producer {batch.ProducerId} sequence {batch.BaseSequence} at {entry.BaseOffset}");
     }
 

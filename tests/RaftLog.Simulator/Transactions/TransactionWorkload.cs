@@ -1,0 +1,119 @@
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
+using RaftLog.Simulator.Claims;
+
+namespace RaftLog.Simulator.Transactions;
+
+/// <summary>The transactions of a run: producers of both protocols, their coordinators, readers, and where the claims about them hold.</summary>
+internal sealed class TransactionWorkload
+{
+    private const int ProducerCount = 3;
+
+    private readonly World _world;
+    private readonly Network _network;
+    private readonly IReadOnlyList<Node> _nodes;
+    private readonly Courier _courier;
+    private readonly CoordinatorLog _log = new();
+    private readonly TransactionFates _fates = new();
+    private readonly TransactionalProducer[] _producers;
+    private readonly CommittedReader[] _tailing;
+    private readonly StableOffsetIsBehindOpenTransactions[] _stable;
+
+    /// <summary>Groups that may have lost a marker, and have said so. Their transactions go on, and nothing is claimed of them.</summary>
+    private readonly bool[] _isGivenUp;
+
+    /// <summary>Each replica as it was when its log was last known to read back: it has replayed nothing as long as it is the same.</summary>
+    private readonly Dictionary<(int Node, int Group), (RaftReplica Replica, long Generation)> _lastSound = [];
+    private Coordinator? _coordinator;
+
+    internal TransactionWorkload(World world, int groups, Network network, IReadOnlyList<Node> nodes, Clients clients)
+    {
+        (_world, _network, _nodes, _isGivenUp) = (world, network, nodes, new bool[groups]);
+        _courier = new Courier(world, network, nodes, clients);
+        _tailing = [.. Enumerable.Range(0, groups).Select(_ => new CommittedReader(world, _fates))];
+        _stable = [.. Enumerable.Range(0, groups).Select(static _ => new StableOffsetIsBehindOpenTransactions())];
+        _producers = [.. Enumerable.Range(0, ProducerCount).Select(i => new TransactionalProducer(world, _courier, () => _coordinator, _fates, groups, i, world.Random.Chance(0.5)))];
+        foreach (var producer in _producers) producer.Start();
+        Act();
+    }
+
+    internal void Committed(int group, in LogEntry batch) => _stable[group].Committed(batch);
+
+    internal void GiveUp(int group) => _isGivenUp[group] = true;
+
+    /// <summary>After each event on the node, when what it committed is known.</summary>
+    internal void Check(Node node, int group)
+    {
+        var replica = node.Partitions[group].Replica;
+        if (!node.IsDamageExpected[group] || node.IsRefillExpected[group]) _lastSound[(node.Id, group)] = (replica, replica.Store.Generation);
+        if (IsTrusted(node, group)) _stable[group].Check(node, node.Partitions[group]);
+        else if (replica.Node.IsLeader) GiveUp(group);
+    }
+
+    /// <summary>What they have open is left to the coordinator's timeout.</summary>
+    internal void KillProducers()
+    {
+        foreach (var producer in _producers) producer.Die();
+    }
+
+    /// <summary>Who holds readers back, of a leader and those that have all it has; empty when nobody does, or when the group cannot take markers.</summary>
+    internal string FindUnstable(Node leader, int group)
+    {
+        var led = leader.Partitions[group];
+        if (led.InSyncCount < led.InSyncReplicasMin) return "";
+        foreach (var node in _nodes)
+        {
+            if (!IsTrusted(node, group) || node.Partitions[group].Replica.CommitIndex != led.Replica.CommitIndex || node.Partitions[group].Replica.Store.LastIndex != led.Replica.Store.LastIndex) continue;
+            var status = node.Partitions[group].Status;
+            if (status.LastStableOffset < status.HighWatermark) return $"node {node.Id} group {group} is stable up to {status.LastStableOffset} of {status.HighWatermark}";
+        }
+
+        return "";
+    }
+
+    /// <summary>Reads a group from its start as far as it is stable.</summary>
+    internal void ReadAll(Node leader, int group)
+    {
+        // A reader would find the damage, and the group would have to recover once more.
+        if (!IsTrusted(leader, group) || leader.IsDamageExpected[group]) return;
+        var reader = new CommittedReader(_world, _fates);
+        while (reader.Fetch(leader, group))
+        {
+        }
+
+        var status = leader.Partitions[group].Status;
+        if (status.CanServe && status.LastStableOffset == status.HighWatermark) _fates.RequireCommitted(group, status.LogStartOffset, reader.Latest);
+    }
+
+    internal void End()
+    {
+        _courier.IsClosed = true;
+        Array.Fill(_isGivenUp, true);
+    }
+
+    private bool IsTrusted(Node node, int group) =>
+        !_isGivenUp[group] && node.IsUp && !node.IsDying
+        && node.Partitions[group].Replica is { Health: < PartitionHealth.Failed } replica
+        && _lastSound.GetValueOrDefault((node.Id, group)) == (replica, replica.Store.Generation);
+
+    private void Act()
+    {
+        if (_courier.IsClosed) return;
+        _world.At(World.Ms(_world.Random.Next(200)), Act, counts: false);
+        var candidate = _nodes[_world.Random.Next(_nodes.Count)];
+        var isDue = _coordinator is not { IsAlive: true } || (!_network.IsHealed && _world.Random.Chance(_coordinator.Node.PausedUntil > _world.Now ? 0.3 : 0.03));
+        if (isDue && candidate.IsUp) _coordinator = new Coordinator(_world, _courier, _log, candidate);
+        var group = _world.Random.Next(_tailing.Length);
+        var node = _courier.Find(group);
+        _courier.To(node, () => Read(node, group));
+    }
+
+    private void Read(Node node, int group)
+    {
+        if (_network.IsHealed || !IsTrusted(node, group)) return;
+        _tailing[group].Fetch(node, group);
+        var status = node.Partitions[group].Status;
+        var room = status.LastStableOffset - status.LogStartOffset;
+        if (room > 0) new CommittedReader(_world, _fates) { Position = status.LogStartOffset + _world.Random.NextInt64(room) }.Fetch(node, group);
+    }
+}

@@ -1,0 +1,142 @@
+using RaftLog.Coordination.Transactions;
+using RaftLog.Protocol;
+using RaftLog.Replication.Partitions;
+using RaftLog.Simulator.Claims;
+
+namespace RaftLog.Simulator.Transactions;
+
+/// <summary>Runs transactions over the groups, one after the other. It commits, aborts, aborts with batches under way, and dies.</summary>
+/// <remarks>
+/// Protocol v1 cannot tell a late request of one transaction from one of the next (KIP-890). So its requests to the coordinator arrive only while it waits
+/// for them, and it takes a new epoch after it has given up a batch, as clients do. With v2 anything may arrive at any time.
+/// </remarks>
+internal sealed class TransactionalProducer(World world, Courier courier, Func<Coordinator?> coordinator, TransactionFates fates, int groups, int number, bool isProtocolV2)
+{
+    private const int RetryMs = 300;
+    private const int TimeoutMs = 2500;
+    private const int Keys = 8;
+
+    private readonly PayloadPool _pool = new(poisonOnReturn: true);
+    private readonly string _name = $"producer-{number}";
+    private readonly int[] _sequences = new int[groups];
+    private readonly List<TransactionalBatch> _unacknowledged = [];
+    private ProducerIdentity _identity = ProducerIdentity.None;
+    private int _transaction;
+
+    /// <summary>Rises whenever it goes on to something else, which ends the timers and answers of what it did before.</summary>
+    private int _step;
+
+    internal void Start() => Ask(new InitProducer(_name, _identity, TimeoutMs) { SpareProducerId = 5000 + number }, Rest, StartAnew);
+
+    /// <summary>For good, wherever it is.</summary>
+    internal void Die() => _step++;
+
+    private void StartAnew()
+    {
+        _identity = ProducerIdentity.None;
+        Start();
+    }
+
+    private void Rest() => After(world.Random.Chance(0.5) ? 0 : world.Random.Next(500), Begin);
+
+    private void Begin()
+    {
+        _transaction = fates.Begin();
+        _unacknowledged.Clear();
+        for (var left = 1 + world.Random.Next(4); left > 0; left--)
+        {
+            var group = world.Random.Next(groups);
+            _unacknowledged.Add(new TransactionalBatch(_transaction, group, _identity, _sequences[group]++, (byte)world.Random.Next(Keys)));
+        }
+
+        if (isProtocolV2) Write();
+        else Ask(new JoinTransaction(_name, _identity, [.. _unacknowledged.Select(static batch => new TopicPartition("t", batch.Group))], Adds: true), Write, Start);
+    }
+
+    private void Write()
+    {
+        After(world.Random.Chance(0.25) ? world.Random.Next(20) : TimeoutMs, () => End(commits: false));
+        Repeat(() =>
+        {
+            foreach (var batches in _unacknowledged.GroupBy(static batch => batch.Group)) Send(courier.Find(batches.Key), [.. batches]);
+        });
+    }
+
+    /// <summary>One behind the other, as over one connection.</summary>
+    private void Send(Node node, TransactionalBatch[] batches)
+    {
+        var step = _step;
+        var verifier = new Verifier(world, courier, coordinator, node, _name, adds: isProtocolV2);
+        courier.To(node, () =>
+        {
+            foreach (var batch in batches)
+            {
+                var reply = new ProduceReply(node, outcome => ReplyIn(step, () => Answered(batch, outcome)));
+                node.Partitions[batch.Group].Produce(batch.Build(_pool, verifier), AckLevel.Quorum, reply, 0);
+            }
+        });
+    }
+
+    private void Answered(TransactionalBatch batch, ProduceOutcome outcome)
+    {
+        world.Note("in transaction", batch.Transaction, batch.Group, (long)outcome.Status, outcome.BaseOffset.Value);
+        if (outcome.Status is ProduceStatus.InvalidTransactionState or ProduceStatus.InvalidProducerEpoch) End(commits: false);
+        if (outcome.Status != ProduceStatus.Ok || !_unacknowledged.Remove(batch)) return;
+        fates.Acknowledged(batch, outcome.BaseOffset);
+        if (_unacknowledged.Count > 0) return;
+        _step++;
+        if (world.Random.Chance(0.05)) After(world.Random.Next(2 * TimeoutMs), StartAnew);
+        else After(world.Random.Next(100), () => End(commits: world.Random.Chance(0.6)));
+    }
+
+    private void End(bool commits)
+    {
+        if (commits) fates.AsksToCommit(_transaction);
+        Ask(new EndTransaction(_name, _identity, commits, isProtocolV2), Ended, Start);
+
+        void Ended()
+        {
+            world.Statistics.Sometimes(commits ? "transaction committed" : "transaction aborted");
+            fates.Observe(_transaction, commits, "its producer");
+            if (isProtocolV2 || _unacknowledged.Count == 0) Rest();
+            else Start();
+        }
+    }
+
+    private void Ask(TransactionRequest request, Action granted, Action refused)
+    {
+        var step = ++_step;
+        Repeat(() => coordinator()?.Ask(request, () => isProtocolV2 || step == _step, answer => ReplyIn(step, () => Take(answer))));
+
+        void Take(TransactionAnswer answer)
+        {
+            world.Note(request.GetType().Name, number, _transaction, (long)answer.Error, answer.Producer.Epoch);
+            if (answer.Error == ErrorCode.ConcurrentTransactions) return;
+            _step++;
+            if (answer.Error != ErrorCode.None)
+            {
+                refused();
+                return;
+            }
+
+            if (answer.Producer != _identity) Array.Clear(_sequences);
+            _identity = answer.Producer;
+            granted();
+        }
+    }
+
+    private void Repeat(Action attempt)
+    {
+        attempt();
+        After(RetryMs, () => Repeat(attempt));
+    }
+
+    private void ReplyIn(int step, Action action) => courier.ToClient(OnlyIn(step, action));
+
+    private void After(int milliseconds, Action action) => world.At(World.Ms(milliseconds), OnlyIn(_step, action), counts: false);
+
+    private Action OnlyIn(int step, Action action) => () =>
+    {
+        if (step == _step) action();
+    };
+}

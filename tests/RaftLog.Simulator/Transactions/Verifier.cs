@@ -1,0 +1,30 @@
+using RaftLog.Coordination.Transactions;
+using RaftLog.Protocol;
+using RaftLog.Replication.Partitions;
+
+namespace RaftLog.Simulator.Transactions;
+
+/// <summary>Asks the coordinator for a node, as the broker's Produce does: by protocol v2 the partition joins, by v1 it has to have joined.</summary>
+internal sealed class Verifier(World world, Courier courier, Func<Coordinator?> coordinator, Node node, string transactionalId, bool adds) : ITransactionVerifier
+{
+    private const int PatienceMs = 1500;
+
+    public void Verify(TransactionVerification verification)
+    {
+        if (node.IsDying) return;
+        var incarnation = node.Incarnation;
+        world.At(node, World.Ms(PatienceMs), () => verification.Complete(ProduceStatus.Unverified), counts: false);
+        var request = new JoinTransaction(transactionalId, new(verification.ProducerId, verification.ProducerEpoch), [verification.Partition], adds);
+        coordinator()?.Ask(request, static () => true, answer => courier.To(node, () =>
+        {
+            if (node.Incarnation != incarnation) return;
+            if (verification.IsOvertaken) world.Statistics.Sometimes("verification overtaken by a marker");
+            verification.Complete(answer.Error switch
+            {
+                ErrorCode.None => ProduceStatus.Ok,
+                ErrorCode.ConcurrentTransactions => ProduceStatus.Unverified,
+                _ => ProduceStatus.InvalidTransactionState,
+            });
+        }));
+    }
+}
