@@ -44,11 +44,10 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
         return true;
     }
 
-    /// <summary>A request has been handled: counts its bytes if it is a Produce, and the time it took on its thread.</summary>
-    internal void Handled(RequestContext request, int bytes, TimeSpan onThread)
+    /// <summary>Counts the bytes of a Produce. Before it is handled, since its answer may leave at once and has to tell of the pause.</summary>
+    internal void Received(RequestContext request, int bytes)
     {
         if (request.Api == ApiKey.Produce) Charge(request, ClientQuota.Produced, bytes);
-        Spent(request, onThread);
     }
 
     /// <summary>A thread has worked on a request for so long.</summary>
@@ -112,11 +111,12 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
             return (ClientQuota.Connections.Name(), (int)Math.Ceiling(rate));
         }
 
+        // Other quotas let in whoever waits for these.
+        var turn = replaced.Task.WaitAsync(pause, time, gone);
         metrics.Throttled(ClientQuota.Connections.Name(), pause);
         try
         {
-            // Other quotas let in whoever waits for these.
-            await replaced.Task.WaitAsync(pause, time, gone);
+            await turn;
         }
         catch (TimeoutException)
         {

@@ -111,10 +111,11 @@ internal static class RequestDispatcher
         {
             if (context.IsExclusive) answers.PutTogetherWhatWaits();
             services.Audit?.Watch(context, request);
+            if (services.Quotas.AreSet) services.Quotas.Received(context, requestBytes);
             if (context.Fault is { Error: not ErrorCode.None and var error }) HandlerFailure.Answer(api.Handler, context, request, error);
             else api.Handler.Handle(context, request);
             context.Handled();
-            if (services.Quotas.AreSet) services.Quotas.Handled(context, requestBytes, context.Age);
+            if (services.Quotas.AreSet) services.Quotas.Spent(context, context.Age);
         }
 #pragma warning disable CA1031 // The request's one seam: a handler that breaks answers its client and leaves the connection intact.
         catch (Exception e)
