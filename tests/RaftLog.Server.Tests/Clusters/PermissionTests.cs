@@ -14,7 +14,7 @@ public sealed class PermissionTests
     [Fact]
     public async Task What_travels_to_the_controller_is_judged_there_by_the_rules_for_the_client()
     {
-        await using var cluster = new TestCluster(3);
+        await using var cluster = new TestCluster(3) { IsSteady = true };
         await Task.WhenAll(cluster.StartAsync(1, Guard), cluster.StartAsync(2, Guard), cluster.StartAsync(3, Guard));
         var controller = await cluster.ControllerAsync();
         var others = Enumerable.Range(1, 3).Where(id => id != controller).ToList();

@@ -35,6 +35,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>A broker's disk, where it is not to be one in memory.</summary>
     internal Func<int, IDisk?> OwnDisk { get; init; } = static _ => null;
 
+    /// <summary>True for tests that need no failover, and must not get one because the machine is busy.</summary>
+    internal bool IsSteady { get; init; }
+
     internal SessionOptions Sessions { get; init; } = new()
     {
         Timeout = TimeSpan.FromSeconds(1.5),
@@ -79,7 +82,7 @@ internal sealed class TestCluster : IAsyncDisposable
         Cluster =
             {
                 Heartbeat = TimeSpan.FromMilliseconds(50),
-                ElectionTimeout = TimeSpan.FromMilliseconds(300),
+                ElectionTimeout = TimeSpan.FromMilliseconds(IsSteady ? 3000 : 300),
                 Listener = { Port = 19000 + id },
                 Seeds = [.. _seeds.Select(s => new SeedOptions { Id = s, Address = $"127.0.0.1:{19000 + s}" })],
             },

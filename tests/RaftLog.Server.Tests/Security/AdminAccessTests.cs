@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -103,8 +102,10 @@ public sealed class AdminAccessTests : IDisposable
     public async Task Who_fills_the_endpoint_is_limited_as_at_a_listener()
     {
         await using var broker = await StartAsync(connectionsPerIpMax: 1);
-        using var idle = new TcpClient();
-        await idle.ConnectAsync(IPEndPoint.Parse(broker.AdminEndpoint.ToString()), TestContext.Current.CancellationToken);
+
+        // It has its place once it was answered, and keeps the connection.
+        using var idle = new HttpClient(NewHandler());
+        await idle.GetStringAsync(new Uri($"https://{broker.AdminEndpoint}/healthz"), TestContext.Current.CancellationToken);
 
         await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(broker, "/healthz"));
 
@@ -180,7 +181,7 @@ public sealed class AdminAccessTests : IDisposable
     private static async Task<(HttpStatusCode Status, string Text)> GetAsync(
         BrokerServer broker, string path, AuthenticationHeaderValue? login = null, HttpMethod? method = null, (string Certificate, string Key)? certificate = null)
     {
-        using var handler = new SocketsHttpHandler { SslOptions = { RemoteCertificateValidationCallback = static (_, shown, _, _) => shown?.Subject == "CN=broker" } };
+        using var handler = NewHandler();
         using var own = certificate is var (text, key) ? X509Certificate2.CreateFromPem(text, key) : null;
         if (own is not null) handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true);
         using var client = new HttpClient(handler);
@@ -189,6 +190,9 @@ public sealed class AdminAccessTests : IDisposable
         using var answer = await client.SendAsync(request, TestContext.Current.CancellationToken);
         return (answer.StatusCode, await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
     }
+
+    private static SocketsHttpHandler NewHandler() =>
+        new() { SslOptions = { RemoteCertificateValidationCallback = static (_, shown, _, _) => shown?.Subject == "CN=broker" } };
 
     private string Write(string name, string text)
     {

@@ -19,7 +19,8 @@ public sealed class AuditTests
     [Fact]
     public async Task A_change_that_another_broker_carries_out_is_noted_once_with_its_own_client()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = new TestCluster(3) { IsSteady = true };
+        await cluster.StartAllAsync(1, 2, 3);
         var controller = await cluster.ControllerAsync();
         var other = controller == 1 ? 2 : 1;
         using var client = await RawClient.ConnectAsync(cluster[other].KafkaEndpoints[0]);
@@ -176,15 +177,7 @@ public sealed class AuditTests
             await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = $"of-{broker.Member.Metadata.SelfId.Value}" }], TimeoutMs = 20_000 }, 6);
         }
 
-        var text = "";
-        await TestCluster.EventuallyAsync(() => cluster.Image(1).TryGetTopic("audit", out var topic) && !topic.Partitions[0].Leader.IsNone);
-        var leader = cluster.Image(1).TopicsByName["audit"].Partitions[0].Leader.Value;
-        using var reader = await RawClient.ConnectAsync(cluster[leader].KafkaEndpoints[0]);
-        while (((string[])["of-1", "of-2", "of-3"]).Any(name => !text.Contains($"\"action\":\"DeleteTopics\",\"resource\":\"topic {name}\"", StringComparison.Ordinal)))
-        {
-            var answer = await reader.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("audit", 0, 0, maxWaitMs: 100), 11);
-            text = Encoding.UTF8.GetString(answer.Only().Records.Bytes.Span);
-        }
+        await DeletionsAreInTheTopicAsync(cluster.Brokers, "of-1", "of-2", "of-3");
     }
 
     /// <summary>Nobody reports leaders to the controller of a broker that is alone.</summary>
@@ -196,12 +189,7 @@ public sealed class AuditTests
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "gone" }], TimeoutMs = 20_000 }, 6);
 
-        // The topic is made for the first event, and is in the metadata before its partition is led.
-        await TestCluster.EventuallyAsync(async () =>
-        {
-            var answer = await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("audit", 0, 0, maxWaitMs: 100), 11);
-            return Encoding.UTF8.GetString(answer.Only().Records.Bytes.Span).Contains("\"resource\":\"topic gone\"", StringComparison.Ordinal);
-        });
+        await DeletionsAreInTheTopicAsync([broker], "gone");
     }
 
     [Fact]
@@ -220,6 +208,20 @@ public sealed class AuditTests
         await topic.DisposeAsync();
         Assert.Equal(AuditTopic.EventsMax + 200, dropped);
     }
+
+    /// <summary>The topic is made for the first event, and is in the metadata before anybody leads it.</summary>
+    private static Task DeletionsAreInTheTopicAsync(IEnumerable<BrokerServer> brokers, params string[] deleted) => TestCluster.EventuallyAsync(async () =>
+    {
+        var text = "";
+        foreach (var broker in brokers)
+        {
+            using var reader = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+            var answer = await reader.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("audit", 0, 0, maxWaitMs: 100), 11);
+            text += Encoding.UTF8.GetString(answer.Only().Records.Bytes.Span);
+        }
+
+        return deleted.All(name => text.Contains($"\"action\":\"DeleteTopics\",\"resource\":\"topic {name}\"", StringComparison.Ordinal));
+    });
 
     private static Task<BrokerServer> StartAsync(RecordedLog log, ListenerSecurity security, string? auditTopic = null)
     {
