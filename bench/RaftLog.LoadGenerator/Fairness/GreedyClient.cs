@@ -25,8 +25,8 @@ internal sealed class GreedyClient : IAsyncDisposable
     /// <summary>Starts one, and returns when it is at work.</summary>
     internal static async Task<GreedyClient> StartAsync(string kind, string bootstrap)
     {
-        string[] arguments = ["-n", "19", Environment.ProcessPath!, "greedy", kind, bootstrap]; // a process has a path
-        var client = new GreedyClient(ServerProcess.Start("nice", arguments, Ready));
+        string[] arguments = ["--idle", "0", Environment.ProcessPath!, "greedy", kind, bootstrap]; // a process has a path
+        var client = new GreedyClient(ServerProcess.Start("chrt", arguments, Ready));
         await client._process.WaitUntilReadyAsync(ReadyMax);
         return client;
     }
