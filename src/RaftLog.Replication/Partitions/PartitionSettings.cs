@@ -36,6 +36,9 @@ public sealed record PartitionSettings
     /// <summary>True when acknowledgements wait for fsync (quorum-fsync), false for the page cache (quorum-memory).</summary>
     public bool SyncsBeforeAck { get; init; } = true;
 
+    /// <summary>True for a coordinator's topic. It slows no backlog down: a large load would do that to itself, by its commits (ADR 0023).</summary>
+    public bool IsInternal { get; init; }
+
     /// <summary>What a partition's log is to know of it.</summary>
     internal LogOptions ToLogOptions() => new()
     {
@@ -44,6 +47,7 @@ public sealed record PartitionSettings
         SegmentJitter = Duration(SegmentJitterMs),
         IndexIntervalBytes = IndexIntervalBytes,
         IsCompacted = Compaction is not null,
+        HasRightOfWay = !IsInternal,
         SyncMode = SyncsBeforeAck ? SyncMode.Durable : SyncMode.Memory,
     };
 

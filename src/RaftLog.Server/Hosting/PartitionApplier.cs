@@ -458,7 +458,7 @@ internal sealed class PartitionApplier
     }
 
     private PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic) =>
-        PartitionSettingsOf(CompactionConfigs.ForQuickLoads(topic, _configs.TopicSettings(image, topic), image.FormatLevel), image.FormatLevel);
+        PartitionSettingsOf(CompactionConfigs.ForQuickLoads(topic, _configs.TopicSettings(image, topic), image.FormatLevel), image.FormatLevel) with { IsInternal = topic.IsInternal };
 
     private static PartitionSettings PartitionSettingsOf(TopicSettings topic, int formatLevel) => new()
     {

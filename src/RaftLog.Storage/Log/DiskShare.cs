@@ -27,6 +27,9 @@ internal sealed class DiskShare(DiskTurns? turns, LiveOptions options, Action sy
     /// <summary>True when a sync now would cover most of a slice.</summary>
     public bool IsSliceNearlyFull => _unsyncedBytes > SliceBytes / 2;
 
+    /// <summary>True when the log has lately synced much at once: one large batch among small ones is no backlog. Also asked between flushes.</summary>
+    public bool IsHeavy => Turns?.Now < _modestFrom;
+
     private DiskTurns? Turns => options.Current.SyncMode == SyncMode.Durable ? turns : null;
 
     private long SliceBytes => Turns?.SliceBytes ?? long.MaxValue;
@@ -60,7 +63,7 @@ internal sealed class DiskShare(DiskTurns? turns, LiveOptions options, Action sy
         if (isSlice) shared.GiveWay();
         var began = shared.Now;
         if (bytes > ModestBytesMax) _modestFrom = began + ModestAfter;
-        var isModest = began >= _modestFrom;
+        var isModest = began >= _modestFrom && options.Current.HasRightOfWay;
         if (isModest) shared.BeginModest();
         try
         {

@@ -33,6 +33,9 @@ public sealed record LogOptions
     /// <summary>Write the active segment's index, from which recovery starts its scan, each time so many bytes were flushed.</summary>
     public long CheckpointBytes { get; init; } = 128L << 20;
 
+    /// <summary>False for a log that backlogs do not give way to, however little it writes (<see cref="Node.DiskTurns"/>).</summary>
+    public bool HasRightOfWay { get; init; } = true;
+
     /// <summary>Check each batch's CRC when it is read from disk for a consumer. Headers are always checked.</summary>
     public bool VerifyBatchCrcOnRead { get; init; } = true;
 }

@@ -26,6 +26,9 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     /// <summary>Bytes written and not yet synced.</summary>
     public long UnsyncedBytes => Volatile.Read(ref _unsyncedBytes);
 
+    /// <summary>As <see cref="IFlushable.BacklogBytes"/>.</summary>
+    public long BacklogBytes => store.Share.IsHeavy ? state.Queue.PendingBytes : 0;
+
     /// <summary>The last index handed to the file system; exact while nothing is queued or in hand.</summary>
     public LogIndex WrittenIndex => store.WrittenIndex;
 

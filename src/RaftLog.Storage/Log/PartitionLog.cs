@@ -406,7 +406,7 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>The configurations the log knows, by ascending index; the last one is in force (pump).</summary>
     public IReadOnlyList<ConfigurationEntry> Configurations => _state.Configurations;
 
-    long IFlushable.BacklogBytes => _options.Current.SyncMode == SyncMode.Durable ? _state.Queue.PendingBytes : 0;
+    long IFlushable.BacklogBytes => _writer.BacklogBytes;
 
     /// <summary>The physical side: carries out what is pending, on a flusher thread. Does nothing once the log is closed.</summary>
     public bool Flush()

@@ -19,6 +19,9 @@ public sealed class Flusher : IFlushScheduler, IDisposable
 {
     private const int BackgroundThreadsMax = 2;
 
+    /// <summary>A flush that lasts longer does something else, such as deleting a large file: the next backlog need not wait for that.</summary>
+    internal static readonly TimeSpan BacklogPatience = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock _gate = new();
     private readonly Queue<IFlushable> _urgent = new();
     private readonly Queue<IFlushable> _ordinary = new();
@@ -30,6 +33,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     private readonly IFlushObserver? _observer;
     private readonly WritePace _pace;
     private IFlushable? _inTurn;
+    private TimeSpan _turnBegan;
     private int _inBackground;
     private bool _stopping;
 
@@ -205,11 +209,17 @@ public sealed class Flusher : IFlushScheduler, IDisposable
 
     private IFlushable? NextOrdinary()
     {
+        if (Turns is null) return _ordinary.TryDequeue(out var any) ? any : null;
         if (_ordinary.Count + _backlogged.Count == 0) return null;
-        var sliceBytes = Turns?.SliceBytes ?? long.MaxValue;
+        var sliceBytes = Turns.SliceBytes;
         while (true)
         {
-            if (_inTurn is null && _backlogged.TryDequeue(out _inTurn)) return _inTurn;
+            if (_backlogged.Count > 0 && (_inTurn is null || Turns.Now - _turnBegan >= BacklogPatience))
+            {
+                _turnBegan = Turns.Now;
+                return _inTurn = _backlogged.Dequeue();
+            }
+
             if (!_ordinary.TryDequeue(out var next)) break;
             if (next.BacklogBytes < sliceBytes) return next;
             _backlogged.Enqueue(next);

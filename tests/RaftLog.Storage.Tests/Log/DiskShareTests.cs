@@ -49,6 +49,14 @@ public sealed class DiskShareTests
     }
 
     [Fact]
+    public void A_log_without_the_right_of_way_slows_nobody_down()
+    {
+        SyncsOf(new LogHarness(new SimulatedDisk(3), new LogOptions { HasRightOfWay = false }, scheduler: _flusher), 100);
+
+        Assert.Equal(1, SyncsOf(_greedy, Large));
+    }
+
+    [Fact]
     public void Slices_grow_on_a_disk_where_small_syncs_are_slow_too()
     {
         _modestSync = TimeSpan.FromMilliseconds(8);

@@ -73,15 +73,22 @@ public sealed class FlusherTests
         turns.BeginModest();
         turns.EndModest(turns.Now);
         using var flusher = new Flusher(threads: 4) { Turns = turns };
-        using Gated first = new() { BacklogBytes = 1 << 20 }, second = new() { BacklogBytes = 1 << 20 }, third = new() { BacklogBytes = 1 << 20 }, modest = new();
+        static Gated Backlog() => new() { BacklogBytes = 1 << 20 };
+        using Gated first = Backlog(), second = Backlog(), third = Backlog(), fourth = Backlog(), modest = new();
 
-        foreach (var flushable in (Gated[])[first, second, third, modest]) flusher.Schedule(flushable);
+        foreach (var flushable in (Gated[])[first, second, third, fourth, modest]) flusher.Schedule(flushable);
         Assert.True(first.Entered.WaitOne(Patience) && modest.Entered.WaitOne(Patience));
+        Assert.Equal(3, flusher.Waiting);
+
+        // One that hangs loses its turn.
+        time.Advance(Flusher.BacklogPatience);
+        modest.Release.Set();
+        Assert.True(second.Entered.WaitOne(Patience));
         Assert.Equal(2, flusher.Waiting);
 
         time.Advance(DiskTurns.Expectation);
         first.Release.Set();
-        Assert.True(second.Entered.WaitOne(Patience) && third.Entered.WaitOne(Patience));
+        Assert.True(third.Entered.WaitOne(Patience) && fourth.Entered.WaitOne(Patience));
     }
 
     [Fact]
