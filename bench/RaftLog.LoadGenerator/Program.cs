@@ -1,6 +1,7 @@
 using System.Globalization;
 using RaftLog.LoadGenerator.Cases;
 using RaftLog.LoadGenerator.Clients;
+using RaftLog.LoadGenerator.Compaction;
 using RaftLog.LoadGenerator.Fairness;
 using RaftLog.LoadGenerator.Groups;
 using RaftLog.LoadGenerator.Prototype;
@@ -22,6 +23,9 @@ if (args is ["group-commits", var broker, var brokers, var groups, var connectio
 if (args is ["witness-cost", var third, var measuring]) return await WitnessProgram.RunAsync(third, TimeSpan.FromSeconds(Parse(measuring)));
 
 if (args is ["fairness", var shared, var turns, var each, var durability]) return await FairnessProgram.RunAsync(shared, Parse(turns), TimeSpan.FromSeconds(Parse(each)), durability);
+
+if (args is ["compaction", var compacting, var kafka, var records, var keys, var repeats, var codec])
+    return await CompactionProgram.RunAsync(compacting, kafka, Parse(records), Parse(keys), Parse(repeats), codec);
 
 if (args is ["greedy", var kind, var at]) return await GreedyClient.RunAsync(kind, at);
 

@@ -72,7 +72,7 @@ internal sealed class ProduceFrames
         return ((ErrorCode)BinaryPrimitives.ReadInt16BigEndian(response[errorAt..]), BinaryPrimitives.ReadInt64BigEndian(response[(errorAt + sizeof(short))..]));
     }
 
-    private static Frame Build(string topic, int partition, int variant, short acks, byte[] batch)
+    internal static Frame Build(string topic, int partition, int variant, short acks, byte[] batch)
     {
         var row = new ProduceRequest.TopicProduceData { Name = topic };
         row.PartitionData.Add(new ProduceRequest.PartitionProduceData { Index = partition, Records = new WireRecords(batch) });
