@@ -128,7 +128,7 @@ internal sealed class MemorySuite(IReadOnlyList<string> broker, int seconds, Ver
     }
 
     /// <summary>The high-water mark of resident memory, in bytes, which the kernel keeps.</summary>
-    private static long PeakResident(int process)
+    internal static long PeakResident(int process)
     {
         var line = File.ReadLines($"/proc/{process}/status").First(l => l.StartsWith("VmHWM:", StringComparison.Ordinal));
         return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2], CultureInfo.InvariantCulture) << 10;

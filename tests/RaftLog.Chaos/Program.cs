@@ -5,7 +5,7 @@ using RaftLog.Chaos.Groups;
 using RaftLog.Chaos.Operations;
 using RaftLog.Chaos.Replicas;
 
-const string Suites = "kill|fsync-order|startup|disk-full|bad-start|memory|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|clients|groups|group-failover|elections|leader-kills|disposals|operations|securing";
+const string Suites = "kill|fsync-order|startup|disk-full|bad-start|memory|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|elections|leader-kills|disposals|operations|securing";
 
 // Real processes under real faults; docs/testing-chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -109,6 +109,9 @@ try
             break;
         case "lost-majority":
             await new LostMajoritySuite(broker, verdict).RunAsync();
+            break;
+        case "compaction":
+            await new CompactionSuite(broker, Number(2, 500_000), Number(3, 100_000), Number(4, Environment.TickCount), verdict).RunAsync();
             break;
         case "growth":
             await new GrowthSuite(broker, verdict).RunAsync();
