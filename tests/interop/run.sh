@@ -26,6 +26,7 @@ suites() {
     echo "skip kafkajs: not installed (npm install in tests/interop/kafkajs)"
     echo "0 passed, 0 failed, 1 skipped"
   fi
+  /usr/bin/python3 "$here/compaction.py" "127.0.0.1:$port" || true
   dotnet run -c Release --project "$here/../RaftLog.Exchange" -- "127.0.0.1:$port" "$here"
   bash "$here/refusals.sh" "127.0.0.1:$port" "${RAFTLOG_KAFKA:-}"
   bash "$here/kafka_tools.sh" "127.0.0.1:$port" "${RAFTLOG_KAFKA:-}"
