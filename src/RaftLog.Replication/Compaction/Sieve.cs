@@ -36,7 +36,8 @@ internal sealed class Sieve : IRecordSelector
         (_order, _aborted, _keys) = (order, aborted, keys);
         (_start, _end, _nextIndex, EndIndex) = (before.End, order.End, before.NextIndex, before.NextIndex);
 
-        // A tombstone or marker never goes in the same pass as the records it ends, so no crash and no reader finds them without it.
+        // A tombstone or an abort marker never goes in the same pass as the records it ends, so no crash and no reader finds them without it.
+        // An old commit marker does go with the last record of its transaction, which is superseded by then (ADR 0022).
         _horizon = Offset.Min(order.Horizon, before.End);
     }
 
