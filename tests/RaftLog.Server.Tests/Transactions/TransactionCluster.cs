@@ -68,7 +68,7 @@ internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
     {
         var request = Batches.Fetch(topic, 0, 0);
         request.IsolationLevel = 1;
-        var read = (await AskAsync<FetchResponse>(request, 10, static answer => answer.Only() is { ErrorCode: ErrorCode.None } row && row.LastStableOffset == row.HighWatermark)).Only();
+        var read = (await AskAsync<FetchResponse>(request, 10, static answer => answer.Only() is { ErrorCode: ErrorCode.None, HighWatermark: >= 0 } row && row.LastStableOffset == row.HighWatermark)).Only();
         var values = read.Values().Select((value, offset) => read.AbortedTransactions?.Exists(aborted => aborted.FirstOffset == offset) == true ? $"({value})" : value);
 
         // A marker's value begins with its version, 0.
