@@ -1,5 +1,4 @@
 using System.Text;
-using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
