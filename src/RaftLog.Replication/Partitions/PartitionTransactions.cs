@@ -31,10 +31,10 @@ internal sealed class PartitionTransactions(ProducerTable producers)
     /// <summary>Takes in a batch of records that belongs to a transaction.</summary>
     internal void ReplayBatch(in LogEntry entry, RecordBatchHeader header, long logAppendTimeMs)
     {
-        // No leader appends a new epoch into an open transaction, so its marker is gone: compacted with all its records, or lost with the end of
-        // the only log. What it said is unknown, and the next commit must not show records that may have been aborted.
+        // No leader appends a new epoch into an open transaction, so compaction has taken its marker. Records that this replica still has of it were
+        // committed: aborted ones go from every copy before their marker does.
         if (producers.Find(header.ProducerId) is { IsInTransaction: true } producer && producer.Epoch != header.ProducerEpoch)
-            End(producer, entry.BaseOffset - 1, isAborted: true);
+            End(producer, entry.BaseOffset - 1, isAborted: false);
 
         // Compaction leaves an empty batch for its sequence numbers, which may outlive its marker.
         producers.Append(entry, header.ProducerId, header.ProducerEpoch, header.BaseSequence, logAppendTimeMs, isInTransaction: header.RecordsCount > 0);

@@ -63,12 +63,12 @@ public sealed class TransactionStateTests
     }
 
     [Fact]
-    public void A_new_epoch_aborts_a_transaction_whose_marker_is_gone()
+    public void A_new_epoch_ends_a_transaction_whose_marker_was_compacted_and_hides_nothing()
     {
         Replay(TransactionSteps.Batch(7, 0), TransactionSteps.Batch(7, 0, epoch: 1));
 
         Assert.Equal(1, StableAt(2));
-        Assert.Equal(new AbortedTransaction(7, Offset.Zero, Offset.Zero), Assert.Single(_state.Transactions.Aborted.Between(Offset.Zero, new Offset(2))));
+        Assert.Empty(_state.Transactions.Aborted.Between(Offset.Zero, new Offset(2)));
     }
 
     [Fact]

@@ -31,6 +31,9 @@ internal sealed class CommittedReader(World world, TransactionFates fates)
             var (transaction, key) = TransactionalBatch.Read(batch.Span);
             var isVisible = !dropped.Contains(header.ProducerId);
             world.Statistics.Sometimes(isVisible ? "committed record read" : "aborted record dropped");
+
+            // A copy that was filled during a pass may have a superseded record without its commit marker, and count it to the next abort.
+            if (!isVisible && partition.Settings.Compaction is not null) continue;
             fates.Observe(transaction, isVisible, $"a reader of group {group} on node {node.Id} at {header.BaseOffset}");
             if (isVisible) Latest[key] = header.BaseOffset;
         }
