@@ -41,7 +41,7 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
         }
 
         var check = producers.Check(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, batch.RecordSpan, nowMs, out original);
-        if (check == ProducerCheck.Accept) check = producers.CheckTransaction(batch, nowMs);
+        if (check == ProducerCheck.Accept) check = LacksItsBeginning(batch, nowMs) ? ProducerCheck.OutOfOrder : producers.CheckTransaction(batch, nowMs);
         return (check is ProducerCheck.Accept or ProducerCheck.OutOfOrder) && IsAheadOfItsPredecessor(batch, isRepeated, nowMs)
             ? ProducerCheck.AheadOfOthers
             : check;
@@ -54,6 +54,10 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     }
 
     internal void RoleChanged() => _leadsSince = services.Time.GetTimestamp();
+
+    /// <summary>The batch before it may have been refused on its way here, for its size, and come again in pieces.</summary>
+    private bool LacksItsBeginning(in ProducedBatch batch, long nowMs) =>
+        batch is { Verifier.IsProtocolV2: true, BaseSequence: not 0 } && !producers.Knows(batch.ProducerId, nowMs);
 
     /// <summary>
     /// True for a batch before which something is missing that may still be on its way, because this replica has just begun to lead. A client

@@ -17,6 +17,9 @@ internal sealed class ProduceVerifier(TransactionService transactions, string tr
     private bool _isPosted;
 
     /// <inheritdoc/>
+    public bool IsProtocolV2 => adds;
+
+    /// <inheritdoc/>
     public void Verify(TransactionVerification verification)
     {
         lock (_lock)

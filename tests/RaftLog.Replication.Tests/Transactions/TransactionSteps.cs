@@ -15,6 +15,8 @@ internal sealed class TransactionSteps(Partition partition, Action settle) : ITr
     /// <summary>True to have batches verified, by <see cref="Answer"/>.</summary>
     internal bool Verifies { get; set; }
 
+    public bool IsProtocolV2 { get; set; }
+
     internal Queue<TransactionVerification> Asked { get; } = new();
 
     internal (long Stable, long HighWatermark) Ends => (partition.Status.LastStableOffset.Value, partition.Status.HighWatermark.Value);

@@ -82,6 +82,19 @@ public sealed class VerificationTests : IDisposable
         Assert.Equal((ProduceStatus.Unverified, ProduceStatus.Ok), (behind.Status, retry.Status));
     }
 
+    [Theory]
+    [InlineData(false, ProduceStatus.Ok)]
+    [InlineData(true, ProduceStatus.OutOfOrderSequence)]
+    public void Only_with_protocol_v1_an_unknown_producer_may_begin_anywhere(bool isProtocolV2, ProduceStatus expected)
+    {
+        _steps.IsProtocolV2 = isProtocolV2;
+        var batch = _steps.Write(7, 1);
+
+        _steps.Answer(ProduceStatus.Ok);
+
+        Assert.Equal(expected, batch.Status);
+    }
+
     [Fact]
     public void A_partition_that_closes_answers_what_waits()
     {

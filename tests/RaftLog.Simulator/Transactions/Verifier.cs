@@ -9,6 +9,8 @@ internal sealed class Verifier(World world, Courier courier, Func<Coordinator?> 
 {
     private const int PatienceMs = 1500;
 
+    public bool IsProtocolV2 => adds;
+
     public void Verify(TransactionVerification verification)
     {
         if (node.IsDying) return;
