@@ -253,7 +253,7 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>Answers with an error that the client retries; what it sent behind this batch has to wait for the retry.</summary>
-    private void Refuse(PendingProduce produce, ProduceStatus status)
+    internal void Refuse(PendingProduce produce, ProduceStatus status)
     {
         _idempotence.Refused(produce.Batch, status);
         Answer(produce, status);

@@ -96,6 +96,16 @@ public sealed class VerificationTests : IDisposable
     }
 
     [Fact]
+    public void What_waits_for_a_coordinator_is_bounded()
+    {
+        for (var producer = 1; producer <= VerificationGuard.BytesMax / VerificationGuard.BatchBytesMin; producer++) _steps.Write(producer, 0);
+
+        Assert.Equal(ProduceStatus.Unverified, _steps.Write(0, 0).Status);
+        _steps.Answer(ProduceStatus.Ok);
+        Assert.Null(_steps.Write(0, 0).Status);
+    }
+
+    [Fact]
     public void A_partition_that_closes_answers_what_waits()
     {
         var batch = _steps.Write(7, 0);
