@@ -40,6 +40,13 @@ public sealed class ReplicaComparisonTests : IDisposable
     }
 
     [Fact]
+    public void Compacted_logs_are_equal_wherever_their_gaps_are_cut() =>
+        Assert.Empty(ReplicaComparison.Of([Replica("a", 20, rollAfter: 5, droppedUpTo: 12), Replica("b", 20, rollAfter: 9, droppedUpTo: 12)]).Differences);
+
+    [Fact]
+    public void An_entry_that_only_one_has_dropped_is_a_difference() => Differ("index 13", Replica("a", 20, droppedUpTo: 12), Replica("b", 20, droppedUpTo: 13));
+
+    [Fact]
     public void Another_payload_is_a_difference() => Differ("index 13", Replica("a", 20), Replica("b", 20, odd: 13));
 
     [Fact]
@@ -88,7 +95,7 @@ public sealed class ReplicaComparisonTests : IDisposable
         Assert.Contains(comparison.Differences, d => d.Contains(told, StringComparison.Ordinal));
     }
 
-    private string Replica(string name, int entries, int flushEvery = 5, int rollAfter = 0, int odd = 0)
+    private string Replica(string name, int entries, int flushEvery = 5, int rollAfter = 0, int odd = 0, int droppedUpTo = 0)
     {
         var root = Path.Combine(_work.FullName, name);
         var disk = new PosixDisk(root);
@@ -102,8 +109,26 @@ public sealed class ReplicaComparisonTests : IDisposable
             if (i % flushEvery == 0 || i == entries) Flush(log);
         }
 
+        if (droppedUpTo > 0) Drop(log, droppedUpTo);
         log.Close();
         return root;
+    }
+
+    /// <summary>Each segment in a pass of its own, so that none are merged.</summary>
+    private static void Drop(PartitionLog log, int last)
+    {
+        log.Roll(Array.Empty<byte>(), null, 1);
+        Flush(log);
+        var segments = log.SegmentBoundaries;
+        foreach (var (segment, next) in segments.Zip(segments.Skip(1)))
+        {
+            using var pass = log.Rewriter.Begin(segment.FirstIndex, next.FirstIndex, (in entry, _, out replacement) =>
+            {
+                replacement = default;
+                return entry.Index.Value <= last ? EntryVerdict.Drop : EntryVerdict.Keep;
+            });
+            Assert.Equal(RewriteStatus.Done, pass.Step(long.MaxValue));
+        }
     }
 
     private static LogEntry Entry(PartitionLog log, PayloadPool pool, string text) => new()

@@ -12,6 +12,8 @@ internal static class ReplicaFiles
 {
     private const int SegmentHeaderBytes = 128;
     private const int EntryHeaderBytes = 64;
+    private const byte NoOp = 2;
+    private const byte Gap = 5;
     private static readonly byte[] Magic = "RLSEGMNT"u8.ToArray();
 
     /// <summary>All entries of the replica in a folder, in order.</summary>
@@ -19,6 +21,7 @@ internal static class ReplicaFiles
     internal static List<ReplicaEntry> Read(string folder)
     {
         var entries = new List<ReplicaEntry>();
+        if (Directory.GetFiles(folder, "*.swap") is [var swap, ..]) throw new InvalidDataException($"{swap}: a compaction is under way; the broker finishes it.");
         var segments = Directory.GetFiles(folder, "*.log").Order(StringComparer.Ordinal).ToList();
         for (var i = 0; i < segments.Count; i++) ReadSegment(segments[i], i == segments.Count - 1, entries);
         return entries;
@@ -62,13 +65,20 @@ internal static class ReplicaFiles
         if (index != next) throw new InvalidDataException($"{file.Name}: index {index} at {start}, and {next} should be there.");
         next = index + BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(56));
         chain = crc;
-        entries.Add(new ReplicaEntry(
-            index,
-            BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(60)),
-            header[9],
-            BinaryPrimitives.ReadInt64LittleEndian(header.AsSpan(24)),
-            Fingerprint(header, payload)));
+        var (term, baseOffset) = (BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(60)), BinaryPrimitives.ReadInt64LittleEndian(header.AsSpan(24)));
+        if (header[9] is NoOp or Gap) AddEmpty(entries, next - 1, term, baseOffset + BinaryPrimitives.ReadInt64LittleEndian(header.AsSpan(48)));
+        else entries.Add(new ReplicaEntry(index, term, header[9], baseOffset, Fingerprint(header, payload)));
         return true;
+    }
+
+    /// <summary>
+    /// Where gaps begin, and which no-ops have become part of them, depends on each replica's segments. So a run of them within a term counts as one
+    /// entry, at its end.
+    /// </summary>
+    private static void AddEmpty(List<ReplicaEntry> entries, long lastIndex, int term, long endOffset)
+    {
+        if (entries is [.., { Kind: Gap } last] && last.Term == term) entries.RemoveAt(entries.Count - 1);
+        entries.Add(new ReplicaEntry(lastIndex, term, Gap, endOffset, Fingerprint: endOffset));
     }
 
     private static bool Stop(FileStream file, long position)

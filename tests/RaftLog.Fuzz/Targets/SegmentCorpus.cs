@@ -18,6 +18,9 @@ internal sealed record SegmentCase(
 {
     private const int Cases = 48;
 
+    /// <summary>The index behind each entry, by its own: a gap takes several.</summary>
+    public Dictionary<long, long> NextIndexes { get; private init; } = [];
+
     public static SegmentCase[] CreateAll(ulong seed)
     {
         var cases = new SegmentCase[Cases];
@@ -66,9 +69,22 @@ internal sealed record SegmentCase(
         }
 
         harness.Flush();
+        if (random.OneIn(3)) Compact(log, random);
         var entries = new Dictionary<long, string>();
         log.Replay(log.FirstIndex, (in entry, payload) => entries[entry.Index.Value] = LogHarness.Describe(entry, payload));
+        var next = new Dictionary<long, long>();
+        log.Replay(log.FirstIndex, (in entry, _) => next[entry.Index.Value] = entry.LastIndex.Value + 1);
         var checkpoint = random.OneIn(2) ? log.Close() : null;
-        return new SegmentCase(FileImage.Take(disk, LogHarness.Directory), group, options, checkpoint, entries, snapshots);
+        return new SegmentCase(FileImage.Take(disk, LogHarness.Directory), group, options, checkpoint, entries, snapshots) { NextIndexes = next };
+    }
+
+    private static void Compact(PartitionLog log, FuzzRandom random)
+    {
+        using var pass = log.Rewriter.Begin(log.FirstIndex, log.Rewriter.RewritableEnd(log.LastIndex), (in _, _, out replacement) =>
+        {
+            replacement = default;
+            return random.OneIn(2) ? EntryVerdict.Drop : EntryVerdict.Keep;
+        });
+        while (pass.Step(long.MaxValue) == RewriteStatus.More) continue;
     }
 }

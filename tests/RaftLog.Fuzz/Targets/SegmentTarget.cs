@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using RaftLog.Fuzz.Mutation;
 using RaftLog.Primitives;
+using RaftLog.Records;
 using RaftLog.Simulation;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -114,7 +115,7 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
             {
                 var (index, entry) = served[i];
                 OracleException.Require(
-                    i > 0 ? index == served[i - 1].Index + 1 : first is null || index == first.Value.Value, $"entry {index} is served out of order");
+                    i > 0 ? index == written.NextIndexes[served[i - 1].Index] : first is null || index == first.Value.Value, $"entry {index} is served out of order");
                 OracleException.Require(
                     written.Entries.TryGetValue(index, out var original) && original == entry, $"entry {index} is served as {entry}, and was {original}");
             }
@@ -162,6 +163,8 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
                 log.Read(from, log.EndOffset, random.Between(1, 4000), atLeastOne: true, lease);
                 foreach (var batch in lease.Batches)
                 {
+                    // The answer of a read that finds only gaps.
+                    if (lease.Batches.Count == 1 && new RecordBatchHeader(batch.Span).RecordsCount == 0) continue;
                     var hex = Convert.ToHexString(batch.Span);
                     OracleException.Require(
                         _isForged || written.Entries.Values.Any(entry => entry.EndsWith(hex, StringComparison.Ordinal)), "a read serves a batch nobody wrote");
@@ -179,7 +182,8 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
         {
             var log = recovered.Log;
             RequireWritten(written, _served, log.FirstIndex);
-            OracleException.Require(!isSound || _served.Count == log.LastIndex.Value - log.FirstIndex.Value + 1, "a sound log serves all it claims to hold");
+            var end = _served.Count > 0 ? written.NextIndexes[_served[^1].Index] : log.FirstIndex.Value;
+            OracleException.Require(!isSound || end == log.LastIndex.Value + 1, "a sound log serves all it claims to hold");
             OracleException.Require(checkpoint is null || log.LastIndex >= checkpoint.Value.SyncedIndex, "what a checkpoint vouches for is there");
             OracleException.Require(
                 recovered.LatestSnapshot is not { } snapshot || written.Snapshots.Contains(Convert.ToHexString(snapshot.State.Span)), "a snapshot holds what was put in");
