@@ -86,7 +86,10 @@ public readonly record struct RaftMessage
     /// <summary>Read index messages: the follower's id for the attempt.</summary>
     public long ReadId { get; init; }
 
-    /// <summary>CleanedRequest: how far the leader's log is compacted. Its response: how much of that the sender's is. In the place of <see cref="ReadId"/>.</summary>
+    /// <summary>
+    /// CleanedRequest: how far the leader's log is compacted. Its response: how much of that the sender's is. AppendEntries: how far those of all
+    /// members were. It travels in the place of <see cref="ReadId"/>.
+    /// </summary>
     public Offset CleanedEnd
     {
         get => new(ReadId);

@@ -16,12 +16,16 @@ internal sealed class CompactionOrders
     /// <summary>The bytes of the last one that was appended, for a snapshot; empty when there is none.</summary>
     internal ReadOnlyMemory<byte> Last { get; private set; }
 
+    /// <summary>How far all replicas had compacted their logs, by the last one that was appended.</summary>
+    internal Offset MarkedEnd { get; private set; }
+
     /// <summary>Takes in an order from the entry at <paramref name="index"/>, or from the snapshot that ends there.</summary>
     internal CompactionOrder Replay(LogIndex index, ReadOnlySpan<byte> command)
     {
         var order = CompactionOrder.Read(command);
         _uncommitted.Enqueue((index, order));
         Last = command.ToArray();
+        MarkedEnd = CompactionPlanner.MarkedEnd(order);
         return order;
     }
 
@@ -35,5 +39,6 @@ internal sealed class CompactionOrders
     {
         _uncommitted.Clear();
         Last = default;
+        MarkedEnd = Offset.Zero;
     }
 }

@@ -38,7 +38,8 @@ internal readonly struct CompactionPlanner(CompactionSettings settings, SegmentB
         return last with { End = end, Horizon = horizon, Marks = marks.RemoveAll(mark => mark.End <= horizon) };
     }
 
-    private static Offset MarkedEnd(CompactionOrder order) => order.Marks.IsEmpty ? order.Horizon : order.Marks[^1].End;
+    /// <summary>How far all replicas had compacted their logs when an order was given.</summary>
+    internal static Offset MarkedEnd(CompactionOrder order) => order.Marks.IsEmpty ? order.Horizon : order.Marks[^1].End;
 
     /// <summary>Leaves out the mark whose neighbours are closest in time. What lay below it waits for the next one.</summary>
     private static ImmutableArray<CleanMark> Thinned(ImmutableArray<CleanMark> marks) => marks.Length <= MarksMax

@@ -41,6 +41,9 @@ internal sealed class PartitionState : IReplicatedState
 
     internal CompactionOrders Compaction { get; } = new();
 
+    /// <inheritdoc/>
+    public Offset CleanedByAll => Compaction.MarkedEnd;
+
     /// <summary>The first readable offset by committed trims; the log itself may start later or earlier.</summary>
     internal Offset LogStartOffset { get; private set; }
 

@@ -34,6 +34,9 @@ public interface IReplicatedState
     {
     }
 
+    /// <summary>How far all members had compacted their logs, by the entries replayed: tombstones before this offset may go.</summary>
+    Offset CleanedByAll => Offset.Zero;
+
     /// <summary>Everything up to <paramref name="index"/> (inclusive) is committed and will never be taken back.</summary>
     void Committed(LogIndex index);
 

@@ -15,6 +15,7 @@ internal sealed partial class RaftReplica
         {
             replica._hardState.Started();
             replica.Care.Started();
+            replica.Origin.Report();
             replica.Campaigns.Started(isFirstOfNew);
         }
 
@@ -64,7 +65,7 @@ internal sealed partial class RaftReplica
             }
 
             if (message.Chunk is { } chunk) replica.Borrow(chunk);
-            if (!replica.Cleaned.Takes(message)) replica.Node.Step(message, entries);
+            if (!replica.Cleaned.Takes(message) && replica.Origin.Admits(message, entries)) replica.Node.Step(message, entries);
         }
 
         internal override void Abandon(RaftReplica replica)

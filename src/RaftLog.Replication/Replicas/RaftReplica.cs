@@ -66,6 +66,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Care = new DamageCare(this, services, recovered);
         OtherHistory = new OtherHistory(this, services.Logger);
         Cleaned = new CleanedCopies(this);
+        Origin = new CopyOrigin(this, services.Io);
         Store.Attach(this);
     }
 
@@ -111,6 +112,9 @@ internal sealed partial class RaftReplica : ILogObserver
 
     /// <summary>How far its log and those of the others are compacted.</summary>
     internal CleanedCopies Cleaned { get; }
+
+    /// <summary>Whether the others were compacted without it.</summary>
+    internal CopyOrigin Origin { get; }
 
     /// <summary>Its place among the groups that get ticks, -1 when it gets none; theirs to write.</summary>
     internal int AwakeSlot { get; set; } = -1;
@@ -230,7 +234,9 @@ internal sealed partial class RaftReplica : ILogObserver
         var namesLog = message.Kind is RaftMessageKind.AppendEntries or RaftMessageKind.InstallSnapshot;
         if (namesLog && !(Node.IsLeader && Node.Term == message.Term)) return;
         if (message.Kind == RaftMessageKind.InstallSnapshot) _shipping.SendChunk(message);
-        else _services.Transport.Send(Id, message, WitnessId.IsWitness(message.ToReplica) ? _terms : _entries);
+        else if (WitnessId.IsWitness(message.ToReplica)) _services.Transport.Send(Id, message, _terms);
+        else if (namesLog && _log.CleanedByAll is { Value: > 0 } end) _services.Transport.Send(Id, message with { CleanedEnd = end }, _entries);
+        else _services.Transport.Send(Id, message, _entries);
     }
 
     /// <summary>Everything up to <paramref name="index"/> (inclusive) is committed: whoever waited for it is told.</summary>

@@ -57,6 +57,9 @@ internal sealed class ReplicatedLog
     /// <summary>What the state rests on; a leader's proposals are in it before they are in the log.</summary>
     internal LogIndex ReplayedIndex => _replayedIndex;
 
+    /// <summary>See <see cref="IReplicatedState.CleanedByAll"/>.</summary>
+    internal Offset CleanedByAll => _state.CleanedByAll;
+
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Takes a leader's proposal into the state, so that the next decision of the same round sees it.</summary>

@@ -78,6 +78,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
         _installing = descriptor;
         log.ResetTo(snapshot);
         replica.Cleaned.End = Offset.Zero;
+        replica.Origin.Forget();
     }
 
     private interface IRefusable

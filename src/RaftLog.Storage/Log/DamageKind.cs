@@ -29,4 +29,7 @@ public enum DamageKind : byte
 
     /// <summary>A witness knows of entries that are lost, or a copy was compacted by them: the leader does not have them.</summary>
     Overtaken,
+
+    /// <summary>The other copies were compacted while this one was no member, or lay in a backup: it may hold records whose tombstones are gone.</summary>
+    LeftBehind,
 }

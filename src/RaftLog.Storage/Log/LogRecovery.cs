@@ -442,7 +442,7 @@ internal sealed class LogRecovery(
         (_content, _damage, _bytesCut) = (scan.Content, scan.Damage, scan.BytesCut);
         _passedOver.AddRange(scan.PassedOver);
         _hasGivenUpEnd = scan.HasGivenUpEnd;
-        if (_hasGivenUpEnd) RewriteNote.Delete(files);
+        if (_hasGivenUpEnd) RewriteNote.Progress.Delete(files);
         if (isSound || Tolerance != DamageTolerance.None || _damage is { Kind: DamageKind.UnreadableEnd }) Absorb(_content, last, _active.File);
         if (!isSound) return false;
         if (scan.LostEnd is { } end) GoOnBehind(end);

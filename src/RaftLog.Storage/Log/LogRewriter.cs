@@ -72,29 +72,17 @@ public sealed class LogRewriter
     /// <summary>Keeps a few bytes that say how far compaction has come, as well as the disk lets it. They go when closed segments are cut or reset.</summary>
     /// <param name="note">The bytes.</param>
     /// <param name="generation">The <see cref="PartitionLog.Generation"/> that they speak of; with any other, nothing is saved.</param>
-    public void SaveNote(ReadOnlySpan<byte> note, long generation)
-    {
-        lock (_flushGate)
-        {
-            lock (_state.Gate)
-            {
-                if (_state.IsClosed || _state.Generation != generation) return;
-            }
-
-            RewriteNote.Write(_files, note);
-        }
-    }
+    public void SaveNote(ReadOnlySpan<byte> note, long generation) => TrySave(RewriteNote.Progress, note, generation);
 
     /// <summary>What was saved last; null when it is gone, about to go, or does not read back.</summary>
-    public byte[]? ReadNote()
-    {
-        lock (_state.Gate)
-        {
-            if (_state.IsClosed || _state.Queue.TruncationFloor == LogIndex.Zero) return null;
-        }
+    public byte[]? ReadNote() => Read(RewriteNote.Progress);
 
-        return RewriteNote.TryRead(_files);
-    }
+    /// <summary>As <see cref="SaveNote"/>, for a few bytes that say what the log was copied from. Only a reset deletes them.</summary>
+    /// <returns>True when they are durable.</returns>
+    public bool TrySaveOrigin(ReadOnlySpan<byte> note, long generation) => TrySave(RewriteNote.Origin, note, generation);
+
+    /// <summary>As <see cref="ReadNote"/>, for those bytes.</summary>
+    public byte[]? ReadOrigin() => Read(RewriteNote.Origin);
 
     /// <summary>The log is about to be closed. Waits for a step under way.</summary>
     internal void End()
@@ -138,5 +126,18 @@ public sealed class LogRewriter
         if (!OwesSwap) return RewriteStatus.Done;
         _log.RetryAfterDiskFull();
         return RewriteStatus.NoRoom;
+    }
+
+    private bool TrySave(RewriteNote file, ReadOnlySpan<byte> note, long generation)
+    {
+        lock (_flushGate) return GenerationOfFolder() == generation && file.TryWrite(_files, note);
+    }
+
+    private byte[]? Read(RewriteNote file) => GenerationOfFolder() is null ? null : file.TryRead(_files);
+
+    /// <summary>Null when the folder is no longer this log's, or a reset is about to empty it.</summary>
+    private long? GenerationOfFolder()
+    {
+        lock (_state.Gate) return _state.IsClosed || _state.Queue.TruncationFloor == LogIndex.Zero ? null : _state.Generation;
     }
 }

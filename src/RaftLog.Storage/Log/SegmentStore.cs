@@ -488,6 +488,7 @@ internal sealed class SegmentStore(
     /// </summary>
     private void DeleteLastSegment()
     {
+        RewriteNote.Progress.Delete(files);
         var last = Active;
         _behindActive = last.Start;
         files.Forget(last);
@@ -495,7 +496,6 @@ internal sealed class SegmentStore(
         (_file, _content) = (null, null);
         Disk.DeleteFile(files.PathOf(last.FirstIndex, SegmentNames.LogSuffix));
         DeleteHintFiles(last);
-        RewriteNote.Delete(files);
         Disk.DeleteFile(files.PathOf(last.FirstIndex, SegmentNames.SnapshotSuffix));
         Disk.SyncDirectory(files.Directory);
         _created.RemoveAt(_created.Count - 1);

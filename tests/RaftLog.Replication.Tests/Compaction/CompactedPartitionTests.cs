@@ -66,6 +66,34 @@ public sealed class CompactedPartitionTests : IDisposable
         AllComeToHold("2:b=1");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_copy_from_before_a_tombstone_that_has_gone_is_filled_anew(bool losesPower)
+    {
+        Open(Compacted);
+        Write("a=1");
+        AllComeToHold("0:a=1");
+        var backup = _cluster[3].Disk.Copy();
+        Write("a= b=1");
+        AllComeToHold("2:b=1");
+
+        _cluster[3].Kill(isNoticed: true);
+        _cluster[3].Restore(backup);
+        _cluster[3].Start();
+        _cluster.RunUntil(() => _cluster[3].Partition().Replica.Store.EndOffset.Value == 3, 5000, "the end of the log");
+        if (losesPower)
+        {
+            _cluster[3].Kill(isNoticed: true, Simulation.CrashMode.LosingAllUnsynced);
+            _cluster[3].Start();
+        }
+
+        AllComeToHold("2:b=1");
+        _cluster.Run(3000);
+        Assert.Null(_cluster[3].Partition().Replica.Care.Damage);
+        Assert.Single(_cluster[3].Disk.ListDirectories("quarantine"));
+    }
+
     [Fact]
     public void A_tombstone_waits_for_a_replica_whose_cleaner_is_paused()
     {

@@ -1,0 +1,115 @@
+using System.Buffers.Binary;
+using RaftLog.Primitives;
+using RaftLog.Raft;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Replication.Replicas;
+
+/// <summary>
+/// Finds out that compaction has left this copy behind. Tombstones wait for all members (<see cref="CleanedCopies"/>), but not for a copy that comes out of
+/// a backup, or was no member for a while. That one may hold records whose tombstones it will never get: it counts as damaged, and is filled anew. For the
+/// pump only.
+/// </summary>
+/// <remarks>
+/// Each append says up to which offset all members had compacted their logs. A copy that lacks entries below it was none of them. It is sound all the same
+/// if it began empty, and got all that it has from logs that were compacted as far.
+/// </remarks>
+internal sealed class CopyOrigin
+{
+    private readonly RaftReplica _replica;
+    private readonly PartitionLog _log;
+    private readonly IIoScheduler _io;
+    private Note _note;
+    private bool _isSaving;
+
+    /// <summary>Blocks.</summary>
+    internal CopyOrigin(RaftReplica replica, IIoScheduler io)
+    {
+        (_replica, _log, _io) = (replica, replica.Store, io);
+        _note = Note.Read(_log.Rewriter.ReadOrigin());
+    }
+
+    /// <summary>True when the log may hold records that are deleted everywhere else.</summary>
+    internal bool IsLeftBehind => _note.LeftBehindAt >= _log.FirstIndex;
+
+    /// <summary>False when a message is to be dropped, since what follows from it has to be on disk before its entries. The leader sends it again.</summary>
+    internal bool Admits(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
+    {
+        if (entries.IsEmpty) return true;
+        if (_isSaving) return false;
+        var cleanedEnd = message.CleanedEnd;
+        if (cleanedEnd == _note.CleanedEnd || !LacksAnyBefore(Offset.Max(cleanedEnd, _note.CleanedEnd), entries)) return true;
+        var node = _replica.Node;
+        if (_replica.IsWitness || message.Term < node.Term || message.ToReplica != node.ReplicaUuid) return true;
+        var hasRecords = _log.EndOffset > _log.FirstOffset || node.LastIndex > _log.LastIndex;
+        Save(new Note(cleanedEnd, hasRecords && cleanedEnd > _note.CleanedEnd ? node.LastIndex : _note.LeftBehindAt));
+        return false;
+    }
+
+    /// <summary>Reports the damage, if there is any: at a start, and when it is found.</summary>
+    internal void Report()
+    {
+        if (!IsLeftBehind) return;
+        _replica.Care.Found(new LogDamage(
+            DamageKind.LeftBehind, _log.Directory, 0, _note.LeftBehindAt, "the other copies were compacted without this one, which may hold deleted records"));
+    }
+
+    /// <summary>The log was reset, and the note goes with it.</summary>
+    internal void Forget() => _note = default;
+
+    private bool LacksAnyBefore(Offset end, ReadOnlySpan<LogEntry> entries)
+    {
+        foreach (ref readonly var entry in entries)
+        {
+            if (entry.BaseOffset >= end) break;
+            if (entry.LastIndex > _log.LastIndex || (entry.LastIndex >= _log.FirstIndex && _log.TermAt(entry.LastIndex) != entry.Term)) return true;
+        }
+
+        return false;
+    }
+
+    private void Save(Note note)
+    {
+        var generation = _log.Generation;
+        _isSaving = _io.TryRun(new DelegateIoJob(() =>
+            _replica.Post(new SavedOperation(this, _log.Rewriter.TrySaveOrigin(note.ToBytes(), generation) ? note : null, generation))));
+    }
+
+    /// <summary><c>u8 version (1), i64 cleaned end, i64 left behind at</c>, little-endian.</summary>
+    /// <param name="CleanedEnd">How far the logs were compacted that the records came from.</param>
+    /// <param name="LeftBehindAt">The last entry for which that is not true; 0 when there is none.</param>
+    private readonly record struct Note(Offset CleanedEnd, LogIndex LeftBehindAt)
+    {
+        private const byte Version = 1;
+        private const int Length = 17;
+
+        internal static Note Read(ReadOnlySpan<byte> bytes) => bytes.Length == Length && bytes[0] == Version
+            ? new Note(new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[1..])), new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes[9..])))
+            : default;
+
+        internal byte[] ToBytes()
+        {
+            var bytes = new byte[Length];
+            bytes[0] = Version;
+            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(1), CleanedEnd.Value);
+            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(9), LeftBehindAt.Value);
+            return bytes;
+        }
+    }
+
+    private sealed class SavedOperation(CopyOrigin origin, Note? saved, long generation) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica)
+        {
+            origin._isSaving = false;
+            if (saved is not { } note || generation != replica.Store.Generation) return;
+            origin._note = note;
+            origin.Report();
+        }
+
+        internal override void Abandon(RaftReplica replica)
+        {
+        }
+    }
+}
