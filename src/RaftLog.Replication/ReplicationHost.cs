@@ -58,17 +58,14 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _watch = new PeerWatch(environment.Transport, environment.Options, environment.Random);
         _watch.LivenessChanged += TellLeadersOfLiveness;
         _watch.BrokerLost += TellReplicasOfLoss;
-        _services = new ReplicationServices
+        _services = new ReplicationServices(environment.Options)
         {
             Watch = _watch,
             Cleaner = new Cleaner(environment, () => Partitions, _logger),
             Observer = environment.Observer,
             Refill = RefillSoon,
             ReopenLater = ReopenLater,
-            HandoversMax = environment.Options.HandoversMax,
-            UncommittedBytesMax = environment.Options.UncommittedBytesTotalMax,
             CatchUpBytesPerTick = environment.Options.PerTick(environment.Options.CatchUpBytesPerSecond),
-            Outgoing = new SnapshotBudget(environment.Options.OutgoingSnapshotBytesMax),
             Journal = environment.Journal,
             Transport = environment.Transport,
             Io = environment.Io,

@@ -75,6 +75,9 @@ public sealed record ReplicationOptions
     /// <summary>False closes one group after the other on the thread that stops, in simulations, where order is everything.</summary>
     internal bool ClosesInParallel { get; init; } = true;
 
+    /// <summary>How many rounds over what was posted one thread makes before it hands a group to the thread pool, which a simulation must never do.</summary>
+    internal int DrainRoundsMax { get; init; } = 4;
+
     internal long PerTick(long bytesPerSecond) => Math.Max(1, (long)(bytesPerSecond * TickInterval.TotalSeconds));
 
     internal int ElectionTimeoutTicks => Math.Max(2, (int)(ElectionTimeout / TickInterval));

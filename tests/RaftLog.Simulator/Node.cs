@@ -460,6 +460,7 @@ internal sealed class Node
     {
         CheckpointInterval = TimeSpan.FromSeconds(1),
         ClosesInParallel = false,
+        DrainRoundsMax = int.MaxValue,
         TickInterval = TimeSpan.FromMilliseconds(TickMs),
         FreeDiskBytesMin = 0,
         CareInterval = TimeSpan.FromSeconds(2),

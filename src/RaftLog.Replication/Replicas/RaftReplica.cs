@@ -48,7 +48,7 @@ internal sealed partial class RaftReplica : ILogObserver
         (_services, _listener) = (services, listener);
         Health = recovered.IsDamaged ? PartitionHealth.Damaged : PartitionHealth.Healthy;
         Node = new RaftNode(settings.Raft, recovered.Restored, new LogView(Store), services.Random);
-        _pump = new ReplicaPump(this, services.DeferredLists);
+        _pump = new ReplicaPump(this, services.DeferredLists, services.DrainRoundsMax);
         _log = new ReplicatedLog(recovered, state, Node, services.Calendar, settings.StateIntervalBytes);
         _entries = new LogEntrySource(Store, DamageFound);
         _terms = new TermSource(Store, _entries);

@@ -10,11 +10,8 @@ namespace RaftLog.Replication.Replicas;
 /// Answers to clients are deferred until the pump has let go of the group. A drain is bounded, then handed to the thread pool, so that a busy group
 /// never keeps a socket thread.
 /// </remarks>
-internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists)
+internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, int roundsMax)
 {
-    /// <summary>How many rounds over what was posted one thread makes before it hands the group on.</summary>
-    private const int DrainRoundsMax = 4;
-
     private readonly Lock _lock = new();
     private ReplicaOperation? _head;
     private ReplicaOperation? _tail;
@@ -50,7 +47,7 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists)
 
     private void Drain()
     {
-        for (var round = 0; round < DrainRoundsMax; round++)
+        for (var round = 0; round < roundsMax; round++)
         {
             var operation = TakeAllOrRelease();
             if (operation is null) return;

@@ -11,7 +11,7 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>What all groups of one broker share.</summary>
-internal sealed class ReplicationServices
+internal sealed class ReplicationServices(ReplicationOptions options)
 {
     private volatile bool _refusesWrites;
     private volatile bool _isClockUntrusted;
@@ -24,6 +24,9 @@ internal sealed class ReplicationServices
     internal required StateJournal Journal { get; init; }
 
     internal required IPeerTransport Transport { get; init; }
+
+    /// <summary>See <see cref="ReplicationOptions.DrainRoundsMax"/>.</summary>
+    internal int DrainRoundsMax { get; } = options.DrainRoundsMax;
 
     /// <summary>Where snapshots are read and written.</summary>
     internal required IIoScheduler Io { get; init; }
@@ -40,10 +43,10 @@ internal sealed class ReplicationServices
     internal required ILogger Logger { get; init; }
 
     /// <summary>Hand-overs under way at a time at most, over all groups.</summary>
-    internal int HandoversMax { get; init; } = 64;
+    internal int HandoversMax { get; } = options.HandoversMax;
 
     /// <summary>The most bytes that all leaders here together may have appended and not committed or written, apart from one batch each.</summary>
-    internal long UncommittedBytesMax { get; init; } = long.MaxValue;
+    internal long UncommittedBytesMax { get; } = options.UncommittedBytesTotalMax;
 
     /// <summary>How many there are.</summary>
     internal long UncommittedBytes => Volatile.Read(ref _uncommittedBytes);
@@ -69,7 +72,7 @@ internal sealed class ReplicationServices
     internal required Action<RaftReplica> ReopenLater { get; init; }
 
     /// <summary>How much snapshot state may be held to be sent.</summary>
-    internal required SnapshotBudget Outgoing { get; init; }
+    internal SnapshotBudget Outgoing { get; } = new(options.OutgoingSnapshotBytesMax);
 
     /// <summary>Which brokers live, and who sleeps.</summary>
     internal required PeerWatch Watch { get; init; }

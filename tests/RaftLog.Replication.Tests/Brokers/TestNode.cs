@@ -82,7 +82,7 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
             Random = new Chance(new DeterministicRandom((ulong)(id.Value * 1000) + (ulong)_process.Number)),
             Time = _process,
             Loggers = NullLoggerFactory.Instance,
-            Options = cluster.Options,
+            Options = cluster.Options with { DrainRoundsMax = int.MaxValue },
             Checkpoint = Checkpoint,
             Checkpoints = _journal.ListReplicas()
                 .Where(r => Checkpoint.TryGet(r.Key, out _))
