@@ -31,6 +31,17 @@ public sealed class SimulatorTests
         Assert.Equal(outcomes[0].TraceHash, Cluster.Run(1_000_000, 4000).TraceHash);
     }
 
+    /// <summary>The first is a lone leader in memory mode, whose pump has the most rounds to make for an order.</summary>
+    [Fact]
+    public void Compaction_keeps_its_promises_whatever_breaks()
+    {
+        var outcomes = Array.ConvertAll<ulong, Outcome>([1_000_007, 1_000_003, 1_000_011], static seed => Cluster.Run(seed, 3000));
+
+        Assert.All(outcomes, static outcome => Assert.Null(outcome.Violation));
+        Assert.Contains(outcomes, static outcome => outcome.Statistics.Reached("tombstone gone") > 0 && outcome.Statistics.Reached("gap committed") > 0);
+        Assert.Equal(outcomes[0].TraceHash, Cluster.Run(1_000_007, 3000).TraceHash);
+    }
+
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Cluster.Run(7, 3000).TraceHash, Cluster.Run(7, 3000).TraceHash);
 

@@ -166,7 +166,12 @@ internal sealed class Clients(
         Span<byte> value = stackalloc byte[20 + (producer.Value * 37 % 200)];
         value.Clear();
         BinaryPrimitives.WriteInt32LittleEndian(value, producer.Value);
-        for (var i = 0; i < records; i++) builder.Append(FirstTimestampMs + producer.Value, default, value);
+        for (var i = 0; i < records; i++)
+        {
+            if (swarm.Compaction is { } compaction) compaction.Append(builder, FirstTimestampMs + producer.Value, value);
+            else builder.Append(FirstTimestampMs + producer.Value, default, value);
+        }
+
         producer.Records = records;
         return new ProducedBatch
         {
@@ -274,13 +279,16 @@ internal sealed class Clients(
         var read = partition.ReadFromDisk(from, 4000, atLeastOne: true, onlyStable: false);
         if (read.Status is ReadStatus.StorageError or ReadStatus.Damaged && node.IsDamageExpected[group]) world.Statistics.Sometimes("damage found by a reader");
         using var batches = read.Batches;
+        if (read.Status is ReadStatus.Ok or ReadStatus.NotInMemory && !(batches?.EndOffset > from))
+            throw new ViolationException("ConsumersNeverStall", $"node {node.Id} {groups[group]} has nothing for a consumer at {from}, below {status.HighWatermark}");
         if (batches is null) return;
+        var committed = invariants.Committed[groups[group]];
         world.Statistics.Sometimes("consumer read");
         foreach (var memory in batches.Batches)
         {
             var batch = memory.Span;
             var offset = new Offset(BinaryPrimitives.ReadInt64BigEndian(batch));
-            if (!invariants.Committed[groups[group]].Holds(offset, BinaryPrimitives.ReadUInt32BigEndian(batch[17..])))
+            if (!committed.Holds(offset, BinaryPrimitives.ReadUInt32BigEndian(batch[17..])) && committed.Compaction?.IsRestOfCommitted(batch) != true)
                 throw new ViolationException("ConsumersSeeWhatIsCommitted", $"node {node.Id} {groups[group]} serves a batch at {offset} that is not committed there");
         }
     }

@@ -1,7 +1,6 @@
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 using RaftLog.Simulator.Claims;
-using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulator;
@@ -59,6 +58,7 @@ public sealed partial class Cluster
         _clients = new Clients(_world, _swarm, _nodes, _machines, _groups, _invariants, _lost);
         _invariants.LossReported = LossIsReported;
         _faults = new Faults(_world, _swarm, _network, _machines, _lost, _clients, Down, Stop);
+        if (_swarm.Compaction is not null) _invariants.Compaction = new(_world, _lost);
         if (_swarm.HasTransactions) _invariants.Transactions = new(_world, _swarm.Groups, _network, _nodes, _clients);
     }
 
@@ -199,6 +199,7 @@ public sealed partial class Cluster
         {
             _invariants.Committed[group] = new CommittedPrefixesAgree(_world, RaftConfiguration.Create(_voters))
             {
+                Compaction = _swarm.Compaction is null ? null : new(_world),
                 CommitsWhatIsGone = node => GiveUp(node, group.Partition),
                 BatchCommitted = batch => _invariants.Transactions?.Committed(group.Partition, batch),
             };
@@ -381,7 +382,7 @@ public sealed partial class Cluster
                 && witness.Replicas[group].CommitIndex != led.CommitIndex)
                 return $"witness {witness.Id} {_groups[group]} is at {witness.Replicas[group].CommitIndex}, the leader at {led.CommitIndex}";
 
-            RequireEqual(members, group);
+            ReplicasAreByteEqual.Check(members, group, _invariants.Committed[_groups[group]]);
         }
 
         return "";
@@ -394,7 +395,7 @@ public sealed partial class Cluster
     /// </summary>
     private bool MayWaitForOperator(int group)
     {
-        if (_lost.IsWitnessAlone(group)) return true;
+        if (_lost.IsWitnessAlone(group) || _invariants.Compaction?.IsOverburdened(group) == true) return true;
         if (!_swarm.MemoryGroups[group]) return false;
         if (Witness is { IsUp: true } witness && witness.Replicas[group].Node.IsRefilling) return true;
         var replicas = _nodes.Where(static node => node.IsUp).Select(node => node.Partitions[group].Replica.Node).ToList();
@@ -419,31 +420,5 @@ public sealed partial class Cluster
             return $"is at {own.CommitIndex} of {own.Store.LastIndex}, the leader at {led.CommitIndex} of {led.Store.LastIndex}";
         if (!own.Node.Configuration.Equals(led.Node.Configuration)) return $"has {own.Node.Configuration}, the leader {led.Node.Configuration}";
         return "";
-    }
-
-    /// <summary>
-    /// Compares sound replicas with the one of them that goes back furthest, which is read whole by that. Not with the leader: a bit may have
-    /// flipped in its log too, where nobody has had to read since.
-    /// </summary>
-    private static void RequireEqual(List<Node> members, int group)
-    {
-        if (members.MinBy(node => node.Partitions[group].Replica.Store.FirstIndex.Value) is not { } longest) return;
-        foreach (var node in members) RequireEqual(node, node.Partitions[group].Replica.Store, longest.Partitions[group].Replica.Store);
-    }
-
-    private static void RequireEqual(Node node, PartitionLog own, PartitionLog other)
-    {
-        var next = LogIndex.Max(own.FirstIndex, other.FirstIndex);
-        while (next <= own.LastIndex)
-        {
-            using var mine = new EntryLease();
-            using var theirs = new EntryLease();
-            own.ReadEntries(next, next, 1, mine);
-            other.ReadEntries(next, next, 1, theirs);
-            var (a, b) = (mine.Entries[0], theirs.Entries[0]);
-            var isEqual = a.PayloadSpan.SequenceEqual(b.PayloadSpan) && a with { Payload = null } == b with { Payload = null };
-            if (!isEqual) throw new ViolationException("ReplicasAreByteEqual", $"node {node.Id} {own.Group} index {next}");
-            next = a.LastIndex + 1;
-        }
     }
 }

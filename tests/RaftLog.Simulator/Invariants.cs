@@ -2,6 +2,7 @@ using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Partitions;
 using RaftLog.Simulator.Claims;
+using RaftLog.Simulator.Compaction;
 using RaftLog.Simulator.Transactions;
 using RaftLog.Storage.Log;
 
@@ -36,6 +37,9 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
 
     /// <summary>Null in a run without them.</summary>
     internal TransactionWorkload? Transactions { get; set; }
+
+    /// <summary>Null in a run without it.</summary>
+    internal CompactionWatch? Compaction { get; set; }
 
     private HighWatermarkNeverRetreats HighWatermarks { get; } = new();
 
@@ -90,6 +94,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private void Check(Node node, Partition partition, int at)
     {
         var group = partition.Replica;
+        Compaction?.FollowOrigin(node, at);
         if (group.Health != PartitionHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health)) throw new ViolationException("NoReplicaFails", $"node {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}");
         if (group.Health > PartitionHealth.Failed) return;
         if (group.Health == PartitionHealth.Healthy && _full.Remove((node.Id, at))) world.Statistics.Sometimes("room again");
@@ -124,6 +129,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         HighWatermarks.Seen(node, group, seen.HighWatermark, committed.EndOffset);
         seen.HighWatermark = group.HighWatermark;
         Transactions?.Check(node, at);
+        Compaction?.Check(node, at, committed);
         var start = partition.Status.LogStartOffset;
         if (start == seen.Start) return;
         world.Statistics.Sometimes("log trimmed");

@@ -129,6 +129,9 @@ internal sealed class Node
     /// <summary>Ticks by which a lease ends early, because they came late or not at all.</summary>
     internal int OverdueTicks => _clock?.OverdueIn(LeaseTicks) ?? 0;
 
+    /// <summary>True when the group's log here is damaged, and counts again only with another disk.</summary>
+    internal bool IsBeyondRepair(int group) => IsDamageExpected[group] && !IsRefillExpected[group];
+
     /// <summary>What the group's log here holds durably, as it says itself; as of the crash while the node is down.</summary>
     internal LogIndex DurableIndex(int group) => IsUp ? Replicas[group].Store.AckableIndex : _durable[group].Index;
 
@@ -404,7 +407,7 @@ internal sealed class Node
             Random = new Chance(_world.Random.Fork()),
             Time = _clock!,
             Loggers = Errors,
-            Options = Options(),
+            Options = _swarm.Compaction?.Apply(Options()) ?? Options(),
             Checkpoint = _checkpoint,
             Checkpoints = checkpoints,
         });
@@ -424,7 +427,8 @@ internal sealed class Node
         Partition OpenPartition(RaftGroupId id, int i)
         {
             var members = reported(id);
-            return Host.OpenPartition(id, new TopicPartition("t", i), voters, Settings(i), members?.Configuration, members?.Index);
+            var settings = _swarm.Compaction?.Apply(Settings(i)) ?? Settings(i);
+            return Host.OpenPartition(id, new TopicPartition("t", i), voters, settings, members?.Configuration, members?.Index);
         }
     }
 

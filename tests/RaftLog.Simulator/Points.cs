@@ -15,6 +15,7 @@ internal static class Points
         "leader fell asleep", "leader woke", "suspect replica", "suspicion lifted", "replica damaged", "damage found by a reader", "decay without a spare copy", "replica failed by a sync", "failed replica opened again", "damaged replica opened again", "disk full", "room again",
         "transaction committed", "transaction aborted", "transaction timed out", "markers inherited", "repeated marker recognised", "coordinator fenced",
         "verification overtaken by a marker", "committed record read", "aborted record dropped",
+        "log compacted", "tombstone gone", "gap committed", "shortened batch committed", "copy left behind by compaction",
         "committed by a witness's word", "witness overtaken",
         "stopped in order", "stop cut short", "stopped with unsynced entries", "checkpoint used", "start cut short", "unreadable end given back", "crash in a flush", "crash lost what was not flushed", "crash while starting", "all down at once", "unacknowledged loss reported",
         "message to a node that is down", "message across incarnations", "clock jumped by years",

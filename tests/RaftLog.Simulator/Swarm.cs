@@ -1,4 +1,5 @@
 using RaftLog.Simulation;
+using RaftLog.Simulator.Compaction;
 
 namespace RaftLog.Simulator;
 
@@ -41,6 +42,11 @@ internal sealed class Swarm
 
         // More copies than have to be up for a commit: only there it matters that a witness is none.
         if (HasWitness && random.Chance(0.5)) MinInSync = (InitialVoters / 2) + 1;
+        if (seed < FirstWideSeed || seed % 4 < 2) return;
+        Compaction = new CompactionSwarm(random);
+
+        // Trims leave little to compact.
+        Trims &= random.Chance(0.4);
     }
 
     /// <summary>True from <see cref="FirstWideSeed"/> on.</summary>
@@ -52,6 +58,9 @@ internal sealed class Swarm
 
     /// <summary>Transactional producers write to the groups beside the others, which do less then.</summary>
     internal bool HasTransactions { get; }
+
+    /// <summary>Null unless the groups are compacted.</summary>
+    internal CompactionSwarm? Compaction { get; }
 
     /// <summary>The first so many nodes vote at first; the others get a replica that is added later, or never.</summary>
     internal int InitialVoters { get; }
@@ -108,7 +117,7 @@ internal sealed class Swarm
 
     public override string ToString() =>
         $"{Nodes} nodes, {InitialVoters} voters, {Groups} groups ({MemoryGroups.Count(memory => memory)} in memory){(Forms ? ", forming" : "")}{(HasWitness ? ", a witness" : "")}, segments {SegmentBytes}, "
-        + $"{(HasTransactions ? "transactions, " : "")}min.insync {MinInSync}, faults every {FaultIntervalMs} ms: {string.Join(", ", Faults.Distinct())}";
+        + $"{(HasTransactions ? "transactions, " : "")}{(Compaction is null ? "" : "compaction, ")}min.insync {MinInSync}, faults every {FaultIntervalMs} ms: {string.Join(", ", Faults.Distinct())}";
 
     /// <summary>Some seldom find anything to strike, and would be too rare. Where they find nothing another class takes their place.</summary>
     private static int WeightOf(FaultKind kind) => kind switch

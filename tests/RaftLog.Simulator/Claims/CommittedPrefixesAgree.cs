@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using RaftLog.Raft;
+using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Log;
 
@@ -39,6 +40,9 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     /// <summary>Told of each batch when it is first seen committed.</summary>
     internal Action<LogEntry>? BatchCommitted { get; init; }
 
+    /// <summary>Null unless the group is compacted.</summary>
+    internal CompactionKeepsTheLatest? Compaction { get; init; }
+
     /// <summary>False once some committed entry was trimmed before anybody looked.</summary>
     private bool IsComplete { get; set; } = true;
 
@@ -65,6 +69,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         while (kept >= log.FirstIndex && _ghost[(int)kept.Value - 1] is { IsKnown: true } ghost && log.TermAt(kept) != ghost.Term) kept -= 1;
         var gone = (int)(LastIndex - kept);
         if (gone == 0) return 0;
+        Compaction?.GiveUp();
         _endOffsetBeforeLoss = Offset.Max(_endOffsetBeforeLoss, EndOffset);
         _lost.Lose(group.Node.Term, kept, CollectionsMarshal.AsSpan(_ghost)[(int)kept.Value..]);
         _ghost.RemoveRange((int)kept.Value, gone);
@@ -117,7 +122,11 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
                 return;
             }
 
-            foreach (var entry in lease.Entries) Commit(node, group, entry);
+            foreach (var entry in lease.Entries)
+            {
+                if (!IsCompactedForm(node, group, entry)) Commit(node, group, entry);
+            }
+
             next = lease.Entries[^1].LastIndex + 1;
         }
     }
@@ -160,6 +169,8 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         return Holds(offset, crc);
     }
 
+    internal void CheckCompacted(Node node, Partition partition) => Compaction?.Check(node, partition, _trimTarget);
+
     internal void TrimAskedFor(Offset target) => _trimTarget = Offset.Max(_trimTarget, target);
 
     /// <summary>Nothing goes that nobody asked to go, whatever the clocks say.</summary>
@@ -181,8 +192,35 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         {
             _ghost.Add(new Ghost(Term.None, 0, group.Node.Term));
             _unseenEnd = Offset.Max(_unseenEnd, Offset.Max(endOffset, group.HighWatermark));
+            Compaction?.Missed(group.Store.EndOffset);
             IsComplete = false;
         }
+    }
+
+    /// <summary>True for an entry that may be what compaction has left of committed ones. Whether it has left enough is another claim.</summary>
+    private bool IsCompactedForm(Node node, RaftReplica group, in LogEntry entry)
+    {
+        if (Compaction is null || entry.Kind is not (EntryKind.Gap or EntryKind.Data)) return false;
+        var last = LogIndex.Min(entry.LastIndex, group.CommitIndex);
+        if (_lost.IsGone(group.Node.Term, last, out var lost))
+        {
+            if (lost is not { } gone || (gone.IsKnown && gone.Term != entry.Term)) return false;
+            CommitsWhatIsGone?.Invoke(node);
+            return true;
+        }
+
+        if (last > LastIndex) return entry.Kind == EntryKind.Gap ? throw Disagree(node, group, entry, null) : false;
+        var ghosts = CollectionsMarshal.AsSpan(_ghost)[((int)entry.Index.Value - 1)..(int)last.Value];
+        foreach (var ghost in ghosts)
+        {
+            // What nobody saw whole stays unknown.
+            if (!ghost.IsKnown) _unseenEnd = Offset.Max(_unseenEnd, entry.EndOffset);
+            else if (ghost.Term != entry.Term) throw Disagree(node, group, entry, ghost);
+        }
+
+        if (!ghosts[0].IsKnown || ghosts[0].Crc == ChecksumOf(entry)) return true;
+        world.Statistics.Sometimes(entry.Kind == EntryKind.Gap ? "gap committed" : "shortened batch committed");
+        return entry.Kind == EntryKind.Gap || Compaction.IsRestOfCommitted(entry.PayloadSpan);
     }
 
     private void Commit(Node node, RaftReplica group, in LogEntry entry)
@@ -221,6 +259,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     private void Remember(int at, Ghost ghost, RaftReplica group, in LogEntry entry)
     {
         _ghost[at] = ghost;
+        Compaction?.Committed(entry);
         _endOffset = Offset.Max(_endOffset, entry.EndOffset);
         if (entry.Kind == EntryKind.Configuration && RaftConfiguration.TryRead(entry.PayloadSpan, out var configuration)) Remember(entry.Index, configuration!);
         if (entry.Kind != EntryKind.Data) return;

@@ -45,7 +45,7 @@ internal sealed class TransactionWorkload
     internal void Check(Node node, int group)
     {
         var replica = node.Partitions[group].Replica;
-        if (!node.IsDamageExpected[group] || node.IsRefillExpected[group]) _lastSound[(node.Id, group)] = (replica, replica.Store.Generation);
+        if (!node.IsBeyondRepair(group)) _lastSound[(node.Id, group)] = (replica, replica.Store.Generation);
         if (IsTrusted(node, group)) _stable[group].Check(node, node.Partitions[group]);
         else if (replica.Node.IsLeader) GiveUp(group);
     }
@@ -93,7 +93,7 @@ internal sealed class TransactionWorkload
 
     private bool IsTrusted(Node node, int group) =>
         !_isGivenUp[group] && node.IsUp && !node.IsDying
-        && node.Partitions[group].Replica is { Health: < PartitionHealth.Failed } replica
+        && node.Partitions[group].Replica is { Health: < PartitionHealth.Failed, Origin.IsLeftBehind: false } replica
         && _lastSound.GetValueOrDefault((node.Id, group)) == (replica, replica.Store.Generation);
 
     private void Act()

@@ -1,0 +1,118 @@
+using RaftLog.Records;
+using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Partitions;
+using RaftLog.Simulator.Compaction;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Simulator.Claims;
+
+/// <summary>
+/// Each replica of a compacted group holds every committed record at its offset, unless a committed order lets it go: it is superseded below the order's
+/// end, or a tombstone below its horizon. And no replica holds a record without the tombstone that deleted it. Records of transactions have keys, and claims,
+/// of their own.
+/// </summary>
+internal sealed class CompactionKeepsTheLatest(World world)
+{
+    private readonly Dictionary<(Offset BaseOffset, int Term), List<KeyedRecord>> _batches = [];
+    private readonly List<KeyedRecord> _records = [];
+    private Offset _end;
+    private Offset _horizon;
+    private Offset _unseenEnd;
+    private bool _hasLost;
+    private bool _wasLedByDamaged;
+
+    /// <summary>An entry is committed for the first time.</summary>
+    internal void Committed(in LogEntry entry)
+    {
+        if (entry.Kind == EntryKind.Command && CompactionOrder.IsOne(entry.PayloadSpan))
+        {
+            var order = CompactionOrder.Read(entry.PayloadSpan);
+            (_end, _horizon) = (Offset.Max(_end, order.End), Offset.Max(_horizon, order.Horizon));
+        }
+
+        if (entry.Kind != EntryKind.Data) return;
+        var records = _batches[(entry.BaseOffset, entry.Term.Value)] = KeyedRecord.AllOf(entry.PayloadSpan);
+        if (!new RecordBatchHeader(entry.PayloadSpan).IsTransactional) _records.AddRange(records);
+    }
+
+    /// <summary>Entries were committed that nobody has seen: any record before <paramref name="end"/> may have gone for them.</summary>
+    internal void Missed(Offset end) => _unseenEnd = Offset.Max(_unseenEnd, end);
+
+    /// <summary>Committed entries are lost, and with them those that others had gone for.</summary>
+    internal void GiveUp() => _hasLost = true;
+
+    /// <summary>A leader that lacks tombstones or orders passes that on to those it fills (docs/damage.md).</summary>
+    internal void LedByDamaged() => _wasLedByDamaged = true;
+
+    /// <summary>True when all records of a batch are, unchanged, of the batch that was committed there.</summary>
+    internal bool IsRestOfCommitted(ReadOnlySpan<byte> batch)
+    {
+        var header = new RecordBatchHeader(batch);
+        if (header.RecordsCount == 0) return true;
+        return _batches.TryGetValue((header.BaseOffset, header.PartitionLeaderEpoch), out var whole)
+            ? KeyedRecord.AllOf(batch).TrueForAll(whole.Contains)
+            : header.BaseOffset < _unseenEnd;
+    }
+
+    /// <summary>Reads all that a replica knows to be committed.</summary>
+    /// <param name="node">Where it is.</param>
+    /// <param name="partition">The replica.</param>
+    /// <param name="trimmedEnd">What lies before may stay as it likes, since nobody can read it.</param>
+    internal void Check(Node node, Partition partition, Offset trimmedEnd)
+    {
+        if (_hasLost || Read(node, partition, out var end) is not { } held) return;
+        var (start, cleanEnd) = (Offset.Max(partition.Replica.Store.FirstOffset, _unseenEnd), partition.CompactionProgress.End);
+        var isSound = !_wasLedByDamaged && !node.IsBeyondRepair(partition.Id.Partition);
+        var cleanKeys = new HashSet<uint>();
+        var later = new Dictionary<uint, (KeyedRecord Next, KeyedRecord Last)>();
+        for (var i = _records.Count - 1; i >= 0 && _records[i].Offset >= start; i--)
+        {
+            var record = _records[i];
+            var isSuperseded = later.TryGetValue(record.Key, out var by);
+            later[record.Key] = (record, isSuperseded ? by.Last : record);
+            if (record.Offset >= end) continue;
+            if (!held.Contains(record.Offset))
+            {
+                if (isSuperseded && by.Next.Offset < _end) continue;
+                if (record.Value is not null || record.Offset >= _horizon)
+                    throw Broken(nameof(CompactionKeepsTheLatest), $"lacks the record at {record.Offset}; orders end at {_end}, their horizon is {_horizon}");
+                world.Statistics.Sometimes("tombstone gone");
+            }
+            else if (isSound && record.Offset >= trimmedEnd)
+            {
+                if (isSuperseded && by.Last.Offset < end && !held.Contains(by.Last.Offset))
+                    throw Broken("NothingDeletedComesBack", $"has the record at {record.Offset} without its tombstone at {by.Last.Offset}");
+                if (record.Offset < cleanEnd && !cleanKeys.Add(record.Key))
+                    throw Broken("CompactedKeysOccurOnce", $"is compacted up to {cleanEnd}, and has the key of {record.Offset} once more before that");
+            }
+        }
+
+        ViolationException Broken(string claim, string what) => new(claim, $"node {node.Id} {partition.Id} {what}");
+    }
+
+    /// <summary>The offsets of the committed records; null when the log does not read back, as it was made to.</summary>
+    private HashSet<Offset>? Read(Node node, Partition partition, out Offset end)
+    {
+        var (log, committed, held) = (partition.Replica.Store, partition.Replica.CommitIndex, new HashSet<Offset>());
+        var read = end = log.FirstOffset;
+        try
+        {
+            log.Replay(log.FirstIndex, (in entry, payload) =>
+            {
+                if (entry.LastIndex > committed) return;
+                read = entry.EndOffset;
+                if (entry.Kind != EntryKind.Data) return;
+                if (!IsRestOfCommitted(payload))
+                    throw new ViolationException(nameof(CompactionKeepsTheLatest), $"node {node.Id} {partition.Id} has other records at {entry.BaseOffset} than were committed");
+                foreach (var record in KeyedRecord.AllOf(payload)) held.Add(record.Offset);
+            });
+        }
+        catch (Exception e) when (e is LogCorruptException or StorageFailedException && node.IsDamageExpected[partition.Id.Partition])
+        {
+            return null;
+        }
+
+        end = read;
+        return held;
+    }
+}

@@ -1,0 +1,43 @@
+using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Partitions;
+using RaftLog.Simulator.Claims;
+
+namespace RaftLog.Simulator.Compaction;
+
+/// <summary>Says when a compacted replica is read whole, which costs too much after every event, and follows those that were left behind.</summary>
+internal sealed class CompactionWatch(World world, LostMembers lost)
+{
+    private const int EventsBetweenReads = 500;
+
+    private readonly Dictionary<(int Node, int Group), (Partition Partition, CompactionProgress Progress, bool Serves)> _checked = [];
+    private readonly Dictionary<(int Node, int Group), long> _dueAt = [];
+    private readonly HashSet<int> _overburdened = [];
+
+    /// <summary>True when a copy was left behind that the group could not spare: more than a minority is damaged, so no leader is promised.</summary>
+    internal bool IsOverburdened(int group) => _overburdened.Contains(group);
+
+    /// <summary>A copy that was left behind counts as one that has rotted.</summary>
+    internal void FollowOrigin(Node node, int group)
+    {
+        if (node.IsBeyondRepair(group) || !node.Partitions[group].Replica.Origin.IsLeftBehind) return;
+        world.Statistics.Sometimes("copy left behind by compaction");
+        if (!lost.IsLost(group, node.Member) && !lost.MayLose(node, group)) _overburdened.Add(group);
+        lost.Lose(node, group);
+        (node.IsDamageExpected[group], node.IsRefillExpected[group]) = (true, false);
+    }
+
+    /// <summary>Soon after a pass, when the replica has caught up after a start, and when it begins or ceases to serve.</summary>
+    internal void Check(Node node, int group, CommittedPrefixesAgree committed)
+    {
+        var partition = node.Partitions[group];
+        if (partition.Replica.IsLeader && node.IsBeyondRepair(group)) committed.Compaction?.LedByDamaged();
+        if (world.Statistics.Events < _dueAt.GetValueOrDefault((node.Id, group))) return;
+        var (now, before) = ((partition, partition.CompactionProgress, partition.Replica.CanServe), _checked.GetValueOrDefault((node.Id, group)));
+        if (now == before || node.IsDying || partition.Replica.Health >= PartitionHealth.Failed) return;
+        if (partition != before.Partition && partition.Replica.CommitIndex < partition.Replica.Store.LastSegmentIndex) return;
+        if (partition == before.Partition && partition.CompactionProgress != before.Progress) world.Statistics.Sometimes("log compacted");
+        _checked[(node.Id, group)] = now;
+        _dueAt[(node.Id, group)] = world.Statistics.Events + EventsBetweenReads;
+        committed.CheckCompacted(node, partition);
+    }
+}

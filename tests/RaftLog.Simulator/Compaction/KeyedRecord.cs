@@ -1,0 +1,28 @@
+using RaftLog.Records;
+
+namespace RaftLog.Simulator.Compaction;
+
+/// <summary>What is remembered of a record.</summary>
+/// <param name="Offset">Where it is.</param>
+/// <param name="Key">A checksum of its key.</param>
+/// <param name="Value">A checksum of its value; null for a tombstone.</param>
+/// <param name="TimestampMs">Its time.</param>
+internal readonly record struct KeyedRecord(Offset Offset, uint Key, uint? Value, long TimestampMs)
+{
+    internal static List<KeyedRecord> AllOf(ReadOnlySpan<byte> batch)
+    {
+        var found = new List<KeyedRecord>();
+        using var reader = new RecordBatchReader(batch, batch.Length);
+        for (var records = reader.Records; records.MoveNext();)
+        {
+            var record = records.Current;
+            found.Add(new KeyedRecord(
+                reader.Header.BaseOffset + record.OffsetDelta,
+                Crc32C.Compute(record.Key.Span),
+                record.Value.IsNull ? null : Crc32C.Compute(record.Value.Span),
+                reader.Header.BaseTimestamp + record.TimestampDelta));
+        }
+
+        return found;
+    }
+}
