@@ -25,7 +25,7 @@ public class RewriteFaultTests
         using var pass = Filled(disk).Begin(Keeping(Keeps));
         var seen = new SortedSet<string>(StringComparer.Ordinal);
 
-        CrashExplorer.Explore(disk, 40, _ => pass.Finish(), crashed =>
+        CrashExplorer.Explore(disk, 40, _ => Assert.Equal(RewriteStatus.Done, pass.Finish()), crashed =>
         {
             var log = Reopened(crashed);
             Assert.Contains(log.Shape(), Stages[(int)(pass.DoneEnd.Value / 8)..]);
