@@ -75,7 +75,7 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     /// <summary>Ends the offsets of topics that were deleted.</summary>
     internal void ForgetTopics(IReadOnlyDictionary<Guid, string> deleted) => Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
 
-    private void Apply(GroupDecision decision, in Moment now, ITransactionWriter? writer = null)
+    private void Apply(GroupDecision decision, in Moment now, TransactionalCommit? writer = null)
     {
         foreach (var record in decision.Records)
         {
