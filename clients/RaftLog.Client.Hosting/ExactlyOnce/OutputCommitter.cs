@@ -186,7 +186,9 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     private async Task SettleAsync(CancellationToken ct)
     {
         if (_unsettled is not var (round, transaction)) return;
-        if (transaction.Outcome == TransactionOutcome.Unknown) await transaction.Work.Ended.WaitAsync(client.Options.CallTimeout, Time, ct).ConfigureAwait(false);
+
+        // The producer still asks. Waiting for the same commit again tells why it gets no answer.
+        if (transaction.Outcome == TransactionOutcome.Unknown && !transaction.Work.Ended.IsCompleted) await transaction.CommitAsync(ct).ConfigureAwait(false);
         var isCommitted = transaction.Outcome == TransactionOutcome.Committed;
         if (transaction.Outcome == TransactionOutcome.Unknown)
         {
