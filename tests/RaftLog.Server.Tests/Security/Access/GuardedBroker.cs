@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using RaftLog.Protocol;
@@ -60,13 +59,11 @@ internal abstract class GuardedBroker : IAsyncDisposable
     }
 
     /// <summary>Kafka's own, in a process of its own.</summary>
-    private sealed class ApacheKafka(string libraries, DirectoryInfo folder) : GuardedBroker
+    private sealed class ApacheKafka(KafkaProcess process) : GuardedBroker
     {
-        private Process? _broker;
-
         internal static async Task<GuardedBroker> CreateAsync(string kafka)
         {
-            var guarded = new ApacheKafka(Path.Combine(kafka, "libs", "*"), Directory.CreateTempSubdirectory("raftlog-acls-kafka-")) { Address = new(IPAddress.Loopback, FreePort()) };
+            var guarded = new ApacheKafka(new KafkaProcess(kafka)) { Address = new(IPAddress.Loopback, KafkaProcess.FreePort()) };
             try
             {
                 await guarded.StartBrokerAsync();
@@ -79,44 +76,24 @@ internal abstract class GuardedBroker : IAsyncDisposable
             }
         }
 
-        public override async ValueTask DisposeAsync()
-        {
-            if (_broker is not null)
-            {
-                _broker.Kill();
-                await _broker.WaitForExitAsync();
-                _broker.Dispose();
-            }
-
-            folder.Delete(recursive: true);
-        }
+        public override ValueTask DisposeAsync() => process.DisposeAsync();
 
         private async Task StartBrokerAsync()
         {
-            var (controller, path) = (FreePort(), Path.Combine(folder.FullName, "server.properties"));
             var users = string.Concat(Users.Append(SuperUser).Select(static user => $" user_{user}=\"{Password}\""));
-            await File.WriteAllLinesAsync(path,
+            await process.StartAsync($"LOGIN://{Address}",
             [
-                "process.roles=broker,controller", "node.id=1", $"controller.quorum.voters=1@127.0.0.1:{controller}",
-                $"listeners=LOGIN://{Address},CONTROLLER://127.0.0.1:{controller}", $"advertised.listeners=LOGIN://{Address}",
+                $"advertised.listeners=LOGIN://{Address}",
                 "listener.security.protocol.map=LOGIN:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
-                "controller.listener.names=CONTROLLER", "inter.broker.listener.name=LOGIN",
+                "inter.broker.listener.name=LOGIN",
                 "sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "sasl.mechanism.controller.protocol=PLAIN",
                 .. new[] { "login", "controller" }.Select(name =>
                     $"listener.name.{name}.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required"
                     + $" username=\"{SuperUser}\" password=\"{Password}\"{users};"),
                 "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", $"super.users=User:{SuperUser}",
-                $"log.dirs={folder.FullName}/data", "offsets.topic.replication.factor=1", "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0",
-                "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1", "transaction.state.log.num.partitions=1",
-            ], TestContext.Current.CancellationToken);
-            using (var format = Start("-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", path))
-            {
-                await format.WaitForExitAsync(TestContext.Current.CancellationToken);
-                Assert.Equal(0, format.ExitCode);
-            }
-
-            _broker = Start("-Xmx512m", "kafka.Kafka", path);
-            while (!await IsListeningAsync()) Assert.False(_broker.HasExited);
+                "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0",
+            ]);
+            while (!await IsListeningAsync()) Assert.True(process.IsRunning);
         }
 
         private async Task<bool> IsListeningAsync()
@@ -131,27 +108,6 @@ internal abstract class GuardedBroker : IAsyncDisposable
             {
                 return false;
             }
-        }
-
-        private Process Start(string option, params string[] arguments)
-        {
-            var start = new ProcessStartInfo("java", [option, "-cp", libraries, .. arguments])
-            {
-                WorkingDirectory = folder.FullName,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            };
-            var process = Process.Start(start)!; // not a shell's
-            process.BeginOutputReadLine();
-            process.BeginErrorReadLine();
-            return process;
-        }
-
-        private static int FreePort()
-        {
-            using var listener = new TcpListener(IPAddress.Loopback, 0);
-            listener.Start();
-            return ((IPEndPoint)listener.LocalEndpoint).Port;
         }
     }
 }
