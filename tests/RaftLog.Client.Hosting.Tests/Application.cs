@@ -21,7 +21,7 @@ internal sealed class Application : IAsyncDisposable
     /// <param name="shutdownTime">How long the application may take to end.</param>
     /// <param name="next">Another service, which starts after the handler.</param>
     /// <param name="log">Gets the application's log.</param>
-    internal static async Task<Application> StartAsync(
+    internal static Task<Application> StartAsync(
         string servers,
         Func<ConsumedRecord<string, string>, CancellationToken, ValueTask> work,
         Action<HandlerOptions<string, string>>? configure = null,
@@ -29,19 +29,34 @@ internal sealed class Application : IAsyncDisposable
         IHostedService? next = null,
         ILoggerProvider? log = null)
     {
+        return StartAsync(servers, shutdownTime, raftLog =>
+        {
+            raftLog.AddHandler<Work, string, string>(o => Configure(o, configure)).Services.AddSingleton(work);
+            if (next is not null) raftLog.Services.AddSingleton(next);
+            if (log is not null) raftLog.Services.AddSingleton(log);
+        });
+    }
+
+    /// <summary>The same with a handler that is exactly once.</summary>
+    internal static Task<Application> StartExactlyOnceAsync(
+        string servers,
+        Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work,
+        Action<HandlerOptions<string, string>>? configure = null,
+        TimeSpan? shutdownTime = null) =>
+        StartAsync(servers, shutdownTime, raftLog => raftLog.AddExactlyOnceHandler<Transform, string, string>(o => Configure(o, configure)).Services.AddSingleton(work));
+
+    private static void Configure(HandlerOptions<string, string> options, Action<HandlerOptions<string, string>>? configure)
+    {
+        (options.GroupId, options.Topics) = ("billing", ["orders"]);
+        (options.RetryBackoff, options.RetryBackoffMax) = (TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20));
+        configure?.Invoke(options);
+    }
+
+    private static async Task<Application> StartAsync(string servers, TimeSpan? shutdownTime, Action<RaftLogBuilder> add)
+    {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Services.AddSingleton(work);
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = shutdownTime ?? TimeSpan.FromMinutes(1));
-        builder.Services.AddRaftLog(o => o.BootstrapServers = servers)
-            .AddHandler<Work, string, string>(o =>
-            {
-                (o.GroupId, o.Topics) = ("billing", ["orders"]);
-                (o.RetryBackoff, o.RetryBackoffMax) = (TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20));
-                configure?.Invoke(o);
-            })
-            .AddHealthCheck();
-        if (next is not null) builder.Services.AddSingleton(next);
-        if (log is not null) builder.Services.AddSingleton(log);
+        add(builder.Services.AddRaftLog(o => o.BootstrapServers = servers).AddHealthCheck());
         var host = builder.Build();
         try
         {
@@ -77,5 +92,11 @@ internal sealed class Application : IAsyncDisposable
     internal sealed class Work(Func<ConsumedRecord<string, string>, CancellationToken, ValueTask> work) : IRecordHandler<string, string>
     {
         public ValueTask HandleAsync(ConsumedRecord<string, string> record, CancellationToken ct) => work(record, ct);
+    }
+
+    /// <summary>The one that is exactly once.</summary>
+    internal sealed class Transform(Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work) : IExactlyOnceHandler<string, string>
+    {
+        public ValueTask HandleAsync(ConsumedRecord<string, string> record, IRecordOutput output, CancellationToken ct) => work(record, output, ct);
     }
 }

@@ -1,0 +1,150 @@
+using RaftLog.Client.Tests.Brokers;
+using RaftLog.Protocol;
+using RaftLog.Testing.Tests;
+
+namespace RaftLog.Client.Tests.Transactions;
+
+/// <summary>Consume, transform, produce. The input has the records a, b and c, and each comes in a batch of its own.</summary>
+public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) : TransactionScene(broker, isV2)
+{
+    private string Input => $"{Name}-in";
+
+    public override async ValueTask InitializeAsync()
+    {
+        await base.InitializeAsync();
+        await Client.Admin.CreateTopicAsync(new(Input) { Partitions = 1 }, ct: Ct);
+        await using var producer = Client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero });
+        foreach (var value in "abc") await producer.SendAsync(Input, "k", $"{value}", ct: Ct);
+    }
+
+    [Fact]
+    public async Task A_batch_comes_again_until_a_transaction_has_committed_its_offsets()
+    {
+        var producer = NewProducer();
+        await using var batches = NewConsumer().ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
+
+        await NextAsync(batches, "a");
+        await (await CopyAsync(producer, await NextAsync(batches, "a"))).AbortAsync(Ct);
+        await (await CopyAsync(producer, await NextAsync(batches, "a"))).CommitAsync(Ct);
+        var both = await CopyAsync(producer, await NextAsync(batches, "b"));
+        await both.SendOffsetsAsync(await NextAsync(batches, "c"), Ct);
+        await both.AbortAsync(Ct);
+        await Assert.ThrowsAsync<RaftLogException>(() => CopyAsync(producer, batches.Current));
+        await (await CopyAsync(producer, await NextAsync(batches, "b"))).AbortAsync(Ct);
+        await (await CopyAsync(producer, batches.Current)).CommitAsync(Ct);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => CopyAsync(producer, batches.Current));
+
+        await NextAsync(batches, "c");
+        Assert.Equal("a b", await ReadSettledAsync());
+    }
+
+    [Fact]
+    public async Task A_consumer_with_default_options_takes_no_offset_back_when_it_ends()
+    {
+        await using (var consumer = NewConsumer(AckMode.OnNext))
+        {
+            await (await CopyAsync(NewProducer(), await FirstAsync(consumer))).CommitAsync(Ct);
+            await Assert.ThrowsAsync<InvalidOperationException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
+        }
+
+        Assert.Equal("b", (await FirstAsync(NewConsumer()))[0].Value);
+    }
+
+    [Theory]
+    [InlineData(true, "b")]
+    [InlineData(false, "a")]
+    public async Task The_next_owner_of_a_partition_waits_for_the_transaction_of_the_last(bool commits, string next)
+    {
+        var consumer = NewConsumer();
+        var transaction = await CopyAsync(NewProducer(), await FirstAsync(consumer));
+        await consumer.DisposeAsync();
+        var asked = Door.Requests[ApiKey.OffsetFetch];
+
+        var reading = FirstAsync(NewConsumer());
+        await Waiting.UntilAsync(() => reading.IsCompleted || Door.Requests[ApiKey.OffsetFetch] > asked + 1);
+        Assert.False(reading.IsCompleted);
+        await (commits ? transaction.CommitAsync(Ct) : transaction.AbortAsync(Ct));
+
+        Assert.Equal(next, (await reading)[0].Value);
+    }
+
+    [Fact]
+    public async Task A_consumer_that_has_lost_its_partition_commits_nothing()
+    {
+        var consumer = NewConsumer();
+        var batch = await FirstAsync(consumer);
+        await consumer.DisposeAsync();
+        var transaction = await WriteAsync(NewProducer(), "x");
+
+        await Assert.ThrowsAsync<RaftLogException>(() => transaction.SendOffsetsAsync(batch, Ct));
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() => transaction.CommitAsync(Ct));
+
+        Assert.Equal((ErrorCode.UnknownMemberId, false), (failure.ErrorCode, failure.IsFatal));
+        Assert.Equal("", await ReadSettledAsync());
+    }
+
+    [Fact]
+    public async Task A_consumer_learns_from_its_group_what_a_fenced_producer_cannot()
+    {
+        var consumer = NewConsumer();
+        var transaction = await CopyAsync(NewProducer(), await FirstAsync(consumer));
+        Door.Plan(ApiKey.EndTxn, Fault.HoldAnswer);
+        var commit = transaction.CommitAsync(Ct);
+        Assert.Equal("a", await ReadSettledAsync());
+
+        await NewProducer().InitTransactionsAsync(Ct);
+        Door.CutAll();
+
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() => commit);
+        Assert.Equal((true, TransactionOutcome.Unknown), (failure.IsFatal, transaction.Outcome));
+        await (await CopyAsync(NewProducer(), await FirstAsync(consumer))).CommitAsync(Ct);
+        Assert.Equal("a b", await ReadSettledAsync());
+    }
+
+    private static async Task<ConsumedBatch<string, string>> FirstAsync(Consumer<string, string> consumer) => await consumer.ReadBatchesAsync(Ct).FirstAsync(Ct);
+
+    private static async Task<ConsumedBatch<string, string>> NextAsync(IAsyncEnumerator<ConsumedBatch<string, string>> batches, string expected)
+    {
+        await batches.MoveNextAsync();
+        Assert.Equal(expected, Assert.Single(batches.Current).Value);
+        return batches.Current;
+    }
+
+    /// <summary>The older protocol of groups goes with the older one of transactions.</summary>
+    private Consumer<string, string> NewConsumer(AckMode mode = AckMode.Transactional) => Client.CreateConsumer<string, string>(new()
+    {
+        GroupId = Name,
+        Topics = [Input],
+        AckMode = mode,
+        PartitionBytesMax = 1,
+        FetchWaitMax = TimeSpan.FromMilliseconds(20),
+        AlterGroup = group => group with { IsClassic = !IsV2 },
+    });
+
+    private async Task<Transaction<string, string>> CopyAsync(Producer<string, string> producer, ConsumedBatch<string, string> batch)
+    {
+        var transaction = await WriteAsync(producer, batch[0].Value!); // no tombstone
+        try
+        {
+            await transaction.SendOffsetsAsync(batch, Ct);
+            return transaction;
+        }
+        catch
+        {
+            await transaction.DisposeAsync();
+            throw;
+        }
+    }
+}
+
+[Collection(RaftLogBroker.Collection)]
+public class TransactionOffsetTestsV1OnRaftLog(RaftLogBroker broker) : TransactionOffsetTests(broker, isV2: false);
+
+[Collection(RaftLogBroker.Collection)]
+public class TransactionOffsetTestsV2OnRaftLog(RaftLogBroker broker) : TransactionOffsetTests(broker, isV2: true);
+
+[Collection(KafkaBroker.Collection)]
+public class TransactionOffsetTestsV1OnKafka(KafkaBroker broker) : TransactionOffsetTests(broker, isV2: false);
+
+[Collection(KafkaBroker.Collection)]
+public class TransactionOffsetTestsV2OnKafka(KafkaBroker broker) : TransactionOffsetTests(broker, isV2: true);
