@@ -15,6 +15,9 @@ public sealed class EmbeddedBrokerOptions
     /// <summary>Kafka's broker configs of consumer groups, by Kafka's names: <c>["group.min.session.timeout.ms"] = "100"</c>.</summary>
     public IDictionary<string, string> Groups { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
+    /// <summary>Kafka's broker configs of transactions, by Kafka's names: <c>["transaction.max.timeout.ms"] = "60000"</c>.</summary>
+    public IDictionary<string, string> Transactions { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
+
     /// <summary>Whether a topic is created when a client first asks for it.</summary>
     public bool AutoCreateTopics { get; set; } = true;
 

@@ -64,6 +64,7 @@ internal sealed class HostedBroker : IAsyncDisposable
             AutoCreateTopics = options.AutoCreateTopics,
             TopicDefaults = new(options.TopicDefaults, StringComparer.Ordinal),
             Groups = new(options.Groups, StringComparer.Ordinal),
+            Transactions = new(options.Transactions, StringComparer.Ordinal),
         };
         if (place is not null) Join(place, options.DataDirectory);
         Faults = new BrokerFaults(this);
@@ -159,6 +160,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         _options.TopicDefaults.TryAdd(BrokerConfigs.DefaultReplicationFactor, replicas);
         _options.Groups.TryAdd(BrokerConfigs.OffsetsTopicReplicationFactor, replicas);
         _options.Groups.TryAdd(BrokerConfigs.GroupInitialRebalanceDelayMs, "0");
+        _options.Transactions.TryAdd(BrokerConfigs.TransactionStateLogReplicationFactor, replicas);
         if (place.Nodes == 1) return;
         (_options.Cluster.Heartbeat, _options.Cluster.ElectionTimeout) = (Heartbeat, ElectionTimeout);
         _options.Cluster.Listener.Port = place.NodeId;
