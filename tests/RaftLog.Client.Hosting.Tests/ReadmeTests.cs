@@ -26,13 +26,8 @@ public sealed class ReadmeTests
     }
 
     [Fact]
-    public async Task Code_for_a_handler_works()
+    public Task Code_for_a_handler_works() => AssertBillsAsync(builder =>
     {
-        await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
-        await broker.SendAsync("orders", "one coffee");
-        string[] args = [$"--RaftLog:BootstrapServers={broker.BootstrapServers}"];
-        var builder = Host.CreateApplicationBuilder(args);
-
         builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
             .AddProducer<string, string>()
             .AddHandler<BillOrders, string, string>(o =>
@@ -42,13 +37,19 @@ public sealed class ReadmeTests
                 o.DeadLetterTopic = "orders.dlq";
             })
             .AddHealthCheck();
+    });
 
-        using var host = builder.Build();
-        await host.StartAsync(TestContext.Current.CancellationToken);
-        await broker.CreateTopicAsync("invoices", cancellationToken: TestContext.Current.CancellationToken);
-        await Waiting.UntilAsync(async () => (await broker.ReadAsync("invoices")).Contains("invoice for one coffee"));
-        await host.StopAsync(TestContext.Current.CancellationToken);
-    }
+    [Fact]
+    public Task Code_for_exactly_once_works() => AssertBillsAsync(builder =>
+    {
+        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+            .AddExactlyOnceHandler<BillOnce, string, string>(o =>
+            {
+                o.GroupId = "billing";
+                o.Topics = ["orders"];
+                o.DeadLetterTopic = "orders.dlq";
+            });
+    });
 
     [Fact]
     public void Code_for_several_clusters_works()
@@ -67,9 +68,34 @@ public sealed class ReadmeTests
     public void The_readme_shows_no_other_code() =>
         ReadmeCode.AssertRuns("clients/RaftLog.Client.Hosting/README.md", "tests/RaftLog.Client.Hosting.Tests/ReadmeTests.cs");
 
+    private static async Task AssertBillsAsync(Action<HostApplicationBuilder> add)
+    {
+        await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
+        await broker.SendAsync("orders", "one coffee");
+        string[] args = [$"--RaftLog:BootstrapServers={broker.BootstrapServers}"];
+        var builder = Host.CreateApplicationBuilder(args);
+
+        add(builder);
+
+        using var host = builder.Build();
+        await host.StartAsync(TestContext.Current.CancellationToken);
+        await broker.CreateTopicAsync("invoices", cancellationToken: TestContext.Current.CancellationToken);
+        await Waiting.UntilAsync(async () => (await broker.ReadAsync("invoices")).Contains("invoice for one coffee"));
+        await host.StopAsync(TestContext.Current.CancellationToken);
+    }
+
     public sealed class BillOrders(Producer<string, string> invoices) : IRecordHandler<string, string>
     {
         public async ValueTask HandleAsync(ConsumedRecord<string, string> record, CancellationToken ct) =>
             await invoices.SendAsync("invoices", record.Key!, $"invoice for {record.Value}", ct: ct);
+    }
+
+    public sealed class BillOnce : IExactlyOnceHandler<string, string>
+    {
+        public ValueTask HandleAsync(ConsumedRecord<string, string> record, IRecordOutput output, CancellationToken ct)
+        {
+            output.Add("invoices", record.Key, $"invoice for {record.Value}");
+            return ValueTask.CompletedTask;
+        }
     }
 }

@@ -65,6 +65,49 @@ public sealed class ClientReadmeTests
     }
 
     [Fact]
+    public async Task Code_for_transactions_works()
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        var ct = end.Token;
+        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["invoices"] = 1 } }, ct);
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+
+        await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "billing-1" });
+        await using (var transaction = await producer.BeginTransactionAsync(ct)) // leaving without a commit aborts
+        {
+            await transaction.EnqueueAsync("orders", "o-1", "one coffee", ct: ct);
+            await transaction.As<string, int>().EnqueueAsync("stock", "coffee", -1, ct: ct);
+            await transaction.CommitAsync(ct);
+        }
+
+        async Task BillAsync()
+        {
+            await producer.InitTransactionsAsync(ct); // ends what the last run left open
+            await using var consumer = client.CreateConsumer<string, string>(new() { GroupId = "billing", Topics = ["orders"], AckMode = AckMode.Transactional });
+            await foreach (var batch in consumer.ReadBatchesAsync(ct))
+            {
+                try
+                {
+                    await using var transaction = await producer.BeginTransactionAsync(ct);
+                    foreach (var order in batch)
+                        await transaction.EnqueueAsync("invoices", order.Key!, $"invoice for {order.Value}", ct: ct);
+                    await transaction.SendOffsetsAsync(batch, ct);
+                    await transaction.CommitAsync(ct);
+                }
+                catch (RaftLogException e) when (!e.IsFatal)
+                {
+                    Console.Error.WriteLine(e.Message); // what is not committed comes again
+                }
+            }
+        }
+
+        var billing = BillAsync();
+        await Waiting.UntilAsync(async () => await broker.ReadAsync("invoices") is ["invoice for one coffee"]);
+        await end.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => billing);
+    }
+
+    [Fact]
     public async Task Code_for_TLS_and_SASL_works()
     {
         const string password = "secret";

@@ -18,6 +18,11 @@ billed one coffee
 billed two teas
 not billed after 3 attempts: a unicorn. Unicorns have no price.
 END
+shows "exactly-once" dotnet "$(sample exactly-once ExactlyOnce)" "$servers" <<'END'
+The till is out of paper. What is not committed comes again.
+receipt 1: one coffee, attempt 2
+receipt 2: two teas, attempt 2
+END
 shows "confluent" dotnet "$(sample confluent WithConfluent)" <<'END'
 en: hello
 END
