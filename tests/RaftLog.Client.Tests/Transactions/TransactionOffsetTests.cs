@@ -68,12 +68,16 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
         Assert.Equal(next, (await reading)[0].Value);
     }
 
-    [Fact]
-    public async Task A_consumer_that_has_lost_its_partition_commits_nothing()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_consumer_that_has_lost_its_partition_commits_nothing(bool knowsIt)
     {
-        var consumer = NewConsumer();
+        var consumer = Client.CreateConsumer<string, string>(
+            new() { GroupId = Name, Topics = [Input], AlterGroup = static group => group with { IsClassic = true, SessionTimeout = TimeSpan.FromSeconds(1) } });
         var batch = await FirstAsync(consumer);
-        await consumer.DisposeAsync();
+        await (knowsIt ? consumer.DisposeAsync().AsTask() : consumer.AbandonAsync());
+        await Waiting.UntilAsync(async () => (await Client.Admin.DescribeGroupAsync(Name, Ct)).Members.Count == 0);
         var transaction = await WriteAsync(NewProducer(), "x");
 
         await Assert.ThrowsAsync<RaftLogException>(() => transaction.SendOffsetsAsync(batch, Ct));
