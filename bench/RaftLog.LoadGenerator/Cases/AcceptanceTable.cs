@@ -26,6 +26,9 @@ internal static class AcceptanceTable
         var open = new Workload { Driver = Driver.OpenLoop, Duration = duration, WarmUp = warmUp };
         var small = bulk with { RecordBytes = 100, BytesMax = 512 << 20 };
         var catchUp = new Workload { Driver = Driver.CatchUp, Duration = duration, WarmUp = warmUp };
+
+        // At a few hundred transactions a second, a JVM takes longer to compile their paths.
+        var transactions = new Workload { Driver = Driver.Transactions, Partitions = 5, Duration = duration, WarmUp = 4 * warmUp };
         return
         [
             new("bulk", "1 KiB, 16 partitions, fsynced / Kafka as shipped", new(RaftLog3, Fsynced(bulk)), new(Kafka3, bulk),
@@ -48,6 +51,10 @@ internal static class AcceptanceTable
                 Criterion.Rate(1, 1.5)),
             new("one-nats-always", "one in flight, fsynced / NATS JetStream that always syncs", new(RaftLog3, Fsynced(one)), new(NatsAlways3, one),
                 Criterion.Rate(1.3, 2)),
+            Transactions("txn-20", transactions with { Producers = 20 }),
+            Transactions("txn-20-v1", transactions with { Producers = 20, TransactionProtocol = 1 }),
+            Transactions("txn-1", transactions),
+            Transactions("txn-1-v1", transactions with { TransactionProtocol = 1 }),
             new("single", "1 broker, 1 KiB, 16 partitions, quorum-memory / Kafka as shipped", new(RaftLog1, InMemory(bulk)), new(Kafka1, bulk),
                 Criterion.Throughput(1, 1.2), Criterion.CpuPerGigabyte(0.7, 0.5)),
             new("catch-up", "consumer catching up from the page cache / Kafka", new(RaftLog3, catchUp), new(Kafka3, catchUp),
@@ -71,6 +78,10 @@ internal static class AcceptanceTable
 
     /// <summary>Kafka syncing after each batch.</summary>
     internal static Workload Flushing(Workload workload) => workload with { Level = "flush.messages=1", Configs = Config("flush.messages", "1") };
+
+    private static AcceptanceCase Transactions(string key, Workload workload) =>
+        new(key, $"{workload.Family}, fsynced / Kafka as shipped", new(RaftLog3, Fsynced(workload)), new(Kafka3, workload),
+            Criterion.Commits(2, 4), Criterion.P99(0.5, 0.2));
 
     private static AcceptanceCase Raft(string key, int bytes, TimeSpan duration)
     {

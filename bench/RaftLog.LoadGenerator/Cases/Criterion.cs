@@ -1,4 +1,5 @@
 using RaftLog.LoadGenerator.Measuring;
+using RaftLog.LoadGenerator.Transactions;
 
 namespace RaftLog.LoadGenerator.Cases;
 
@@ -13,6 +14,9 @@ internal sealed record Criterion(string Name, Func<Measurement, double> Value, d
     internal static Criterion Throughput(double must, double aim) => new("MB/s", static m => m.MegabytesPerSecond, must, aim, IsMoreBetter: true);
 
     internal static Criterion Rate(double must, double aim) => new("records/s", static m => m.RecordsPerSecond, must, aim, IsMoreBetter: true);
+
+    internal static Criterion Commits(double must, double aim) =>
+        new("commits/s", static m => m.RecordsPerSecond / TransactionLoad.RecordsOfTransaction, must, aim, IsMoreBetter: true);
 
     internal static Criterion CpuPerGigabyte(double must, double aim) => new("CPU s/GB", static m => m.CpuSecondsPerGigabyte, must, aim, IsMoreBetter: false);
 

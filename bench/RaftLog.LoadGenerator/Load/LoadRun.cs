@@ -3,6 +3,7 @@ using System.Globalization;
 using RaftLog.LoadGenerator.Measuring;
 using RaftLog.LoadGenerator.Prototype;
 using RaftLog.LoadGenerator.Systems;
+using RaftLog.LoadGenerator.Transactions;
 using RaftLog.LoadGenerator.Wire;
 
 namespace RaftLog.LoadGenerator.Load;
@@ -74,6 +75,7 @@ internal static class LoadRun
         Driver.OpenLoop => new OpenLoop(workload, system, topic),
         Driver.Raw => new RawProduce(workload, topic),
         Driver.OneInFlight => new RawProduce(workload with { Connections = 1, InFlight = 1, BatchBytes = 1 }, topic),
+        Driver.Transactions => new TransactionLoad(workload, topic),
         Driver.CatchUp => new CatchUp(workload, topic),
         Driver.FanOut => new FanOut(workload, topic),
         _ => new IdleLoad(),

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.LoadGenerator.Transactions;
 
 namespace RaftLog.LoadGenerator.Load;
 
@@ -16,6 +17,9 @@ internal enum Driver
 
     /// <summary>One record, over a plain socket, then the next when it is acknowledged.</summary>
     OneInFlight,
+
+    /// <summary>One transaction after the other, over plain sockets.</summary>
+    Transactions,
 
     /// <summary>Reads what has been written, again and again.</summary>
     CatchUp,
@@ -67,6 +71,12 @@ internal sealed record Workload
     /// <summary>Of <see cref="Driver.FanOut"/>.</summary>
     internal int Consumers { get; init; } = 1;
 
+    /// <summary>Of <see cref="Driver.Transactions"/>.</summary>
+    internal int Producers { get; init; } = 1;
+
+    /// <summary>Likewise: 2 as Kafka's Java client speaks it (KIP-890), 1 as librdkafka does.</summary>
+    internal int TransactionProtocol { get; init; } = 2;
+
     /// <summary>How long the measured part lasts, unless <see cref="BytesMax"/> ends it before.</summary>
     internal TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -89,6 +99,8 @@ internal sealed record Workload
                 Driver.OpenLoop => $"{size} unbatched at {RatePerSecond}/s, {partitions}, end to end",
                 Driver.Raw => $"{size}, {partitions}, raw, batches of {batch}, {Connections} connections x {InFlight}",
                 Driver.OneInFlight => $"{size}, one in flight, raw",
+                Driver.Transactions =>
+                    $"transactions of {TransactionLoad.RecordsOfTransaction} x {size}, {partitions}, {Producers} producer{(Producers == 1 ? "" : "s")}, protocol {TransactionProtocol}, raw",
                 Driver.CatchUp => $"{size}, {partitions}, catching up, raw",
                 Driver.FanOut => $"{size} at {RatePerSecond}/s in batches of {batch}, {partitions}, {Consumers} consumer{(Consumers == 1 ? "" : "s")}, raw",
                 Driver.Entries => $"{size} entries, {InFlight} outstanding",

@@ -55,6 +55,14 @@ internal sealed class KafkaConnection : IDisposable
         else _secured.Write(frame.Span);
     }
 
+    /// <summary>Sends one request.</summary>
+    internal void Send(ApiKey api, short version, IWireMessage request)
+    {
+        var frame = new ArrayBufferWriter<byte>();
+        FrameEncoder.WriteRequest(frame, api, version, 1, ClientId, request);
+        Send(frame.WrittenMemory);
+    }
+
     /// <summary>Sends several frames in one call, and forgets them.</summary>
     internal void SendAll(List<ArraySegment<byte>> frames)
     {
@@ -94,9 +102,7 @@ internal sealed class KafkaConnection : IDisposable
     internal TResponse Call<TResponse>(ApiKey api, short version, IWireMessage request)
         where TResponse : class, IWireMessage
     {
-        var frame = new ArrayBufferWriter<byte>();
-        FrameEncoder.WriteRequest(frame, api, version, 1, ClientId, request);
-        Send(frame.WrittenMemory);
+        Send(api, version, request);
         return Decode<TResponse>(Receive(), api, version);
     }
 
