@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 
 namespace RaftLog.Chaos;
@@ -8,10 +7,6 @@ namespace RaftLog.Chaos;
 /// <summary>A broker in a process of its own, started from the published or built executable, on ports that it chose itself once.</summary>
 internal sealed partial class BrokerProcess : IDisposable
 {
-    private const int SigKill = 9;
-    private const int SigTerm = 15;
-    private const int SigCont = 18;
-    private const int SigStop = 19;
     private const int LogLinesMax = 2000;
 
     /// <summary>When to give up, not what a start may take: a host that compiles itself (<see cref="PowerCutHost"/>) needs half a minute on a busy machine.</summary>
@@ -119,16 +114,16 @@ internal sealed partial class BrokerProcess : IDisposable
     internal Task ReadyWithinAsync(TimeSpan atMost) => _ready.Task.WaitAsync(atMost);
 
     /// <summary>SIGKILL: no handler runs, nothing is flushed by the process.</summary>
-    internal void Kill() => Signal(SigKill);
+    internal void Kill() => Signal(Signals.Kill);
 
     /// <summary>SIGTERM: the broker drains and ends by itself.</summary>
-    internal void Terminate() => Signal(SigTerm);
+    internal void Terminate() => Signal(Signals.Terminate);
 
     /// <summary>SIGSTOP: it neither runs nor closes its connections.</summary>
-    internal void Pause() => Signal(SigStop);
+    internal void Pause() => Signal(Signals.Stop);
 
     /// <summary>SIGCONT.</summary>
-    internal void Resume() => Signal(SigCont);
+    internal void Resume() => Signal(Signals.Continue);
 
     /// <summary>Cuts the power of a broker that runs in a <see cref="PowerCutHost"/>.</summary>
     internal void CutPower() => Signal(PowerCutHost.CutSignal);
@@ -143,15 +138,12 @@ internal sealed partial class BrokerProcess : IDisposable
         lock (_log) _logFile?.Dispose();
     }
 
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static partial int SendSignal(int process, int signal);
-
     [GeneratedRegex(@"^RaftLog is ready: kafka=\S+:(\d+) ")]
     private static partial Regex ReadyLine();
 
     private void Signal(int signal)
     {
-        if (!_process.HasExited) _ = SendSignal(_process.Id, signal);
+        if (!_process.HasExited) Signals.Send(_process.Id, signal);
     }
 
     private void Read(string? line)

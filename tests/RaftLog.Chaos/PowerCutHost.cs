@@ -11,7 +11,7 @@ namespace RaftLog.Chaos;
 /// if by kill -9. <c>RAFTLOG_CHAOS_CUT</c> chooses: <c>all</c> loses everything unsynced, a number seeds what is kept of it,
 /// and <c>lie</c> makes later syncs of segments do nothing, which the judge of a run has to notice.
 /// </summary>
-internal static partial class PowerCutHost
+internal static class PowerCutHost
 {
     internal const string Mode = "host";
     internal const string CutVariable = "RAFTLOG_CHAOS_CUT";
@@ -24,7 +24,6 @@ internal static partial class PowerCutHost
     private const int HonestSyncs = 50;
 
     internal const int CutSignal = 10;
-    private const int SigKill = 9;
 
     internal static async Task<int> RunAsync(string[] brokerArguments)
     {
@@ -44,7 +43,7 @@ internal static partial class PowerCutHost
                 Console.Error.WriteLine($"The power cut failed: {e}");
             }
 
-            _ = SendSignal(Environment.ProcessId, SigKill);
+            Signals.Send(Environment.ProcessId, Signals.Kill);
         });
         using var stop = new CancellationTokenSource();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context =>
@@ -73,7 +72,4 @@ internal static partial class PowerCutHost
         if (syncs == HonestSyncs) Console.Error.WriteLine(FirstLie);
         return true;
     }
-
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static partial int SendSignal(int process, int signal);
 }

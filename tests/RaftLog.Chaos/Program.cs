@@ -4,8 +4,9 @@ using RaftLog.Chaos.Clusters;
 using RaftLog.Chaos.Groups;
 using RaftLog.Chaos.Operations;
 using RaftLog.Chaos.Replicas;
+using RaftLog.Chaos.Transactions;
 
-const string Suites = "kill|fsync-order|startup|disk-full|bad-start|memory|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|elections|leader-kills|disposals|operations|securing";
+const string Suites = "kill|fsync-order|startup|disk-full|bad-start|memory|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
 
 // Real processes under real faults; docs/testing-chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -13,6 +14,7 @@ const string Suites = "kill|fsync-order|startup|disk-full|bad-start|memory|clust
 // BROKER is the broker's executable (`dotnet publish broker -c Release -o DIR` makes one).
 if (args is [PowerCutHost.Mode, ..]) return await PowerCutHost.RunAsync(args[1..]);
 if (args is [ConfluentMemberHost.Mode, ..]) return ConfluentMemberHost.Run(args[1..]);
+if (args is [ConfluentWorker.Mode, ..]) return ConfluentWorker.Run(args[1..]);
 if (args.Length < 2)
 {
     Console.Error.WriteLine($"usage: RaftLog.Chaos {Suites} BROKER [ARGUMENTS]");
@@ -87,6 +89,15 @@ try
             break;
         case "group-failover":
             await new GroupFailoverSuite(broker, Number(2, 1000), Number(3, 5), Number(4, 1), verdict).RunAsync();
+            break;
+        case "transactions":
+            if (TransactionFaultCounts.Named(args.Length > 2 ? args[2] : "short") is not { } transactionFaults)
+            {
+                Console.Error.WriteLine($"unknown length '{args[2]}': short|long");
+                return 2;
+            }
+
+            await new TransactionsSuite(broker, transactionFaults, Number(3, Environment.TickCount), Number(4, 1), verdict).RunAsync();
             break;
         case "elections":
             var changes = args.Length > 2 && args[2] == "long" ? 200 : 20;

@@ -45,6 +45,9 @@ internal sealed class ChaosCluster : IDisposable
     /// <summary>How many of them are seeds, the first ones; the others join. To be set before anything is started.</summary>
     internal int Seeds { get; init; }
 
+    /// <summary>Further settings that differ from broker to broker.</summary>
+    internal Func<int, IEnumerable<string>> OwnSettings { get; set; } = static _ => [];
+
     internal string Work { get; }
 
     internal PeerMesh Mesh { get; }
@@ -161,6 +164,7 @@ internal sealed class ChaosCluster : IDisposable
             $"node.dataDir={(_dataDirs.TryGetValue(broker, out var dir) ? dir.Inside : OwnDataDir(broker))}",
             string.Create(CultureInfo.InvariantCulture, $"listeners.0.port={_kafkaPorts[broker]}"),
             string.Create(CultureInfo.InvariantCulture, $"admin.port={_adminPorts[broker]}"),
+            .. OwnSettings(broker),
         ];
         if (Count == 1) return own.Concat(_settings);
         var seeds = string.Join(',', _fronts.Take(Seeds).Select((p, i) => string.Create(CultureInfo.InvariantCulture, $"{i + 1}@127.0.0.1:{p}")));

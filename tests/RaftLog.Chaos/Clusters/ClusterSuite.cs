@@ -154,7 +154,7 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
     private async Task RollAsync()
     {
         var errors = Load.ClientErrors;
-        Cluster.Command = [Environment.ProcessPath ?? throw new InvalidOperationException("No program to run."), PowerCutHost.Mode];
+        Cluster.Command = [Programs.Self, PowerCutHost.Mode];
         Cluster.PowerCut = "all";
         var codes = new List<int>();
         for (var i = 0; i < brokers; i++)

@@ -104,7 +104,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
     {
         const string What = "syncs that lie";
         cluster.Kill(Victim);
-        cluster.SetCommand(Victim, [Environment.ProcessPath ?? throw new InvalidOperationException("No program to run."), PowerCutHost.Mode]);
+        cluster.SetCommand(Victim, [Programs.Self, PowerCutHost.Mode]);
         cluster.PowerCut = PowerCutHost.Lie;
         await cluster.StartAsync(Victim);
         JudgeReturn(view, "a start on a disk that lies");

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
@@ -12,6 +13,9 @@ internal static class FreePorts
     private const int Lowest = 15_000;
     private const int Highest = 32_000;
 
+    /// <summary>A port that was handed out looks free until its broker starts.</summary>
+    private static readonly ConcurrentDictionary<int, bool> Tried = new();
+
     internal static List<int> Take(int count)
     {
         var listeners = new List<TcpListener>();
@@ -19,7 +23,9 @@ internal static class FreePorts
         {
             while (listeners.Count < count)
             {
-                var listener = new TcpListener(IPAddress.Loopback, Random.Shared.Next(Lowest, Highest));
+                var port = Random.Shared.Next(Lowest, Highest);
+                if (!Tried.TryAdd(port, true)) continue;
+                var listener = new TcpListener(IPAddress.Loopback, port);
                 try
                 {
                     listener.Start();

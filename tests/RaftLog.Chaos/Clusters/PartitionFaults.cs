@@ -8,6 +8,9 @@ internal sealed class PartitionFaults(ChaosCluster cluster, Random random)
     /// <summary>The kind that takes a leader all its peers and none of its clients.</summary>
     internal const int FromAllPeers = 0;
 
+    /// <summary>The kinds below this one cut links until <see cref="End"/>.</summary>
+    internal const int LastingCuts = 4;
+
     private const int Kinds = 6;
     private bool _isFlapping;
     private int _victim;

@@ -14,7 +14,7 @@ internal sealed class PowerControlSuite(Verdict verdict)
 
     internal async Task RunAsync()
     {
-        string[] host = [Environment.ProcessPath ?? throw new InvalidOperationException("No program to run."), PowerCutHost.Mode];
+        string[] host = [Programs.Self, PowerCutHost.Mode];
         using var cluster = new ChaosCluster(host, 1, "logging.level=warn") { PowerCut = PowerCutHost.Lie };
         await cluster.StartAllAsync();
         using var view = new ClusterView(cluster.Bootstrap);

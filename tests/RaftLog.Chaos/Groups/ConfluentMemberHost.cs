@@ -14,7 +14,7 @@ internal sealed class ConfluentMemberHost : IDisposable
     internal const string ConsumerProtocol = "consumer-protocol";
 
     /// <summary>How librdkafka's error begins after which it leaves partitions alone.</summary>
-    private const string NoOffsets = "Failed to fetch committed offset";
+    internal const string NoOffsets = "Failed to fetch committed offset";
 
     /// <summary>How often members of either protocol are heard from.</summary>
     internal const int HeartbeatMs = 500;

@@ -24,8 +24,7 @@ internal sealed class GroupClients(string bootstrap, string topic, int sessionMs
 
     internal GroupMember Confluent(GroupHistory history, string group, string strategy, string? instance = null)
     {
-        var self = Environment.ProcessPath ?? throw new InvalidOperationException("No program to run.");
-        List<string> command = [self, ConfluentMemberHost.Mode, bootstrap, group, topic, Session(sessionMs), strategy];
+        List<string> command = [Programs.Self, ConfluentMemberHost.Mode, bootstrap, group, topic, Session(sessionMs), strategy];
         if (instance is not null) command.Add(instance);
         return Start(instance is null ? "Confluent.Kafka" : $"Confluent.Kafka {instance}", history, command);
     }

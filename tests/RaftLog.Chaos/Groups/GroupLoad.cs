@@ -12,6 +12,7 @@ internal sealed class GroupLoad : IDisposable
     private readonly Task _loop;
     private volatile bool _isEnding;
     private int _failed;
+    private long _sent;
 
     internal GroupLoad(string bootstrap, string topic, int partitions, int recordsPerSecond)
     {
@@ -29,6 +30,9 @@ internal sealed class GroupLoad : IDisposable
 
     /// <summary>Records that were not taken.</summary>
     internal int Failed => Volatile.Read(ref _failed);
+
+    /// <summary>Records so far, to all partitions in turn.</summary>
+    internal long Sent => Volatile.Read(ref _sent);
 
     internal async Task EndAsync()
     {
@@ -53,6 +57,7 @@ internal sealed class GroupLoad : IDisposable
             try
             {
                 _producer.Produce(new TopicPartition(topic, (int)(sent % partitions)), new Message<Null, byte[]> { Value = value }, Report);
+                Interlocked.Increment(ref _sent);
             }
             catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
             {

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Confluent.Kafka;
 using RaftLog.Chaos.Clusters;
-using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Chaos.Groups;
 
@@ -162,16 +161,7 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
     private async Task<(ChaosGroup Group, int Broker)> PickCoordinatorAsync()
     {
         var group = _groups[_random.Next(_groups.Count)];
-        var coordinator = 0;
-        await Passing.UntilAsync(async () => (coordinator = await CoordinatorOfAsync(group.Name)) > 0, RecoveryMax);
-        return coordinator > 0 ? (group, coordinator - 1) : throw new TimeoutException($"Nobody coordinates {group.Name}.");
-    }
-
-    private async Task<int> CoordinatorOfAsync(string group)
-    {
-        var answer = await KafkaCall.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
-            Cluster.BootstrapOf(Cluster.Running[0]), new FindCoordinatorRequest { CoordinatorKeys = [group] }, 4);
-        return answer.Coordinators[0] is { ErrorCode: Protocol.ErrorCode.None } found ? found.NodeId : -1;
+        return (group, await Coordinators.OfGroupAsync(Cluster, group.Name));
     }
 
     private void AwaitConvergence(string after, long since)

@@ -7,13 +7,13 @@ namespace RaftLog.Chaos.Proxies;
 /// Stands between brokers: each is known to the others by an address of ours, and each pair has a <see cref="Link"/> for either direction. Who
 /// connects is found out from the kernel's table of sockets, so brokers need not know, and it takes no privileges.
 /// </summary>
-/// <remarks>Clients are not touched: a broker may be cut off from its peers and still be reached by them.</remarks>
+/// <remarks>Other listeners are not touched: a broker may be cut off from its peers and still be reached by clients.</remarks>
 internal sealed class PeerMesh : IDisposable
 {
     private const int BufferBytes = 64 << 10;
 
     private readonly int[] _targets;
-    private readonly Func<int, int?> _processOf;
+    private readonly Func<int, int?>? _processOf;
     private readonly Link[,] _links;
     private readonly List<TcpListener> _listeners = [];
     private readonly CancellationTokenSource _stop = new();
@@ -23,14 +23,17 @@ internal sealed class PeerMesh : IDisposable
     /// <summary>Listens for each broker on one port and hands on to another.</summary>
     /// <param name="fronts">The ports that brokers are known by.</param>
     /// <param name="targets">The ports that they listen on.</param>
-    /// <param name="processOf">The process of a broker by its place in the lists; null when it does not run.</param>
-    internal PeerMesh(IReadOnlyList<int> fronts, IReadOnlyList<int> targets, Func<int, int?> processOf)
+    /// <param name="processOf">
+    /// The process of a broker by its place in the lists, null when it does not run. Without it, all who call are the <see cref="Client"/>.
+    /// </param>
+    internal PeerMesh(IReadOnlyList<int> fronts, IReadOnlyList<int> targets, Func<int, int?>? processOf)
     {
         (_targets, _processOf) = ([.. targets], processOf);
-        _links = new Link[fronts.Count, fronts.Count];
+        var places = fronts.Count + 1;
+        _links = new Link[places, places];
+        for (var i = 0; i < _links.Length; i++) _links[i / places, i % places] = new Link();
         for (var i = 0; i < fronts.Count; i++)
         {
-            for (var j = 0; j < fronts.Count; j++) _links[i, j] = new Link();
             var listener = new TcpListener(IPAddress.Loopback, fronts[i]);
             listener.Start();
             _listeners.Add(listener);
@@ -40,6 +43,9 @@ internal sealed class PeerMesh : IDisposable
 
     /// <summary>Connections from callers that are none of the other brokers, or that were gone before we looked.</summary>
     internal int Strangers => Volatile.Read(ref _strangers);
+
+    /// <summary>The place behind the brokers', in a mesh that stands between them and one client.</summary>
+    internal int Client => _targets.Length;
 
     internal Link this[int from, int to] => _links[from, to];
 
@@ -142,6 +148,7 @@ internal sealed class PeerMesh : IDisposable
 
     private int CallerOf(Socket near, int called)
     {
+        if (_processOf is null) return Client;
         var port = ((IPEndPoint)near.RemoteEndPoint!).Port; // it was accepted, so it has one
         var inodes = SocketOwners.SocketsAt(port);
         for (var i = 0; i < _targets.Length; i++)

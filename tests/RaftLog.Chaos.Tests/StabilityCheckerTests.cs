@@ -1,0 +1,48 @@
+using RaftLog.Chaos.Transactions;
+using static RaftLog.Chaos.Transactions.TransactionAnomaly;
+
+namespace RaftLog.Chaos.Tests;
+
+/// <summary>Times are seconds. The timeout is 10, the grace 1, and brokers are out from 100 to 120.</summary>
+public sealed class StabilityCheckerTests
+{
+    private static readonly StabilityChecker Checker = new(Seconds(10), Seconds(1), [(Seconds(100), Seconds(120))]);
+
+    [Theory]
+    [InlineData(0, 11)]
+    [InlineData(88, 99)]
+    [InlineData(95, 121)]
+    [InlineData(115, 126)]
+    public void An_offset_has_to_be_stable_after_its_timeout_or_after_the_outage_that_this_falls_in(int seen, int due)
+    {
+        Assert.Empty(Found(At(seen, 5, 6), At(due, 5, 9), At(200, 9, 9)));
+        Assert.Equal([UnstableTooLong], Found(At(seen, 5, 6), At(due + 1, 5, 9), At(200, 9, 9)));
+    }
+
+    [Fact]
+    public void A_partition_may_always_have_an_open_transaction() => Assert.Empty(Found(At(0, 0, 5), At(8, 5, 9), At(16, 9, 12), At(24, 12, 12)));
+
+    [Fact]
+    public void A_last_stable_offset_that_only_creeps_is_too_late() =>
+        Assert.Equal([UnstableTooLong], Found(At(0, 0, 5), At(8, 1, 9), At(16, 2, 12), At(24, 12, 12)));
+
+    [Fact]
+    public void A_position_that_was_stable_in_between_waits_anew() => Assert.Empty(Found(At(0, 5, 6), At(8, 5, 5), At(16, 5, 6), At(24, 5, 5)));
+
+    [Fact]
+    public void A_slow_answer_proves_nothing() => Assert.Empty(Found(At(0, 5, 6), At(1, 5, 6) with { ToldAt = Seconds(30) }, At(31, 6, 6)));
+
+    [Fact]
+    public void What_is_unstable_at_the_last_look_stands_still_whatever_others_do() =>
+        Assert.Equal([StandsStill], Found(At(0, 5, 6), At(1, 9, 9) with { Subject = "other" }));
+
+    [Fact]
+    public void The_longest_wait_leaves_outages_out() =>
+        Assert.Equal(Seconds(7), Checker.Longest([At(0, 5, 6), At(7, 5, 6), At(95, 6, 7), At(119, 6, 7)]));
+
+    private static TimeSpan Seconds(int seconds) => TimeSpan.FromSeconds(seconds);
+
+    private static StableSample At(int second, long stable, long end) => new("partition", Seconds(second), Seconds(second), stable, end);
+
+    private static IEnumerable<TransactionAnomaly> Found(params StableSample[] samples) => Checker.Check(samples).Select(static f => f.Anomaly);
+}

@@ -1,0 +1,18 @@
+using System.Runtime.InteropServices;
+
+namespace RaftLog.Chaos;
+
+/// <summary>Signals to processes, by Linux's numbers.</summary>
+internal static partial class Signals
+{
+    internal const int Kill = 9;
+    internal const int Terminate = 15;
+    internal const int Continue = 18;
+    internal const int Stop = 19;
+
+    /// <summary>A process that has just ended is no error.</summary>
+    internal static void Send(int process, int signal) => _ = SendSignal(process, signal);
+
+    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
+    private static partial int SendSignal(int process, int signal);
+}

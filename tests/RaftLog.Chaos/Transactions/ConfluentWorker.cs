@@ -1,0 +1,156 @@
+using Confluent.Kafka;
+using RaftLog.Chaos.Groups;
+
+namespace RaftLog.Chaos.Transactions;
+
+/// <summary>This program as a <see cref="Worker"/> with Confluent.Kafka, which speaks the first version of the transaction protocol.</summary>
+internal sealed class ConfluentWorker : IDisposable
+{
+    internal const string Mode = "worker";
+    private const int BatchMax = 2000;
+    private const int AbortEvery = 5;
+    private static readonly TimeSpan PollMax = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan CallMax = TimeSpan.FromSeconds(10);
+
+    private readonly List<TopicPartitionOffset> _batch = [];
+    private readonly IProducer<string, string> _producer;
+    private readonly IConsumer<Ignore, Ignore> _consumer;
+    private readonly string _group;
+    private IConsumerGroupMetadata? _generation;
+    private long _stuckAtMs = long.MaxValue;
+
+    private ConfluentWorker(string bootstrap, string group, string name)
+    {
+        _group = group;
+        var writing = new ProducerConfig(Impatient(bootstrap)) { TransactionalId = name, TransactionTimeoutMs = Pipeline.TimeoutMs };
+        var reading = new ConsumerConfig(Impatient(bootstrap))
+        {
+            GroupId = group,
+            GroupInstanceId = name,
+            PartitionAssignmentStrategy = PartitionAssignmentStrategy.Range,
+            SessionTimeoutMs = Pipeline.TimeoutMs,
+            HeartbeatIntervalMs = 200,
+            IsolationLevel = IsolationLevel.ReadCommitted,
+            EnableAutoCommit = false,
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            FetchErrorBackoffMs = 50,
+        };
+        _producer = new ProducerBuilder<string, string>(writing).Build();
+        _consumer = new ConsumerBuilder<Ignore, Ignore>(reading)
+            .SetPartitionsAssignedHandler((consumer, _) => { _generation = consumer.ConsumerGroupMetadata; })
+            .SetPartitionsRevokedHandler((_, _) => _batch.Clear())
+            .SetPartitionsLostHandler((_, _) => _batch.Clear())
+            .SetErrorHandler(static (_, error) =>
+            {
+                if (error.IsFatal || error.Reason.StartsWith(ConfluentMemberHost.NoOffsets, StringComparison.Ordinal)) throw new KafkaException(error);
+            })
+            .Build();
+    }
+
+    /// <summary>After a lost connection, a call of librdkafka may overrun its timeout for good. Such clients are left behind, and their successors fence them.</summary>
+    private bool IsStuck => Environment.TickCount64 > Volatile.Read(ref _stuckAtMs);
+
+    /// <summary>A client that is back soon after its brokers are.</summary>
+    internal static ClientConfig Impatient(string bootstrap) =>
+        new() { BootstrapServers = bootstrap, ReconnectBackoffMs = 50, ReconnectBackoffMaxMs = 300, RetryBackoffMs = 50, RetryBackoffMaxMs = 200 };
+
+    internal static int Run(string[] arguments)
+    {
+        if (arguments is not [var bootstrap, var group, var name, var life]) return 2;
+        new Thread(static () =>
+        {
+            Console.In.ReadToEnd();
+            Signals.Send(Environment.ProcessId, Signals.Kill);
+        }).Start();
+        for (var start = 0; ; start++)
+        {
+            var (worker, prefix) = (new ConfluentWorker(bootstrap, group, name), $"{name}.{life}.{start}");
+            var work = new Thread(() => worker.WorkUntilFailure(prefix));
+            work.Start();
+            Passing.Until(() => !work.IsAlive || worker.IsStuck, TimeSpan.MaxValue);
+            if (work.IsAlive) Console.WriteLine("R Stuck");
+        }
+    }
+
+    public void Dispose()
+    {
+        _producer.Dispose();
+        _consumer.Dispose();
+    }
+
+    private void WorkUntilFailure(string prefix)
+    {
+        try
+        {
+            Work(prefix);
+        }
+        catch (KafkaException e)
+        {
+            Console.WriteLine($"R {e.Error.Code} {e.Message}");
+            Dispose();
+        }
+    }
+
+    private void Allow(TimeSpan time) => Volatile.Write(ref _stuckAtMs, Environment.TickCount64 + (long)time.TotalMilliseconds);
+
+    private void Work(string prefix)
+    {
+        Allow(2 * CallMax);
+        _producer.InitTransactions(CallMax);
+        _consumer.Subscribe(Pipeline.Input);
+        for (var number = 1; ; number++)
+        {
+            Allow(TimeSpan.FromMilliseconds(2 * Pipeline.TimeoutMs));
+
+            // Also with a full batch: a member learns only here that its partitions are gone.
+            while (_consumer.Consume(_batch.Count == 0 ? PollMax : TimeSpan.Zero) is { } record)
+            {
+                _batch.Add(record.TopicPartitionOffset);
+                if (_batch.Count >= BatchMax) break;
+            }
+
+            if (_batch.Count > 0) Transact($"{prefix}.{number}", commits: number % AbortEvery != 0);
+        }
+    }
+
+    /// <summary>After an abort the batch stays, for the next transaction.</summary>
+    private void Transact(string transaction, bool commits)
+    {
+        _producer.BeginTransaction();
+        Console.WriteLine($"B {transaction} {_batch.Count * Pipeline.Outputs.Count}");
+        try
+        {
+            Write(transaction);
+            Console.WriteLine($"W {transaction}");
+            Passing.Rest(TimeSpan.FromMilliseconds(Pipeline.HoldMs));
+            if (commits)
+            {
+                Console.WriteLine($"C {transaction}");
+                _producer.CommitTransaction(CallMax);
+                Console.WriteLine($"K {transaction}");
+                _batch.Clear();
+                return;
+            }
+        }
+        catch (KafkaTxnRequiresAbortException e)
+        {
+            Console.Error.WriteLine(e.Message);
+        }
+
+        _producer.AbortTransaction(CallMax);
+        Console.WriteLine($"A {transaction}");
+    }
+
+    private void Write(string transaction)
+    {
+        foreach (var input in _batch)
+        {
+            var result = new Message<string, string> { Key = $"{_group} {input.Partition.Value} {input.Offset.Value}", Value = transaction };
+            foreach (var topic in Pipeline.Outputs) _producer.Produce(new TopicPartition(topic, (int)(input.Offset.Value % Pipeline.Partitions)), result);
+        }
+
+        _producer.Flush(CallMax);
+        var positions = _batch.GroupBy(static input => input.TopicPartition).Select(static read => new TopicPartitionOffset(read.Key, read.Last().Offset + 1));
+        _producer.SendOffsetsToTransaction(positions, _generation, CallMax);
+    }
+}

@@ -1,0 +1,146 @@
+using System.Diagnostics;
+using RaftLog.Chaos.Clusters;
+using RaftLog.Protocol.Messages;
+
+namespace RaftLog.Chaos.Transactions;
+
+/// <summary>Brings faults upon workers and brokers, each while a transaction is under way, and notes when brokers were out.</summary>
+internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, Workforce workforce, StabilityObserver observer, Random random, Stopwatch clock)
+{
+    /// <summary>A fault comes this close to the moment at which a worker ends a transaction: before the commit, during it, or early in the next.</summary>
+    private const int SpreadMs = 20;
+
+    private static readonly Harm[] Harms = Enum.GetValues<Harm>();
+
+    private readonly List<(TimeSpan From, TimeSpan To)> _outages = [];
+    private int _count;
+
+    internal IReadOnlyList<(TimeSpan From, TimeSpan To)> Outages => _outages;
+
+    /// <param name="counts">Of the faults.</param>
+    /// <param name="awaitProgress">Returns when what is written to the input from now on comes out.</param>
+    internal async Task RunAsync(TransactionFaultCounts counts, Action awaitProgress)
+    {
+        var shift = random.Next(Harms.Length * workforce.Workers.Count);
+        var joined = Enumerable.Range(0, counts.OfBrokers).ToArray();
+        random.Shuffle(joined);
+        Func<Task>[] steps =
+        [
+            .. Enumerable.Range(shift, counts.Absences).Select(n => (Func<Task>)(() => KeepAwayAsync(WorkerOf(n), HarmOf(n), awaitProgress))),
+            .. joined.Select((n, kind) => (Func<Task>)(() => HarmBrokerAsync(kind, WorkerOf(n), n < counts.OfWorkers ? HarmOf(n) : null))),
+        ];
+        random.Shuffle(steps);
+        foreach (var step in steps.Concat(Enumerable.Range(0, 1 + counts.PowerCuts).Select(n => (Func<Task>)(() => EndAllAsync(n)))))
+        {
+            await step();
+            awaitProgress();
+        }
+    }
+
+    private static Harm HarmOf(int number) => Harms[number % Harms.Length];
+
+    private Worker WorkerOf(int number) => workforce.Workers[number % workforce.Workers.Count];
+
+    private Task KeepAwayAsync(Worker worker, Harm harm, Action awaitProgress)
+    {
+        worker.AwaitOpenTransaction(TransactionsSuite.RecoveryMax);
+        var end = workforce.Inflict(harm, worker, random);
+        Say($"{harm} {worker.Name}, until the others go on without it");
+        awaitProgress();
+        end();
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Nine kinds: each harm to each of the brokers that a worker's transaction depends on.</summary>
+    private async Task HarmBrokerAsync(int kind, Worker worker, Harm? ofWorker)
+    {
+        var partition = random.Next(Pipeline.Partitions);
+        var (broker, role) = (kind / Harms.Length % 3) switch
+        {
+            0 => (await Coordinators.OfTransactionsAsync(cluster, worker.Name), $"coordinates the transactions of {worker.Name}"),
+            1 => (await Coordinators.OfGroupAsync(cluster, worker.Group), $"coordinates the group {worker.Group}"),
+            _ => (LeaderOf(partition), $"leads {Pipeline.Plain}-{partition}"),
+        };
+        var from = AwaitMoment(worker);
+        var endOfWorker = ofWorker is { } harm ? workforce.Inflict(harm, worker, random) : null;
+        var endOfBroker = Inflict(HarmOf(kind), broker);
+        Say($"{HarmOf(kind)} broker {broker + 1}, which {role}");
+        if (ofWorker is not null) Say($"{ofWorker} {worker.Name}");
+
+        // A successor fences its predecessor while the brokers are still at their elections.
+        if (ofWorker == Harm.Kill) endOfWorker?.Invoke();
+        Passing.Rest(TimeSpan.FromMilliseconds(random.Next(1300, 1800)));
+        if (ofWorker != Harm.Kill) endOfWorker?.Invoke();
+        await endOfBroker();
+        await AwaitWholeAsync(from);
+    }
+
+    private int LeaderOf(int partition)
+    {
+        var node = 0;
+        return Passing.Until(() => (node = view.Leaders(Pipeline.Plain)?[partition] ?? 0) > 0, TransactionsSuite.RecoveryMax)
+            ? node - 1
+            : throw new TimeoutException($"Nobody leads {Pipeline.Plain}-{partition}.");
+    }
+
+    private Func<Task> Inflict(Harm harm, int broker)
+    {
+        switch (harm)
+        {
+            case Harm.Kill:
+                cluster.Kill(broker);
+                return () => cluster.StartAsync(broker);
+            case Harm.Freeze:
+                cluster.ProcessOf(broker).Pause();
+                return () => Task.Run(cluster.ProcessOf(broker).Resume);
+            default:
+                var network = new PartitionFaults(cluster, random);
+                network.Begin(random.Next(PartitionFaults.LastingCuts), broker, out _);
+                return () => Task.Run(network.End);
+        }
+    }
+
+    /// <summary>The first time by kill -9, after which they come back on disks that can lose power: all that was not synced, or some of it.</summary>
+    private async Task EndAllAsync(int number)
+    {
+        var from = AwaitMoment(WorkerOf(number));
+        if (number == 0) cluster.Kill(cluster.Running);
+        else cluster.CutPower(cluster.Running);
+        Say(number == 0 ? "Kill all brokers" : "All brokers lose power");
+        cluster.Command = [Programs.Self, PowerCutHost.Mode];
+        cluster.PowerCut = number % 2 == 0 ? "all" : $"{random.Next()}";
+        await cluster.StartAllAsync();
+        await AwaitWholeAsync(from);
+    }
+
+    private TimeSpan AwaitMoment(Worker worker)
+    {
+        worker.AwaitOpenTransaction(TransactionsSuite.RecoveryMax);
+        Passing.Rest(TimeSpan.FromMilliseconds(Pipeline.HoldMs + random.Next(-SpreadMs, SpreadMs)));
+        return clock.Elapsed;
+    }
+
+    private async Task AwaitWholeAsync(TimeSpan outFrom)
+    {
+        // Metadata alone will not do: brokers that have just started name leaders who are not elected yet.
+        var back = clock.Elapsed;
+        if (!await Passing.UntilAsync(async () => observer.HasSeenAll(back) && await AreAllCoordinatedAsync(), TransactionsSuite.RecoveryMax))
+            throw new TimeoutException("Not all leaders and coordinators answer again.");
+        foreach (var topic in TransactionsSuite.Topics)
+        {
+            if (!view.WaitUntilWhole(topic, cluster.Count, TransactionsSuite.RecoveryMax))
+                throw new TimeoutException($"Not all replicas of {topic} are in sync: {view.Describe(topic)}");
+        }
+
+        _outages.Add((outFrom, clock.Elapsed));
+    }
+
+    private async Task<bool> AreAllCoordinatedAsync()
+    {
+        var answers = await Task.WhenAll(cluster.Running.Select(broker =>
+            KafkaCall.AskAsync<ListTransactionsRequest, ListTransactionsResponse>(cluster.BootstrapOf(broker), new ListTransactionsRequest(), 0)));
+        return answers.Sum(static answer => answer.TransactionStates.Count) == workforce.Workers.Count;
+    }
+
+    private void Say(string fault) => Console.WriteLine($"  {++_count,3} {clock.Elapsed:mm\\:ss\\.f} {fault}");
+}
