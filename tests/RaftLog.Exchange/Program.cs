@@ -1,35 +1,39 @@
 using RaftLog.Client;
 using RaftLog.Exchange;
 using RaftLog.Exchange.Clients;
+using RaftLog.Exchange.Transactions;
 using RaftLog.Records;
+
+if (args is ["transactions", var broker, var folder]) return await TransactionChecks.RunAsync(broker, folder);
+if (args is [ConfluentFollower.Mode, var followed, var name]) return ConfluentFollower.Run(followed, name);
+if (args is [WordCounter.Mode, var counted, var state]) return await WordCounter.RunAsync(counted, state);
 
 // What RaftLog.Client writes, other people's clients read byte by byte, and the other way round.
 if (args.Length != 2)
 {
-    Console.Error.WriteLine("usage: RaftLog.Exchange BOOTSTRAP SCRIPTS, where SCRIPTS is the folder tests/interop");
+    Console.Error.WriteLine("usage: RaftLog.Exchange [transactions] BOOTSTRAP SCRIPTS, where SCRIPTS is the folder tests/interop");
     return 2;
 }
 
 var (bootstrap, scripts) = (args[0], args[1]);
-var (passed, failed, skipped) = (0, 0, 0);
+var checks = new Checks();
 await using var client = new RaftLogClient(Login.Managed(bootstrap));
 var ours = new ManagedClient(client);
 CompressionCodec[] all = Enum.GetValues<CompressionCodec>();
-var hasKafkaJs = Directory.Exists(Path.Combine(scripts, "kafkajs", "node_modules", "kafkajs"));
+var lacksPython = await Tool.SucceedsAsync("/usr/bin/python3", "-c", "import kafka, snappy, lz4, zstandard") ? null : "Python or one of its modules is not installed";
 ExchangeClient[] others =
 [
     new ConfluentClient(bootstrap),
     new KcatClient(bootstrap),
-    new JavaClient(bootstrap, Environment.GetEnvironmentVariable("RAFTLOG_KAFKA")),
-    new ScriptClient("kafka-python", await LacksAsync("import kafka, snappy, lz4, zstandard"), bootstrap, all, "/usr/bin/python3", Path.Combine(scripts, "exchange.py")),
-    new ScriptClient("kafkajs", hasKafkaJs ? null : "not installed (npm install in tests/interop/kafkajs)", bootstrap, all[..2], "node", Path.Combine(scripts, "kafkajs", "exchange.js")),
+    new JavaClient(bootstrap),
+    new ScriptClient("kafka-python", lacksPython, bootstrap, all, "/usr/bin/python3", Path.Combine(scripts, "exchange.py")),
+    new ScriptClient("kafkajs", Tool.LacksKafkaJs(scripts), bootstrap, all[..2], "node", Path.Combine(scripts, "kafkajs", "exchange.js")),
 ];
 foreach (var other in others)
 {
     if (other.Lacks is { } why)
     {
-        skipped++;
-        Console.WriteLine($"skip {other.Name} and RaftLog.Client: {why}");
+        checks.Skip($"{other.Name} and RaftLog.Client", why);
         continue;
     }
 
@@ -40,13 +44,10 @@ foreach (var other in others)
     }
 }
 
-Console.WriteLine($"{passed} passed, {failed} failed, {skipped} skipped");
-return failed == 0 ? 0 : 1;
+return checks.Close();
 
-async Task ExchangeAsync(ExchangeClient writer, ExchangeClient reader, CompressionCodec codec, IReadOnlyList<ExchangedRecord> records)
-{
-    var what = $"{reader.Name} reads what {writer.Name} writes, {codec}";
-    try
+Task ExchangeAsync(ExchangeClient writer, ExchangeClient reader, CompressionCodec codec, IReadOnlyList<ExchangedRecord> records) =>
+    checks.RunAsync($"{reader.Name} reads what {writer.Name} writes, {codec}", async () =>
     {
         var topic = $"exchange-{Guid.NewGuid():N}";
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 });
@@ -58,29 +59,6 @@ async Task ExchangeAsync(ExchangeClient writer, ExchangeClient reader, Compressi
         {
             if (found != expected) throw new InvalidOperationException($"{found} instead of {expected}");
         }
-
-        passed++;
-        Console.WriteLine($"ok   {what}");
-    }
-    catch (Exception e)
-    {
-        // The seam: each pair is a check of its own.
-        failed++;
-        Console.WriteLine($"FAIL {what}: {e.Message}");
-    }
-}
+    });
 
 static List<ExchangedRecord> WithoutTime(IEnumerable<ExchangedRecord> records) => [.. records.Select(static r => r with { Timestamp = null })];
-
-static async Task<string?> LacksAsync(string imports)
-{
-    try
-    {
-        await Tool.RunAsync("/usr/bin/python3", ["-c", imports]);
-        return null;
-    }
-    catch (Exception e) when (e is InvalidOperationException or System.ComponentModel.Win32Exception)
-    {
-        return "Python or one of its modules is not installed";
-    }
-}

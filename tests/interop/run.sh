@@ -30,6 +30,7 @@ suites() {
   dotnet run -c Release --project "$here/../RaftLog.Exchange" -- "127.0.0.1:$port" "$here"
   bash "$here/refusals.sh" "127.0.0.1:$port" "${RAFTLOG_KAFKA:-}"
   bash "$here/kafka_tools.sh" "127.0.0.1:$port" "${RAFTLOG_KAFKA:-}"
+  bash "$here/transactions.sh" "$broker"
   bash "$here/logins.sh" "$broker" "${RAFTLOG_KAFKA:-}"
   bash "$here/tokens.sh" "$broker" "${RAFTLOG_KAFKA:-}"
   bash "$here/permissions.sh" "$broker" "${RAFTLOG_KAFKA:-}"
@@ -37,4 +38,4 @@ suites() {
 
 suites 2>&1 | tee "$work/suites"
 kill -0 "$pid" 2>/dev/null || printf 'FAIL the broker died: %s\n0 passed, 1 failed, 0 skipped\n' "$(tail -1 "$work/err")" | tee -a "$work/suites"
-add_up 9 "$work/suites"
+add_up 11 "$work/suites"

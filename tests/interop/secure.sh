@@ -80,6 +80,7 @@ allow_what_the_suites_need() {
       --operation Alter --operation AlterConfigs || return 1
     allow "$user" --group "$user-" --resource-pattern-type prefixed --operation Read --operation Delete || return 1
   done
+  allow kafkajs --transactional-id kafkajs- --resource-pattern-type prefixed --operation Write || return 1
   allow exchange --topic exchange- --resource-pattern-type prefixed --operation Read --operation Write --operation Create || return 1
   allow exchange --group exchange- --resource-pattern-type prefixed --operation Read || return 1
   allow tools --cluster --operation Describe --operation DescribeConfigs --operation AlterConfigs || return 1

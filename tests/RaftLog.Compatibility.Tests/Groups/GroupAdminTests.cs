@@ -83,17 +83,6 @@ public sealed class GroupAdminTests(QuickGroupsBroker quick) : IClassFixture<Qui
         Assert.Matches("raftlog_groups{state=\"Stable\"} [1-9]", text);
     }
 
-    [Fact]
-    public void A_transactional_producer_fails_for_good_and_says_why()
-    {
-        using var producer = Client.Producer(Bootstrap, static c => c.TransactionalId = "tx");
-
-        var refused = Assert.Throws<KafkaException>(() => producer.InitTransactions(Client.WaitMax));
-
-        Assert.Equal(ErrorCode.TransactionalIdAuthorizationFailed, refused.Error.Code);
-        Assert.True(refused.Error.IsFatal);
-    }
-
     private static Task<List<AlterConsumerGroupOffsetsResult>> AlterAsync(IAdminClient admin, long offset) => admin.AlterConsumerGroupOffsetsAsync(
         [new ConsumerGroupTopicPartitionOffsets("altered-group", [new TopicPartitionOffset("altered", 0, offset)])]);
 }

@@ -5,15 +5,13 @@ using RaftLog.Records;
 namespace RaftLog.Exchange.Clients;
 
 /// <summary>Kafka's own client, by its console tools.</summary>
-/// <param name="bootstrap">The broker.</param>
-/// <param name="kafka">A folder with Kafka's jars in libs/; null or empty for none.</param>
-internal sealed class JavaClient(string bootstrap, string? kafka) : ExchangeClient
+internal sealed class JavaClient(string bootstrap) : ExchangeClient
 {
     private const string Nothing = "<null>";
 
     internal override string Name => "Java's console tools";
 
-    internal override string? Lacks => string.IsNullOrEmpty(kafka) || Tool.Find("java") is null ? "needs Java, and Apache Kafka's folder in RAFTLOG_KAFKA" : null;
+    internal override string? Lacks => KafkaTools.Lacks;
 
     internal override IReadOnlyList<ExchangedRecord> Records => Samples.Text;
 
@@ -30,7 +28,7 @@ internal sealed class JavaClient(string bootstrap, string? kafka) : ExchangeClie
     internal override async Task<IReadOnlyList<ExchangedRecord>> ReadAsync(string topic, int count)
     {
         var output = await RunAsync(
-            "ConsoleConsumer",
+            "consumer.ConsoleConsumer",
             "",
             [
                 "--topic", topic, "--partition", "0", "--offset", "earliest", "--max-messages", $"{count}",
@@ -45,14 +43,7 @@ internal sealed class JavaClient(string bootstrap, string? kafka) : ExchangeClie
         })];
     }
 
-    private Task<byte[]> RunAsync(string tool, string input, string[] arguments) => Tool.RunAsync(
-        "java",
-        [
-            "-Xmx128m", "-XX:TieredStopAtLevel=1", "-Dfile.encoding=UTF-8", "-Dstdout.encoding=UTF-8", "-cp", Path.Combine(kafka!, "libs", "*"), // asked for before
-            tool == "ConsoleProducer" ? "org.apache.kafka.tools.ConsoleProducer" : "org.apache.kafka.tools.consumer.ConsoleConsumer",
-            "--bootstrap-server", bootstrap, .. Login.ToolArguments, .. arguments,
-        ],
-        input);
+    private Task<byte[]> RunAsync(string tool, string input, string[] arguments) => Tool.RunAsync("java", KafkaTools.Arguments(tool, bootstrap, arguments), input);
 
     private static List<RecordHeader> HeadersIn(string text) => text == "NO_HEADERS"
         ? []

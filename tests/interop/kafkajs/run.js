@@ -122,19 +122,20 @@ async function consumesInAGroup(kafka, admin) {
   await producer.disconnect()
 }
 
-async function transactionsAreRefused(kafka) {
-  const producer = kafka.producer({ transactionalId: `kafkajs-tx-${run}`, maxInFlightRequests: 1, idempotent: true, retry: { retries: 1, initialRetryTime: 50 } })
+async function commitsAndAborts(kafka, admin) {
+  const topic = `kafkajs-transactions-${run}`
+  await admin.createTopics({ topics: [{ topic, numPartitions: 1 }] })
+  const producer = kafka.producer({ transactionalId: topic, maxInFlightRequests: 1, idempotent: true })
   await producer.connect()
-  try {
-    await producer.transaction()
-  } catch (error) {
-    // kafkajs asks for the transaction's coordinator first, and says of every refusal that there is none.
-    expect(error.name === 'KafkaJSGroupCoordinatorNotFound', `a refusal, got ${error}`)
-    return
-  } finally {
-    await producer.disconnect()
+  for (const [offset, end] of [['1', 'abort'], ['2', 'commit'], ['3', 'abort']]) {
+    const transaction = await producer.transaction()
+    await transaction.send({ topic, messages: [{ value: end }] })
+    await transaction.sendOffsets({ consumerGroupId: topic, topics: [{ topic, partitions: [{ partition: 0, offset }] }] })
+    await transaction[end]()
   }
-  throw new Error('a transaction was begun')
+  await producer.disconnect()
+  const [{ partitions: [{ offset }] }] = await admin.fetchOffsets({ groupId: topic, topics: [topic] })
+  expect(offset === '2', `the offset of the committed transaction, got ${offset}`)
 }
 
 async function main() {
@@ -146,7 +147,7 @@ async function main() {
   await check('produces idempotently to an auto-created topic', () => producesIdempotently(kafka, admin))
   await check('creates, describes, alters, extends and deletes a topic', () => administers(admin))
   await check('two members share a group, commit, leave', () => consumesInAGroup(kafka, admin))
-  await check('a transaction is refused', () => transactionsAreRefused(kafka))
+  await check('commits and aborts transactions with records and offsets', () => commitsAndAborts(kafka, admin))
   await admin.disconnect()
   console.log(`${passed} passed, ${failed} failed, 0 skipped`)
   process.exit(failed ? 1 : 0)

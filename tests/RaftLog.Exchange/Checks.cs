@@ -1,0 +1,38 @@
+namespace RaftLog.Exchange;
+
+/// <summary>Counts checks and says what failed; closes with the line that CI adds up.</summary>
+internal sealed class Checks
+{
+    private int _passed;
+    private int _failed;
+    private int _skipped;
+
+    /// <summary>Passes unless it throws.</summary>
+    internal async Task RunAsync(string claim, Func<Task> check)
+    {
+        try
+        {
+            await check();
+            _passed++;
+            Console.WriteLine($"ok   {claim}");
+        }
+        catch (Exception e)
+        {
+            // The seam: each check stands alone.
+            _failed++;
+            Console.WriteLine($"FAIL {claim}: {e.Message}");
+        }
+    }
+
+    internal void Skip(string claim, string why)
+    {
+        _skipped++;
+        Console.WriteLine($"skip {claim}: {why}");
+    }
+
+    internal int Close()
+    {
+        Console.WriteLine($"{_passed} passed, {_failed} failed, {_skipped} skipped");
+        return _failed == 0 ? 0 : 1;
+    }
+}
