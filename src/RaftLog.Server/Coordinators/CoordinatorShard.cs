@@ -357,7 +357,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             return;
         }
 
-        var loader = new ShardLoader(this, _partition, _services.Blocking, machine, status.LogStartOffset, status.HighWatermark);
+        var loader = new ShardLoader(this, _partition, _services.Blocking, machine, status);
         Volatile.Write(ref _loader, loader);
         _loadingSinceMs = _services.Now.UptimeMs;
         State = ShardState.Loading;

@@ -24,11 +24,13 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
     private readonly IBlockingThreads _threads;
     private readonly Offset _end;
     private readonly Offset _horizon;
+    private readonly MissingMarkers _missing;
     private Offset _next;
 
-    internal ShardLoader(CoordinatorShard shard, Partition partition, IBlockingThreads threads, HostedMachine machine, Offset from, Offset end)
+    internal ShardLoader(CoordinatorShard shard, Partition partition, IBlockingThreads threads, HostedMachine machine, in PartitionStatus status)
     {
-        (_shard, _partition, _threads, Machine, _next, _end) = (shard, partition, threads, machine, from, end);
+        (_shard, _partition, _threads, Machine, _next, _end) = (shard, partition, threads, machine, status.LogStartOffset, status.HighWatermark);
+        _missing = new MissingMarkers(status.LastStableOffset);
         _horizon = partition.CompactionHorizon;
     }
 
@@ -55,6 +57,7 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
             HasFailed = !TryReadPiece() || _partition.CompactionHorizon != _horizon;
             if (HasFailed || _next >= _end)
             {
+                foreach (var abort in _missing.Aborts) Machine.LoadMarker(abort);
                 _shard.Post(this);
                 return;
             }
@@ -88,6 +91,7 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
     private void Take(ReadOnlySpan<byte> batch)
     {
         var header = new RecordBatchHeader(batch);
+        _missing.Note(header);
         if (header.IsControl)
         {
             if (ControlBatch.TryRead(batch, out var marker)) Machine.LoadMarker(marker);
