@@ -50,7 +50,7 @@ internal sealed class TopicNews(ILogger logger, ConfigLookup configs)
         if (!before.TryGetTopic(topic.Id, out var old) || !AwaitsCompaction(before, old)) TellOfCompaction(after, topic);
     }
 
-    /// <summary>Some broker could not read a compacted log. Until it can, coordinators keep their topics small themselves (docs/groups.md).</summary>
+    /// <summary>Some broker could not read a compacted log. Of internal topics their coordinators tell.</summary>
     private bool AwaitsCompaction(MetadataImage image, TopicImage topic) =>
         image.FormatLevel < ClusterFeatures.CompactionLevel && !topic.IsInternal && configs.TopicSettings(image, topic).CleanupPolicy.HasFlag(CleanupPolicy.Compact);
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.ConsumerGroups;
 
-/// <summary>What the group coordinator writes to the log. Event ids 4206-4299.</summary>
+/// <summary>What the group coordinator writes to the log. Event ids 4206-4210.</summary>
 /// <remarks>Generations are <c>long</c>: an <c>int</c> names something, and each generation would be a line that has not been written before.</remarks>
 internal static partial class Log
 {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using RaftLog.Coordination;
+using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -28,6 +29,7 @@ internal class Coordinator : IDisposable
     private readonly ConcurrentDictionary<RaftGroupId, CoordinatorShard> _shards = new();
     private readonly ITimer _sweeps;
     private int _isSweeping;
+    private bool _hasToldOfGrowth;
     private bool _isStopped;
 
     internal Coordinator(CoordinatorServices services, CoordinatorKind kind)
@@ -142,6 +144,7 @@ internal class Coordinator : IDisposable
         {
             var image = _services.Cluster.Image;
             if (image.TryGetTopic(_kind.Topic, out var topic)) AttachAll(topic);
+            if (topic is not null) TellOfGrowth(image);
             Sweeping(image);
             foreach (var shard in _shards.Values) shard.Sweep();
         }
@@ -149,6 +152,15 @@ internal class Coordinator : IDisposable
         {
             Volatile.Write(ref _isSweeping, 0);
         }
+    }
+
+    private void TellOfGrowth(MetadataImage image)
+    {
+        if (_hasToldOfGrowth || image.FormatLevel >= ClusterFeatures.CompactionLevel) return;
+        var behind = image.Brokers.Values.Where(broker => broker.Id != _services.Cluster.SelfId && broker.FormatLevelMax < ClusterFeatures.CompactionLevel);
+        var brokers = string.Join(", ", behind.Select(static broker => broker.Id));
+        _hasToldOfGrowth = brokers.Length > 0;
+        if (_hasToldOfGrowth) Log.NotCompacted(_services.Logger, _kind.Topic, ClusterFeatures.CompactionLevel, brokers);
     }
 
     private void AttachAll(TopicImage topic)

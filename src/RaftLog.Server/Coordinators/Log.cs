@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Coordinators;
 
-/// <summary>What coordinators of either kind write to the log. Event ids 4200-4205.</summary>
+/// <summary>What coordinators of either kind write to the log. Event ids 4200-4205 and 4211.</summary>
 internal static partial class Log
 {
     [LoggerMessage(EventId = 4200, Message = "This broker coordinates the {Subject} of {Partition}: {Contents}, read from {Records} records in {Milliseconds} ms")]
@@ -17,6 +17,9 @@ internal static partial class Log
 
     [LoggerMessage(4203, LogLevel.Error, "A request about the {Subject} of {Partition} could not be decided. They are loaded again, and clients go on. This is a defect of RaftLog: please report it")]
     internal static partial void ShardBroke(ILogger logger, string subject, TopicPartition partition, Exception exception);
+
+    [LoggerMessage(4211, LogLevel.Warning, "{Topic} is not compacted, and grows, until every broker can run format level {FormatLevel}. Upgrade or unregister these brokers: {Brokers}")]
+    internal static partial void NotCompacted(ILogger logger, string topic, int formatLevel, string brokers);
 
     [LoggerMessage(4205, LogLevel.Warning, "Clients cannot use {Subject} yet, because the topic {Topic} cannot be created: {Reason}. They keep asking, and each time it is tried again")]
     internal static partial void TopicNotCreated(ILogger logger, string subject, string topic, string reason);
