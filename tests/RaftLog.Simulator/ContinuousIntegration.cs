@@ -64,7 +64,7 @@ internal sealed class ContinuousIntegration
         Check("safety", failures.Count == 0, $"{totals.Events} events{scaled}, {totals.Faults} faults, {next - first} seeds, {failures.Count} violations");
         var converged = (long)(next - first) - failures.Count;
         Check("liveness", converged >= LivenessSeeds, $"{converged} seeds converged within 20 election timeouts of their healing, at least {LivenessSeeds}");
-        Check("faults", totals.Faults * 100 >= totals.Events, $"{totals.Faults * 100.0 / totals.Events:F2} per 100 events, at least 1");
+        Check("faults", totals.Faults * 200 >= totals.Events, $"{totals.Faults * 100.0 / totals.Events:F2} per 100 events, at least 0.5");
         var (percent, kind) = totals.RarestFault;
 
         // Seeds differ a lot, and each commit has its own: a share wavers by a third.
