@@ -8,13 +8,13 @@ namespace RaftLog.Client.Hosting.ExactlyOnce;
 /// </summary>
 internal sealed class Backlog
 {
-    /// <summary>More than this could outlast a transaction's time, again and again.</summary>
     private const long RoundBytesMax = 4 << 20;
     private const long BytesMax = 4 * RoundBytesMax;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<OwnedPartition, SortedDictionary<long, HandledRecord>> _partitions = [];
     private long _bytes;
+    private long _roundBytes = RoundBytesMax;
 
     internal bool IsFull => Volatile.Read(ref _bytes) >= BytesMax;
 
@@ -46,9 +46,15 @@ internal sealed class Backlog
 
             if (due.Length == 0) return null;
             var round = new Round([], []);
-            foreach (var partition in due) round.Offsets.Add((partition, Take(partition, RoundBytesMax / due.Length, round.Records)));
+            foreach (var partition in due) round.Offsets.Add((partition, Take(partition, _roundBytes / due.Length, round.Records)));
             return round;
         }
+    }
+
+    /// <summary>A round has failed. It may have been too large for a transaction's time, as under a quota, so the next ones are smaller.</summary>
+    internal void Shrink()
+    {
+        lock (_gate) _roundBytes = Math.Max(_roundBytes / 2, 1);
     }
 
     /// <summary>A round is committed.</summary>
@@ -56,6 +62,7 @@ internal sealed class Backlog
     {
         lock (_gate)
         {
+            _roundBytes = Math.Min(_roundBytes * 2, RoundBytesMax);
             foreach (var record in round.Records) Remove(record);
             foreach (var (partition, offset) in round.Offsets) partition.Committed = offset;
         }

@@ -33,6 +33,8 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
 
     internal required TimeSpan PauseMax { get; init; }
 
+    internal bool IsFull => _backlog.IsFull;
+
     /// <summary>True while handlers have to wait. Not when nothing is due: the record that all output waits for has to be worked on.</summary>
     internal bool IsBehind => _backlog.IsFull && flow.Owned.Values.Any(Backlog.IsDue);
 
@@ -78,6 +80,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
             {
                 // The seam: nobody else would try again.
                 if (ct.IsCancellationRequested) break;
+                _backlog.Shrink();
                 if (++_failures >= FailuresMax) status.CannotCommit(e.Message);
                 HandlerLog.CommitsAgain(log, e, status.Handler);
                 _progress.Set();

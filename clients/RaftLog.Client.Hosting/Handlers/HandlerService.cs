@@ -175,6 +175,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
         };
         var committer = new OutputCommitter(client, consumer.Flow, producer, status, log) { DeadLetters = deadLetters, PauseMax = options.RetryBackoffMax };
         consumer.OnFinished = committer.Wake;
+        consumer.IsCrowded = () => committer.IsFull;
         return committer;
     }
 

@@ -14,7 +14,7 @@ public enum AckMode
 
     /// <summary>
     /// A batch is done when a transaction that has its offsets is committed: see <see cref="Transaction{TKey,TValue}.SendOffsetsAsync"/>. It comes again if
-    /// the transaction is aborted, or if the program asks for the next batch without having sent them. The consumer itself commits nothing, and is read with
+    /// the transaction is aborted, or if the program asks for the next batch without having sent them. The consumer itself commits only where it began, and is read with
     /// <see cref="Consumer{TKey,TValue}.ReadBatchesAsync"/> only.
     /// </summary>
     Transactional,

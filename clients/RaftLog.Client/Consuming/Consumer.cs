@@ -42,6 +42,9 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     /// <summary>Tells such a host that another record of <see cref="RunAsync"/> is done.</summary>
     internal Action? OnFinished { get; set; }
 
+    /// <summary>True while such a host has no room for what it makes of records behind one that is not done.</summary>
+    internal Func<bool>? IsCrowded { get; set; }
+
     /// <summary>
     /// Reads record by record, and joins the group first if need be. Ends only by <paramref name="ct"/> or an exception. A later call goes on at the first
     /// record that is not proven; two at once are an error.
@@ -245,7 +248,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
             var keys = decoders[passage.Partition.Id.Topic].KeyHashes!; // asked for
             for (var i = 0; i < records.Count && batch.IsWanted; i++)
             {
-                if (passage.Partition.IsPaused || !passage.TryBegin(records[i].Offset, _flow.Wake))
+                if (passage.Partition.IsPaused || !passage.TryBegin(records[i].Offset, _flow.Wake, alone: IsCrowded?.Invoke() == true))
                 {
                     passage.Rewind(records[i].Offset);
                     break;

@@ -154,15 +154,14 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     internal Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, CancellationToken ct) =>
         _offsets.CommitAsync(partitions, _client.Options.CallTimeout, ct);
 
-    /// <summary>Leaves the offsets to transactions. Completes when no commit of the consumer's own is under way, which could come after theirs.</summary>
-    /// <exception cref="InvalidOperationException">The program acknowledges records itself.</exception>
-    internal Task TurnTransactionalAsync(CancellationToken ct)
-    {
-        if (_settings.AckMode == AckMode.Explicit)
-            throw new InvalidOperationException("With AckMode.Explicit the program says which records are done. Set the consumer's AckMode to Transactional.");
-        _offsets.IsTransactional = true;
-        return _ending.HasBegun ? Task.CompletedTask : CommitAsync([], ct);
-    }
+    /// <summary>Leaves the offsets to transactions; false when the program acknowledges records itself.</summary>
+    internal bool TryTurnTransactional() => _offsets.IsTransactional = _settings.AckMode != AckMode.Explicit;
+
+    /// <summary>
+    /// Stores where partitions without an offset were begun, or their next owner would look for the end anew. Afterwards no commit of the consumer's own is
+    /// under way, which could come after a transaction's.
+    /// </summary>
+    internal Task CommitStartsAsync(CancellationToken ct) => _ending.HasBegun ? Task.CompletedTask : CommitAsync([.. _owned.Values], ct);
 
     internal async Task SeekAsync(IReadOnlyCollection<OwnedPartition> partitions, string topic, Position position, CancellationToken ct)
     {
@@ -349,6 +348,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         OwnedPartition[] unannounced = [.. _owned.Values.Where(static p => !p.IsAnnounced)];
         if (unannounced.Length == 0) return;
         await CallBackAsync(_settings.OnAssigned, unannounced, ct).ConfigureAwait(false);
+        if (_offsets.IsTransactional) await CommitStartsAsync(ct).ConfigureAwait(false);
         foreach (var partition in unannounced) partition.IsAnnounced = true;
         ConsumerLog.Assigned(_log, _settings.Group.GroupId, NamesOf(unannounced));
     }

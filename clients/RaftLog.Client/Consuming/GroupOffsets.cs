@@ -21,7 +21,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
 
     internal Coordinator Coordinator => coordinator;
 
-    /// <summary>True when transactions commit the offsets. Nothing is committed here then: it could take one of theirs back.</summary>
+    /// <summary>True when transactions commit the offsets. Only a partition's first is committed here then: a later one could take one of theirs back.</summary>
     internal bool IsTransactional
     {
         get => _isTransactional;
@@ -60,9 +60,9 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         {
             while (true)
             {
-                var due = partitions.Where(static p => !p.IsGone).Select(static p => (Partition: p, Offset: p.Passage.Proven))
+                var due = partitions.Where(p => !p.IsGone && (!_isTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Passage.Proven))
                     .Where(static p => p.Offset != p.Partition.Committed).ToList();
-                if (due.Count == 0 || _isTransactional) return;
+                if (due.Count == 0) return;
                 var stamp = membership.Stamp;
                 var problem = stamp is null ? new Problem(ErrorCode.UnknownMemberId) : await TryCommitAsync(due, stamp, patience, ct).ConfigureAwait(false);
                 if (problem is null) return;

@@ -43,11 +43,12 @@ internal sealed class OffsetTracker
     /// <summary>As <see cref="Begin"/>, unless there are <see cref="UnfinishedMax"/> already.</summary>
     /// <param name="offset">The record's.</param>
     /// <param name="whenRoom">Called once when there is room again, if there is none now.</param>
-    internal bool TryBegin(long offset, Action whenRoom)
+    /// <param name="alone">True to fail while there is any.</param>
+    internal bool TryBegin(long offset, Action whenRoom, bool alone = false)
     {
         lock (_gate)
         {
-            if (_count < UnfinishedMax) Add(offset);
+            if (_count < (alone ? 1 : UnfinishedMax)) Add(offset);
             else _whenRoom = whenRoom;
             return _whenRoom is null;
         }

@@ -65,7 +65,8 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>As <see cref="Begin"/>, unless too many records were handed out since the first that is not done.</summary>
     /// <param name="offset">The record's.</param>
     /// <param name="whenRoom">Called when it is worth another try.</param>
-    internal bool TryBegin(long offset, Action whenRoom) => _tracker.TryBegin(offset, whenRoom);
+    /// <param name="alone">True when one is too many.</param>
+    internal bool TryBegin(long offset, Action whenRoom, bool alone = false) => _tracker.TryBegin(offset, whenRoom, alone);
 
     /// <summary>A record that was handed out is done, maybe before earlier ones.</summary>
     internal void Finish(long offset)

@@ -8,7 +8,8 @@ namespace RaftLog.Client;
 /// <see cref="Producer{TKey,TValue}.BeginTransactionAsync"/>.
 /// </summary>
 /// <remarks>
-/// Once a record or an offset has failed, the transaction cannot be committed, whether or not the program has looked. Dispose it and begin another.
+/// Once a record or an offset has failed, the transaction cannot be committed, whether or not the program has looked. Dispose it and begin another. Only a
+/// call that ends before its record is serialized, as when the serializer throws, leaves the transaction as it was.
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
@@ -49,7 +50,8 @@ public sealed class Transaction<TKey, TValue> : IAsyncDisposable
 
     /// <summary>
     /// Has a batch be done, for its consumer's group, exactly if this transaction is committed. Otherwise it comes again. From the first call on, the
-    /// consumer goes by <see cref="AckMode.Transactional"/>.
+    /// consumer goes by <see cref="AckMode.Transactional"/>. A program that reads on after an exception has to set that mode itself: until the first call,
+    /// asking for the next batch proves the last.
     /// </summary>
     /// <param name="batch">The last one that a consumer of the same cluster gave.</param>
     /// <param name="ct">Ends the wait. The transaction cannot be committed then.</param>

@@ -106,17 +106,19 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     /// <summary>Adds the offset behind a batch, and has its consumer hear of the outcome.</summary>
     internal async Task SendOffsetsAsync(BatchOrigin batch, CancellationToken ct)
     {
+        // Also if the transaction has failed already: its batch has to come again.
+        var hasTurned = batch.Flow.TryTurnTransactional();
         Enter(Requests);
         await RequestAsync(async () =>
         {
-            var lastCommit = batch.Flow.TurnTransactionalAsync(ct);
+            if (!hasTurned) throw new InvalidOperationException("With AckMode.Explicit the program says which records are done. Set the consumer's AckMode to Transactional.");
             lock (_gate)
             {
                 batch.Claims.Claim(this, batch);
                 _claims.Add(batch.Claims);
             }
 
-            await lastCommit.ConfigureAwait(false);
+            await batch.Flow.CommitStartsAsync(ct).ConfigureAwait(false);
             await CommitOffsetsAsync(batch.Flow.Offsets, [(batch.Claims.Partition, batch.End)], ct).ConfigureAwait(false);
         }).ConfigureAwait(false);
     }

@@ -50,6 +50,33 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
         Assert.Equal("b", (await FirstAsync(NewConsumer()))[0].Value);
     }
 
+    [Fact]
+    public async Task A_consumer_that_starts_at_the_end_stores_where_that_was()
+    {
+        var consumer = Client.CreateConsumer<string, string>(
+            new() { GroupId = Name, Topics = [Input], AckMode = AckMode.Transactional, StartAt = Position.End, CommitInterval = TimeSpan.FromHours(1) });
+        var reading = FirstAsync(consumer);
+
+        await Waiting.UntilAsync(async () => (await Client.Admin.ListGroupOffsetsAsync(Name, Ct)).Values.Contains(3));
+        await Client.CreateProducer<string, string>().SendAsync(Input, "k", "d", ct: Ct);
+
+        Assert.Equal("d", (await reading)[0].Value);
+    }
+
+    [Fact]
+    public async Task With_default_options_the_batch_of_a_first_transaction_that_has_failed_comes_again()
+    {
+        await using var batches = NewConsumer(AckMode.OnNext).ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
+        var batch = await NextAsync(batches, "a");
+        await using (var transaction = await NewProducer().BeginTransactionAsync(Ct))
+        {
+            await Assert.ThrowsAsync<RaftLogException>(async () => await transaction.SendAsync(Name, "k", new string('z', RecordBytesMax), ct: Ct));
+            await Assert.ThrowsAsync<RaftLogException>(() => transaction.SendOffsetsAsync(batch, Ct));
+        }
+
+        await NextAsync(batches, "a");
+    }
+
     [Theory]
     [InlineData(true, "b")]
     [InlineData(false, "a")]
