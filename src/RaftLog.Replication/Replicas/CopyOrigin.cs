@@ -63,10 +63,17 @@ internal sealed class CopyOrigin
         foreach (ref readonly var entry in entries)
         {
             if (entry.BaseOffset >= end) break;
-            if (entry.LastIndex > _log.LastIndex || (entry.LastIndex >= _log.FirstIndex && _log.TermAt(entry.LastIndex) != entry.Term)) return true;
+            if (entry.LastIndex > _log.LastIndex || (entry.LastIndex >= _log.FirstIndex && _log.TermAt(entry.LastIndex) != entry.Term)) return LacksFrom(entry) < end;
         }
 
         return false;
+    }
+
+    /// <summary>The first offset that is missing of an entry whose end is. Of a gap, the log may hold the beginning.</summary>
+    private Offset LacksFrom(in LogEntry entry)
+    {
+        var first = LogIndex.Max(entry.Index, _log.FirstIndex - 1);
+        return first <= _log.LastIndex && _log.TermAt(first) == entry.Term ? _log.Epochs.EndOf(entry.Term, _log.EndOffset).EndOffset : entry.BaseOffset;
     }
 
     private void Save(Note note)

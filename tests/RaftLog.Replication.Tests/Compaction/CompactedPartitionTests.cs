@@ -95,6 +95,25 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
+    public void A_replica_that_returns_into_a_gap_which_begins_before_the_mark_keeps_its_log()
+    {
+        Open(Compacted);
+        Write("a= b=1");
+        AllComeToHold("1:b=1");
+        Write("b=2");
+        _cluster[3].Kill();
+        Write("b=3");
+        Write("b=4");
+        AllComeToHold("4:b=4");
+
+        _cluster[3].Start();
+
+        AllComeToHold("4:b=4");
+        Assert.Null(_cluster[3].Partition().Replica.Store.Rewriter.ReadOrigin());
+        Assert.Empty(_cluster[3].Disk.ListDirectories("quarantine"));
+    }
+
+    [Fact]
     public void A_tombstone_waits_for_a_replica_whose_cleaner_is_paused()
     {
         Open(Compacted);
