@@ -346,6 +346,7 @@ internal sealed class LogRecovery(
             content = SegmentScan.LoadWhole(files, pool, options, segment, file, end, EpochTable.Empty);
         }
 
+        if (segment.IsRewritten) segment.Landmarks = SizeEstimate.LandmarksOf(content.Index);
         segment.TakeTimes(content);
     }
 

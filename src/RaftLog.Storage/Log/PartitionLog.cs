@@ -226,7 +226,7 @@ public sealed partial class PartitionLog : IFlushable
 
     /// <summary>
     /// The last index such that the entries from <paramref name="from"/> to it take about <paramref name="bytesMax"/> bytes; at least
-    /// <paramref name="from"/>, at most <paramref name="last"/>. Exact for what is in memory, by the average of its segment else (pump).
+    /// <paramref name="from"/>, at most <paramref name="last"/>. Exact for what is in memory, an estimate else (pump).
     /// </summary>
     public LogIndex LimitBytes(LogIndex from, LogIndex last, long bytesMax)
     {

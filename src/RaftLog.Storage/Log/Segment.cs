@@ -46,6 +46,9 @@ internal sealed class Segment
     /// <summary>The sparse index while the segment is written; null when it has to be looked up in the file.</summary>
     public SparseIndex? Index { get; set; }
 
+    /// <summary>Of a rewritten segment, some rows of its index that stay in memory: with gaps, its average says little about any part of it.</summary>
+    public SparseRow[] Landmarks { get; set; } = [];
+
     /// <summary>The seed of the first entry's chain; known once the file exists.</summary>
     public uint ChainSeed { get; set; }
 

@@ -96,6 +96,7 @@ internal sealed class SegmentDraft : IDisposable
         File.SyncData();
         Segment.LogicalBytes = Segment.WrittenBytes = Content.Bytes;
         Segment.Index = Content.Index;
+        Segment.Landmarks = SizeEstimate.LandmarksOf(Content.Index);
         Segment.TakeTimes(Content);
     }
 

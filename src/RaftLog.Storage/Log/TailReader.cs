@@ -72,7 +72,7 @@ internal static class TailReader
     {
         var tail = state.Tail;
         var at = tail.FindIndex(from);
-        if (at < 0 || at == tail.Count) return LimitByAverage(state, from, last, bytesMax);
+        if (at < 0 || at == tail.Count) return SizeEstimate.Limit(state, from, last, bytesMax);
         var end = from;
         for (var room = bytesMax; at < tail.Count; at++)
         {
@@ -86,13 +86,4 @@ internal static class TailReader
     }
 
     private static bool HasRecords(in LogEntry entry) => entry.Kind == EntryKind.Data && !BatchFields.IsEmpty(entry.PayloadSpan);
-
-    private static LogIndex LimitByAverage(LogState state, LogIndex from, LogIndex last, long bytesMax)
-    {
-        var segments = state.Segments;
-        var at = LogState.FindSegment(segments, from);
-        var end = at + 1 < segments.Length ? segments[at + 1].FirstIndex : state.LastIndex + 1;
-        var average = Math.Max(EntryHeader.Length, segments[at].LogicalBytes / Math.Max(1, end - segments[at].FirstIndex));
-        return LogIndex.Min(last, from + Math.Max(0, (bytesMax / average) - 1));
-    }
 }

@@ -12,6 +12,26 @@ public class RewriteTests
 {
     private readonly SimulatedDisk _disk = new(1);
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_limit_in_bytes_passes_over_gaps_and_holds_for_the_batches_behind_them(bool areInNextSegment)
+    {
+        var disk = new SimulatedDisk(1);
+        var log = new LogHarness(disk, tailBytes: 1);
+        for (var i = 0; i < 2000; i++) log.AppendData(1);
+        if (areInNextSegment) log.Roll();
+        for (var i = 0; i < 40; i++) log.AppendData(1, valueBytes: 100_000);
+        if (!areInNextSegment) log.Roll();
+        log.Flush();
+
+        log.Rewrite(static index => index > 2000);
+
+        Assert.Equal(2010, log.Log.LimitBytes(new LogIndex(1), log.Log.LastIndex, 1 << 20).Value);
+        log.Log.Close();
+        Assert.Equal(2010, Reopened(disk).Log.LimitBytes(new LogIndex(1), new LogIndex(2040), 1 << 20).Value);
+    }
+
     [Fact]
     public void Dropped_entries_become_one_gap_for_each_term_and_all_else_stays_as_it_was()
     {

@@ -1,0 +1,46 @@
+using RaftLog.Primitives;
+
+namespace RaftLog.Storage.Log;
+
+/// <summary>How many entries on disk make so many bytes, without reading any. Between two places that are known, all indexes count alike.</summary>
+internal static class SizeEstimate
+{
+    private const int LandmarkIntervalBytes = 256 << 10;
+
+    /// <summary>The rows to keep as <see cref="Segment.Landmarks"/>.</summary>
+    public static SparseRow[] LandmarksOf(SparseIndex index) => [.. index.Rows.DistinctBy(static row => row.Position / LandmarkIntervalBytes)];
+
+    /// <summary>See <see cref="PartitionLog.LimitBytes"/>. With the log's gate held.</summary>
+    public static LogIndex Limit(LogState state, LogIndex from, LogIndex last, long bytesMax)
+    {
+        var (next, room) = (from, (double)bytesMax);
+        while (next <= last)
+        {
+            var (end, bytesPerIndex) = StretchAt(state, next);
+            var count = (long)Math.Clamp(room / bytesPerIndex, 0, end - next);
+            next += count;
+            room -= count * bytesPerIndex;
+            if (next < end || count == 0) break;
+        }
+
+        return LogIndex.Min(last, LogIndex.Max(from, next - 1));
+    }
+
+    /// <summary>The first known place behind an index, and the average since the one before.</summary>
+    private static (LogIndex End, double BytesPerIndex) StretchAt(LogState state, LogIndex index)
+    {
+        var at = LogState.FindSegment(state.Segments, index);
+        var segment = state.Segments[at];
+        var (start, startPosition) = (segment.FirstIndex, 0L);
+        var (end, endPosition) = (at + 1 < state.Segments.Length ? state.Segments[at + 1].FirstIndex : state.LastIndex + 1, segment.LogicalBytes);
+        if (!segment.IsRewritten) return (end, Math.Max(EntryHeader.Length, endPosition / Math.Max(1, end - start)));
+        foreach (var row in segment.Landmarks)
+        {
+            if (row.Index >= end) break;
+            if (row.Index <= index) (start, startPosition) = (row.Index, row.Position);
+            else (end, endPosition) = (row.Index, row.Position);
+        }
+
+        return (end, (double)Math.Max(1, endPosition - startPosition) / Math.Max(1, end - start));
+    }
+}
