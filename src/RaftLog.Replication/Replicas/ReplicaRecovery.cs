@@ -159,7 +159,10 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
 
     /// <summary>What the logs of a broker share.</summary>
     internal static LogServices ServicesOf(ReplicationEnvironment environment) =>
-        new(environment.Flusher, environment.Payloads, environment.TailBudget, environment.Checkpoint, environment.Directory.Folders);
+        new(environment.Flusher, environment.Payloads, environment.TailBudget, environment.Checkpoint, environment.Directory.Folders)
+        {
+            FreeDiskBytesMin = environment.Options.FreeDiskBytesMin,
+        };
 
     /// <summary>
     /// What the log is known to have had durably. One that is being filled is not held to what the start of the process read: it may have been

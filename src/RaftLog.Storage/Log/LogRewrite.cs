@@ -9,11 +9,15 @@ namespace RaftLog.Storage.Log;
 /// </summary>
 public sealed class LogRewrite : IDisposable
 {
+    /// <summary>A draft asks for room in such pieces. It gets the first in any case, so that a disk which is nearly full can still be relieved.</summary>
+    private const int GrantBytes = 8 << 20;
+
     private readonly LogRewriter _log;
     private readonly LogIndex _end;
     private readonly EntryFilter _filter;
     private readonly long _mergeSpanMs;
     private SegmentMerge? _merge;
+    private long _grantedBytes;
     private RewriteStatus _status;
 
     internal LogRewrite(LogRewriter log, LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs)
@@ -85,6 +89,7 @@ public sealed class LogRewrite : IDisposable
         {
             if (_log.FindClosed(DoneEnd) is not var (first, second) || first.FirstIndex >= _end) return RewriteStatus.Overtaken;
             if (_log.OwesSwap) return RewriteStatus.NoRoom;
+            _grantedBytes = GrantBytes;
             _merge = _log.NewMerge();
             _merge.Open(first, second);
         }
@@ -93,6 +98,7 @@ public sealed class LogRewrite : IDisposable
         var readBefore = BytesRead;
         do
         {
+            if (!MayGrow(_merge.Draft)) return RewriteStatus.NoRoom;
             if (TakeEntry(_merge)) continue;
             if (_merge.Next.FirstIndex >= _end || !_merge.HasRoomForNext(_mergeSpanMs)) return Finish(_merge);
             if (_log.FindClosed(_merge.Next.FirstIndex) is not var (source, next) || source != _merge.Next) return RewriteStatus.Overtaken;
@@ -101,6 +107,13 @@ public sealed class LogRewrite : IDisposable
         while (BytesRead - readBefore < bytesMax);
 
         return RewriteStatus.More;
+    }
+
+    private bool MayGrow(SegmentDraft draft)
+    {
+        if (draft.Content.Bytes < _grantedBytes) return true;
+        _grantedBytes = draft.Content.Bytes + GrantBytes;
+        return _log.HasRoomFor(GrantBytes);
     }
 
     private bool TakeEntry(SegmentMerge merge)

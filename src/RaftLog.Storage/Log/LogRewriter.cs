@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using RaftLog.Primitives;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
@@ -17,13 +18,13 @@ public sealed class LogRewriter
     private readonly LogReader _reader;
     private readonly LogWriter _writer;
     private readonly Lock _flushGate;
-    private readonly PayloadPool _pool;
+    private readonly LogServices _services;
     private LogRewrite? _pass;
     private long _resetsAtBegin;
     private bool _isOver;
 
-    internal LogRewriter(PartitionLog log, LogState state, SegmentFiles files, LogReader reader, LogWriter writer, Lock flushGate, PayloadPool pool) =>
-        (_log, _state, _files, _reader, _writer, _flushGate, _pool) = (log, state, files, reader, writer, flushGate, pool);
+    internal LogRewriter(PartitionLog log, LogState state, SegmentFiles files, LogReader reader, LogWriter writer, Lock flushGate, LogServices services) =>
+        (_log, _state, _files, _reader, _writer, _flushGate, _services) = (log, state, files, reader, writer, flushGate, services);
 
     /// <summary>Held during a step, so that nothing touches the folder once the log is closed: it may be another log's by then.</summary>
     internal Lock StepGate { get; } = new();
@@ -94,7 +95,14 @@ public sealed class LogRewriter
         }
     }
 
-    internal SegmentMerge NewMerge() => new(_files, _log.Group, _log.Options, _pool);
+    internal SegmentMerge NewMerge() => new(_files, _log.Group, _log.Options, _services.Pool);
+
+    /// <summary>True when the broker would still take produces with so many bytes more on its disk.</summary>
+    internal bool HasRoomFor(long bytes)
+    {
+        var space = _files.Disk.GetSpace();
+        return space.Free - bytes >= new DiskSpaceMonitor(_services.FreeDiskBytesMin).ResumeFrom(space.Total);
+    }
 
     /// <summary>The segment that holds an index, or else the first, and the one behind it; null unless it is closed, and the log as the pass knows it.</summary>
     internal (Segment Source, Segment Next)? FindClosed(LogIndex index)

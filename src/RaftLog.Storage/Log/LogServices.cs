@@ -11,4 +11,8 @@ namespace RaftLog.Storage.Log;
 /// null.</param>
 /// <param name="Folders">Makes the folders of all logs of the node; null for a log that has a disk to itself.</param>
 public sealed record LogServices(
-    IFlushScheduler Scheduler, PayloadPool Pool, TailCacheBudget TailBudget, RecoveryCheckpoint? Checkpoint = null, FolderNames? Folders = null);
+    IFlushScheduler Scheduler, PayloadPool Pool, TailCacheBudget TailBudget, RecoveryCheckpoint? Checkpoint = null, FolderNames? Folders = null)
+{
+    /// <summary>The disk's reserve, as <see cref="DiskSpaceMonitor"/> takes it. A rewrite gives up before it gets there.</summary>
+    public long FreeDiskBytesMin { get; init; }
+}

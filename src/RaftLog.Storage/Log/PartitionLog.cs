@@ -46,7 +46,7 @@ public sealed partial class PartitionLog : IFlushable
         _backgroundSync = new BackgroundSync(_writer, _flushGate);
         _tailOwner = new TailCacheBudget.Owner(this);
         _stateFiles = new StateFiles(files, group);
-        Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _flushGate, services.Pool);
+        Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _flushGate, services);
         if (found.Damage is not null) _state.Synced = checkpoint; // nothing else may say that the log has lost its end
         if (found.Damage is not null || found.Content is not { } content) return;
         store.Restore(found.Segments, content, found.Active!); // recovered with the content

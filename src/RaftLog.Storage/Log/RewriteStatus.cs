@@ -12,6 +12,6 @@ public enum RewriteStatus : byte
     /// <summary>The segments at hand were trimmed, or the log was reset or has ended.</summary>
     Overtaken,
 
-    /// <summary>The disk has no room for another segment, or the process no file descriptor.</summary>
+    /// <summary>The disk has no room for another segment beside its reserve, or the process no file descriptor.</summary>
     NoRoom,
 }

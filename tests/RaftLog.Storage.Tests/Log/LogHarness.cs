@@ -20,12 +20,12 @@ internal sealed class LogHarness : ILogObserver
     private readonly ManualFlushScheduler _flusher = new();
 
     public LogHarness(IDisk disk, LogOptions? options = null, LogCheckpoint? checkpoint = null, long tailBytes = 1 << 20, RaftGroupId? group = null,
-        DamageTolerance tolerance = DamageTolerance.None, IFlushScheduler? scheduler = null)
+        DamageTolerance tolerance = DamageTolerance.None, IFlushScheduler? scheduler = null, long freeDiskBytesMin = 0)
     {
         Pool = new PayloadPool(poisonOnReturn: true);
         Budget = new TailCacheBudget(tailBytes);
-        Recovered = PartitionLog.Open(
-            disk, Directory, group ?? Group, options ?? SmallSegments, checkpoint, new LogServices(scheduler ?? _flusher, Pool, Budget), tolerance: tolerance);
+        var services = new LogServices(scheduler ?? _flusher, Pool, Budget) { FreeDiskBytesMin = freeDiskBytesMin };
+        Recovered = PartitionLog.Open(disk, Directory, group ?? Group, options ?? SmallSegments, checkpoint, services, tolerance: tolerance);
         Log.Attach(this);
     }
 

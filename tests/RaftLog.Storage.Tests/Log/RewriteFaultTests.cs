@@ -142,6 +142,25 @@ public class RewriteFaultTests
         AssertNoDraft(disk);
     }
 
+    [Theory]
+    [InlineData(17, 16, RewriteStatus.NoRoom)]
+    [InlineData(28, 16, RewriteStatus.Done)]
+    [InlineData(2, 1, RewriteStatus.Done)]
+    public void Only_a_small_draft_may_take_from_the_reserve_of_the_disk(int freeMiB, int keptMiB, RewriteStatus expected)
+    {
+        var disk = new SimulatedDisk(9);
+        var log = new LogHarness(disk, freeDiskBytesMin: 2 << 20);
+        for (var i = 0; i < 20; i++) log.AppendData(1, valueBytes: 1 << 20);
+        log.Roll();
+        log.Flush();
+        disk.CapacityBytes = disk.UsedBytes + (freeMiB << 20);
+
+        Assert.Equal(expected, log.Begin(Keeping(index => index <= keptMiB)).Finish());
+
+        AssertNoDraft(disk);
+        Assert.Empty(log.Failures);
+    }
+
     [Fact]
     public void Damage_is_reported_and_never_becomes_a_gap()
     {
