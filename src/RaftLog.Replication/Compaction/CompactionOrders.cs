@@ -19,6 +19,9 @@ internal sealed class CompactionOrders
     /// <summary>How far all replicas had compacted their logs, by the last one that was appended.</summary>
     internal Offset MarkedEnd { get; private set; }
 
+    /// <summary>The end of the last one that was appended.</summary>
+    internal Offset OrderedEnd { get; private set; }
+
     /// <summary>Takes in an order from the entry at <paramref name="index"/>, or from the snapshot that ends there.</summary>
     internal CompactionOrder Replay(LogIndex index, ReadOnlySpan<byte> command)
     {
@@ -26,6 +29,7 @@ internal sealed class CompactionOrders
         _uncommitted.Enqueue((index, order));
         Last = command.ToArray();
         MarkedEnd = CompactionPlanner.MarkedEnd(order);
+        OrderedEnd = order.End;
         return order;
     }
 
@@ -39,6 +43,6 @@ internal sealed class CompactionOrders
     {
         _uncommitted.Clear();
         Last = default;
-        MarkedEnd = Offset.Zero;
+        MarkedEnd = OrderedEnd = Offset.Zero;
     }
 }

@@ -44,6 +44,9 @@ internal sealed class PartitionState : IReplicatedState
     /// <inheritdoc/>
     public Offset CleanedByAll => Compaction.MarkedEnd;
 
+    /// <inheritdoc/>
+    public Offset CompactionEnd => Compaction.OrderedEnd;
+
     /// <summary>The first readable offset by committed trims; the log itself may start later or earlier.</summary>
     internal Offset LogStartOffset { get; private set; }
 

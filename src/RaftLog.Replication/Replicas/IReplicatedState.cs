@@ -37,6 +37,9 @@ public interface IReplicatedState
     /// <summary>How far all members had compacted their logs, by the entries replayed: tombstones before this offset may go.</summary>
     Offset CleanedByAll => Offset.Zero;
 
+    /// <summary>How far compaction was ordered, by the entries replayed: a record before this offset may have taken the place of others.</summary>
+    Offset CompactionEnd => Offset.Zero;
+
     /// <summary>Everything up to <paramref name="index"/> (inclusive) is committed and will never be taken back.</summary>
     void Committed(LogIndex index);
 

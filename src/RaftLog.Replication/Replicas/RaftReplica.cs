@@ -399,7 +399,7 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         Invariant.Check(from > CommitIndex);
         if (from == new LogIndex(1)) _hardState.ExpectNoLog();
-        _log.Truncate(from, replacements);
+        _log.Truncate(from, replacements, Cleaned.End);
     }
 
     private void RoleChanged()

@@ -145,9 +145,10 @@ internal sealed class ReplicatedLog
 
     /// <param name="from">The first index to drop.</param>
     /// <param name="replacements">What takes their place: the first says at which offset the log ends.</param>
-    internal void Truncate(LogIndex from, ReadOnlySpan<LogEntry> replacements)
+    /// <param name="cleanedEnd">How far this log is known to be compacted.</param>
+    internal void Truncate(LogIndex from, ReadOnlySpan<LogEntry> replacements, Offset cleanedEnd)
     {
-        RequireUncompacted(from);
+        RequireUncompacted(from, replacements, Offset.Max(cleanedEnd, _state.CompactionEnd));
         if (replacements.IsEmpty)
         {
             _log.TruncateFrom(from);
@@ -226,12 +227,19 @@ internal sealed class ReplicatedLog
     /// Only committed entries are compacted, so a leader that contradicts one was elected after a loss (ADR 0006). It may still have records that went here
     /// for the sake of those that are lost: no part of this log is its log.
     /// </summary>
-    private void RequireUncompacted(LogIndex from)
+    private void RequireUncompacted(LogIndex from, ReadOnlySpan<LogEntry> replacements, Offset compactedEnd)
     {
         var segments = _log.SegmentBoundaries;
         var last = Array.FindLastIndex(segments, static segment => segment.IsRewritten);
-        if (last < 0 || last + 1 == segments.Length || from >= segments[last + 1].FirstIndex) return;
+        var cutsRewritten = last >= 0 && last + 1 < segments.Length && from < segments[last + 1].FirstIndex;
+        if (!cutsRewritten && (compactedEnd == Offset.Zero || (replacements.IsEmpty ? OffsetAt(from) : replacements[0].BaseOffset) >= compactedEnd)) return;
         throw new LogCorruptException(new LogDamage(DamageKind.Overtaken, _log.Directory, 0, from, "the leader lacks entries that were compacted here"));
+    }
+
+    private Offset OffsetAt(LogIndex index)
+    {
+        using var lease = new EntryLease();
+        return _log.ReadEntries(index, index, 1, lease) == LogReadStatus.Hit ? lease.Entries[0].BaseOffset : _log.EndOffset;
     }
 
     /// <summary>True when all that is before an entry may go for it, and takes more room than the snapshot that would take its place.</summary>

@@ -114,6 +114,29 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
+    public void A_copy_is_filled_anew_when_the_others_have_lost_a_record_that_superseded_another()
+    {
+        var large = new string('x', 700);
+        Open(Compacted with { SegmentBytes = 1024 });
+        Pause(1, true);
+        Write($"a=1 b={large}");
+        var earlier = _cluster.Nodes.Take(2).Select(node => (Node: node, Disk: node.Disk.Clone())).ToList();
+        Write($"a={large}");
+        _cluster.Run(500);
+        Pause(1, false);
+        AllComeToHold($"1:b={large} 2:a={large}");
+        foreach (var node in _cluster.Nodes) node.Kill();
+        foreach (var (node, disk) in earlier) node.Restore(disk);
+        foreach (var (node, _) in earlier) node.Start();
+        _cluster.RunUntil(() => _cluster.Leader() is not null, 5000, "a leader");
+
+        _cluster[3].Start();
+
+        _cluster.RunUntil(() => _cluster[3].Disk.ListDirectories("quarantine").Count == 1, 5000, "the quarantine");
+        AllComeToHold($"0:a=1 1:b={large}");
+    }
+
+    [Fact]
     public void A_tombstone_waits_for_a_replica_whose_cleaner_is_paused()
     {
         Open(Compacted);
