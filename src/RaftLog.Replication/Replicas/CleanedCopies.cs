@@ -31,6 +31,7 @@ internal sealed class CleanedCopies(RaftReplica replica)
         foreach (var member in node.Configuration.AllMembers())
         {
             if (member.IsWitness || member.Node == node.SelfId) continue;
+            if (IsBeingRefilled(member)) _answers.Remove(member);
             var end = _answers.GetValueOrDefault(member);
             if (end < End) Send(RaftMessageKind.CleanedRequest, member, End);
             least = Offset.Min(least, end);
@@ -49,6 +50,10 @@ internal sealed class CleanedCopies(RaftReplica replica)
         else if (_answers is not null && node.Configuration.IsMember(sender)) _answers[sender] = message.CleanedEnd;
         return true;
     }
+
+    /// <summary>Its answer was of a log that it may have lost. A mark by that would pass what it has now, and leave it behind (<see cref="CopyOrigin"/>).</summary>
+    private bool IsBeingRefilled(Member member) =>
+        replica.Node.TryGetProgress(member.Node, out var progress) && progress is { LostAcknowledgedTail: true } or { IsSuspect: true, IsInSync: false };
 
     private void Send(RaftMessageKind kind, Member to, Offset end) => replica.SendOrHold([new RaftMessage
     {

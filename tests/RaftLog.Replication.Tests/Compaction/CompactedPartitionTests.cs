@@ -137,6 +137,28 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
+    public void A_tombstone_waits_for_a_replica_that_has_lost_the_log_which_it_had_compacted()
+    {
+        Open(Compacted);
+        Pause(2, true);
+        var backup = _cluster[3].Disk.Copy();
+        Write("a=1 a= b=1");
+        _cluster.Run(1000);
+        _cluster[3].Kill(isNoticed: true);
+        _cluster[3].Restore(backup);
+        _cluster[3].Start();
+        _cluster[3].Flushes = false;
+        _cluster.Run(1000);
+
+        Pause(2, false);
+        _cluster.Run(2 * DeleteRetentionMs);
+
+        Assert.Equal("1:a= 2:b=1", Holds(_cluster[1]));
+        _cluster[3].Flushes = true;
+        AllComeToHold("2:b=1");
+    }
+
+    [Fact]
     public void A_tombstone_waits_for_a_replica_whose_cleaner_is_paused()
     {
         Open(Compacted);
