@@ -24,10 +24,19 @@ internal sealed class CopyOrigin
     private bool _isSaving;
 
     /// <summary>Blocks.</summary>
+    /// <exception cref="StorageFailedException">The disk refused. The log is closed then, to be opened again.</exception>
     internal CopyOrigin(RaftReplica replica, IIoScheduler io)
     {
         (_replica, _log, _io) = (replica, replica.Store, io);
-        _note = Note.Read(_log.Rewriter.ReadOrigin());
+        try
+        {
+            _note = Note.Read(_log.Rewriter.ReadOrigin());
+        }
+        catch (StorageFailedException)
+        {
+            _log.Close();
+            throw;
+        }
     }
 
     /// <summary>True when the log may hold records that are deleted everywhere else.</summary>

@@ -46,6 +46,7 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         (Id, Settings, Store) = (id, settings, recovered.Log);
         (_services, _listener) = (services, listener);
+        Origin = new CopyOrigin(this, services.Io);
         Health = recovered.IsDamaged ? PartitionHealth.Damaged : PartitionHealth.Healthy;
         Node = new RaftNode(settings.Raft, recovered.Restored, new LogView(Store), services.Random);
         _pump = new ReplicaPump(this, services.DeferredLists, services.DrainRoundsMax);
@@ -66,7 +67,6 @@ internal sealed partial class RaftReplica : ILogObserver
         Care = new DamageCare(this, services, recovered);
         OtherHistory = new OtherHistory(this, services.Logger);
         Cleaned = new CleanedCopies(this);
-        Origin = new CopyOrigin(this, services.Io);
         Store.Attach(this);
     }
 

@@ -83,6 +83,7 @@ public sealed class LogRewriter
     public bool TrySaveOrigin(ReadOnlySpan<byte> note, long generation) => TrySave(RewriteNote.Origin, note, generation);
 
     /// <summary>As <see cref="ReadNote"/>, for those bytes.</summary>
+    /// <exception cref="StorageFailedException">The disk refused, so there may be some.</exception>
     public byte[]? ReadOrigin() => Read(RewriteNote.Origin);
 
     /// <summary>The log is about to be closed. Waits for a step under way.</summary>

@@ -43,9 +43,9 @@ internal sealed class RewriteNote(string name, bool isDurable)
             if (isDurable) files.Disk.SyncDirectory(files.Directory);
             return BinaryPrimitives.ReadUInt32LittleEndian(bytes) == Crc32C.Compute(bytes.AsSpan(CrcBytes)) ? bytes[CrcBytes..] : null;
         }
-        catch (DiskException)
+        catch (DiskException e)
         {
-            return null;
+            return isDurable ? throw new StorageFailedException(e.Path, "the note cannot be read", e) : null;
         }
     }
 

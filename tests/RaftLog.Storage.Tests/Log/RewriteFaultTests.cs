@@ -162,6 +162,18 @@ public class RewriteFaultTests
     }
 
     [Fact]
+    public void An_origin_that_the_disk_refuses_is_not_taken_for_none()
+    {
+        var disk = new SimulatedDisk(10);
+        var log = Filled(disk).Log;
+        Assert.True(log.Rewriter.TrySaveOrigin([7], log.Generation));
+        disk.Inject(new SimulatedFault(DiskOperation.Open, "origin") { Failure = DiskFailure.Resources });
+
+        Assert.Throws<StorageFailedException>(log.Rewriter.ReadOrigin);
+        Assert.Equal([7], log.Rewriter.ReadOrigin());
+    }
+
+    [Fact]
     public void Damage_is_reported_and_never_becomes_a_gap()
     {
         var disk = new SimulatedDisk(5);
