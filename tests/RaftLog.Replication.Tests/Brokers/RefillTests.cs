@@ -50,7 +50,7 @@ public sealed class RefillTests
         {
             var header = new byte[128];
             file.Read(header, 0);
-            header[12]++;
+            header[12] = byte.MaxValue;
             BinaryPrimitives.WriteUInt32LittleEndian(header.AsSpan(8), Crc32C.Compute(header.AsSpan(12)));
             file.Write(header, 0);
         }
