@@ -154,9 +154,6 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     internal Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, CancellationToken ct) =>
         _offsets.CommitAsync(partitions, _client.Options.CallTimeout, ct);
 
-    /// <summary>Leaves the offsets to transactions; false when the program acknowledges records itself.</summary>
-    internal bool TryTurnTransactional() => _offsets.IsTransactional = _settings.AckMode != AckMode.Explicit;
-
     /// <summary>
     /// Stores where partitions without an offset were begun, or their next owner would look for the end anew. Afterwards no commit of the consumer's own is
     /// under way, which could come after a transaction's.

@@ -13,7 +13,6 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
 
     private readonly ILogger _log = ConsumerLog.Of(client);
     private readonly SemaphoreSlim _turn = new(1);
-    private volatile bool _isTransactional;
 
     internal string GroupId => settings.GroupId;
 
@@ -22,11 +21,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     internal Coordinator Coordinator => coordinator;
 
     /// <summary>True when transactions commit the offsets. Only a partition's first is committed here then: a later one could take one of theirs back.</summary>
-    internal bool IsTransactional
-    {
-        get => _isTransactional;
-        set => _isTransactional = value;
-    }
+    internal bool IsTransactional { get; init; }
 
     /// <summary>Where to start: behind what the group has committed, or at a position where it has nothing.</summary>
     /// <exception cref="RaftLogException">The coordinator or a leader did not say for as long as a call is tried.</exception>
@@ -60,7 +55,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         {
             while (true)
             {
-                var due = partitions.Where(p => !p.IsGone && (!_isTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Passage.Proven))
+                var due = partitions.Where(p => !p.IsGone && (!IsTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Passage.Proven))
                     .Where(static p => p.Offset != p.Partition.Committed).ToList();
                 if (due.Count == 0) return;
                 var stamp = membership.Stamp;

@@ -49,14 +49,12 @@ public sealed class Transaction<TKey, TValue> : IAsyncDisposable
         new(_session, Work, keySerializer ?? Serdes.Default<TOtherKey>(nameof(keySerializer)), valueSerializer ?? Serdes.Default<TOtherValue>(nameof(valueSerializer)));
 
     /// <summary>
-    /// Has a batch be done, for its consumer's group, exactly if this transaction is committed. Otherwise it comes again. From the first call on, the
-    /// consumer goes by <see cref="AckMode.Transactional"/>. A program that reads on after an exception has to set that mode itself: until the first call,
-    /// asking for the next batch proves the last.
+    /// Has a batch be done, for its consumer's group, exactly if this transaction is committed. Otherwise it comes again.
     /// </summary>
     /// <param name="batch">The last one that a consumer of the same cluster gave.</param>
     /// <param name="ct">Ends the wait. The transaction cannot be committed then.</param>
     /// <exception cref="RaftLogException">The partition has gone to another consumer, or the cluster did not take the offset.</exception>
-    /// <exception cref="InvalidOperationException">The batch is done already, or the transaction has ended.</exception>
+    /// <exception cref="InvalidOperationException">The consumer has another mode than <see cref="AckMode.Transactional"/>, the batch is done already, or the transaction has ended.</exception>
     public Task SendOffsetsAsync<TConsumedKey, TConsumedValue>(ConsumedBatch<TConsumedKey, TConsumedValue> batch, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(batch);

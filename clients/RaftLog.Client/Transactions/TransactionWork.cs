@@ -106,12 +106,11 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     /// <summary>Adds the offset behind a batch, and has its consumer hear of the outcome.</summary>
     internal async Task SendOffsetsAsync(BatchOrigin batch, CancellationToken ct)
     {
-        // Also if the transaction has failed already: its batch has to come again.
-        var hasTurned = batch.Flow.TryTurnTransactional();
         Enter(Requests);
         await RequestAsync(async () =>
         {
-            if (!hasTurned) throw new InvalidOperationException("With AckMode.Explicit the program says which records are done. Set the consumer's AckMode to Transactional.");
+            if (!batch.Flow.Offsets.IsTransactional)
+                throw new InvalidOperationException("This consumer would count a batch as done even if its transaction fails. Set its AckMode to Transactional.");
             lock (_gate)
             {
                 batch.Claims.Claim(this, batch);

@@ -39,9 +39,19 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 
     [Fact]
-    public async Task A_consumer_with_default_options_takes_no_offset_back_when_it_ends()
+    public async Task The_batch_of_a_consumer_that_commits_by_itself_is_refused()
     {
-        await using (var consumer = NewConsumer(AckMode.OnNext))
+        var batch = await FirstAsync(NewConsumer(AckMode.OnNext));
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => CopyAsync(NewProducer(), batch));
+
+        Assert.Contains("Set its AckMode to Transactional", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_consumer_takes_no_offset_back_when_it_ends()
+    {
+        await using (var consumer = NewConsumer())
         {
             await (await CopyAsync(NewProducer(), await FirstAsync(consumer))).CommitAsync(Ct);
             await Assert.ThrowsAsync<InvalidOperationException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
