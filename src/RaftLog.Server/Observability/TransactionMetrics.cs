@@ -26,7 +26,8 @@ internal sealed class TransactionMetrics
         };
         _retries = factory.CreateCounter("raftlog_transaction_marker_retries_total", "Attempts after which a partition still lacked the marker of a transaction.");
         _completion = factory.CreateHistogram("raftlog_transaction_completion_duration_seconds",
-            "From the end of a transaction until all its partitions have committed their markers.", new HistogramConfiguration { Buckets = BrokerMetrics.DurationBuckets });
+            "From the end of a transaction until all its partitions have committed their markers.",
+            new HistogramConfiguration { Buckets = BrokerMetrics.DurationBuckets, SuppressInitialValue = true });
         _ids = factory.CreateGauge("raftlog_transactional_ids", "Transactional ids that this broker coordinates.");
         _open = factory.CreateGauge("raftlog_transactions_open", "Transactions that are ongoing or lack markers.");
         _oldest = factory.CreateGauge("raftlog_transaction_oldest_age_seconds", "The age of the oldest open transaction. Consumers with read_committed wait for it.");
