@@ -16,6 +16,9 @@ internal sealed class ContinuousIntegration
     private const int LivenessSeeds = 100;
     private const int Replays = 20;
 
+    /// <summary>Seeds differ a lot, and each commit has its own: a share wavers by a third.</summary>
+    private const int RarestFaultPercentMin = 1;
+
     /// <summary>Processor time per thread, so that a busy machine takes longer and does not do less; but not for ever.</summary>
     private static readonly TimeSpan SeedsProcessorTime = TimeSpan.FromSeconds(80);
     private static readonly TimeSpan SeedsTimeMax = TimeSpan.FromSeconds(480);
@@ -48,7 +51,11 @@ internal sealed class ContinuousIntegration
         var totals = new Statistics();
         var failures = new List<(ulong Seed, Outcome Outcome)>();
         var next = first;
-        while (totals.Events < wanted && watch.Elapsed < SeedsTimeMax && Environment.CpuUsage.TotalTime - before < budget)
+        bool HasTime(int budgets) => Environment.CpuUsage.TotalTime - before < budget * budgets;
+
+        // What a sample covers must not depend on how slow or busy the machine is.
+        bool IsThin() => next - first < LivenessSeeds || !HasEveryFault(totals) || !HasMostPoints(totals);
+        while (totals.Events < wanted && ((watch.Elapsed < SeedsTimeMax && HasTime(1)) || (IsThin() && HasTime(3))))
         {
             var last = next + (ulong)(arguments.Threads * 8) - 1;
             var (some, failed) = SeedRun.Run(next, last, EventsPerSeed, arguments.Threads);
@@ -66,13 +73,14 @@ internal sealed class ContinuousIntegration
         Check("liveness", converged >= LivenessSeeds, $"{converged} seeds converged within 20 election timeouts of their healing, at least {LivenessSeeds}");
         Check("faults", totals.Faults * 200 >= totals.Events, $"{totals.Faults * 100.0 / totals.Events:F2} per 100 events, at least 0.5");
         var (percent, kind) = totals.RarestFault;
-
-        // Seeds differ a lot, and each commit has its own: a share wavers by a third.
-        const int least = 1;
-        Check("fault classes", percent >= least, $"the rarest is {kind} with {percent:F1} % of all, at least {least}");
+        Check("fault classes", HasEveryFault(totals), $"the rarest is {kind} with {percent:F1} % of all, at least {RarestFaultPercentMin}");
         var reached = Statistics.PointCount - totals.NeverReached.Count;
-        Check("sometimes", reached * 10 >= Statistics.PointCount * 9, $"{reached} of {Statistics.PointCount} points, at least 90 %; never: {string.Join(", ", totals.NeverReached)}");
+        Check("sometimes", HasMostPoints(totals), $"{reached} of {Statistics.PointCount} points, at least 90 %; never: {string.Join(", ", totals.NeverReached)}");
     }
+
+    private static bool HasEveryFault(Statistics totals) => totals.RarestFault.Percent >= RarestFaultPercentMin;
+
+    private static bool HasMostPoints(Statistics totals) => totals.NeverReached.Count * 10 <= Statistics.PointCount;
 
     private void ReplaySeeds(Arguments arguments, ulong first)
     {
