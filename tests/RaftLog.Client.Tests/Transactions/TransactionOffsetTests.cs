@@ -74,9 +74,9 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 
     [Fact]
-    public async Task With_default_options_the_batch_of_a_first_transaction_that_has_failed_comes_again()
+    public async Task The_batch_of_a_first_transaction_that_has_failed_comes_again()
     {
-        await using var batches = NewConsumer(AckMode.OnNext).ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
+        await using var batches = NewConsumer().ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
         var batch = await NextAsync(batches, "a");
         await using (var transaction = await NewProducer().BeginTransactionAsync(Ct))
         {
@@ -111,7 +111,7 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     public async Task A_consumer_that_has_lost_its_partition_commits_nothing(bool knowsIt)
     {
         var consumer = Client.CreateConsumer<string, string>(
-            new() { GroupId = Name, Topics = [Input], AlterGroup = static group => group with { IsClassic = true, SessionTimeout = TimeSpan.FromSeconds(1) } });
+            new() { GroupId = Name, Topics = [Input], AckMode = AckMode.Transactional, AlterGroup = static group => group with { IsClassic = true, SessionTimeout = TimeSpan.FromSeconds(1) } });
         var batch = await FirstAsync(consumer);
         await (knowsIt ? consumer.DisposeAsync().AsTask() : consumer.AbandonAsync());
         await Waiting.UntilAsync(async () => (await Client.Admin.DescribeGroupAsync(Name, Ct)).Members.Count == 0);
