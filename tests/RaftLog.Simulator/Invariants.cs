@@ -94,7 +94,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private void Check(Node node, Partition partition, int at)
     {
         var group = partition.Replica;
-        Compaction?.FollowOrigin(node, at);
+        Compaction?.FollowOrigin(node, at, swarm.MemoryGroups[at]);
         if (group.Health != PartitionHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health)) throw new ViolationException("NoReplicaFails", $"node {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}");
         if (group.Health > PartitionHealth.Failed) return;
         if (group.Health == PartitionHealth.Healthy && _full.Remove((node.Id, at))) world.Statistics.Sometimes("room again");

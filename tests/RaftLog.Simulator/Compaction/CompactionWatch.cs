@@ -16,10 +16,14 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
     /// <summary>True when a copy was left behind that the group could not spare: more than a minority is damaged, so no leader is promised.</summary>
     internal bool IsOverburdened(int group) => _overburdened.Contains(group);
 
-    /// <summary>A copy that was left behind counts as one that has rotted.</summary>
-    internal void FollowOrigin(Node node, int group)
+    /// <summary>
+    /// A copy that was left behind counts as one that has rotted. So does one that was to compact records which its group has lost since, as memory mode allows.
+    /// </summary>
+    internal void FollowOrigin(Node node, int group, bool isInMemory)
     {
-        if (node.IsBeyondRepair(group) || !node.Partitions[group].Replica.Origin.IsLeftBehind) return;
+        var replica = node.Partitions[group].Replica;
+        var isOvertaken = isInMemory && replica.Store.Damage is { Kind: Storage.Log.DamageKind.Overtaken };
+        if (node.IsBeyondRepair(group) || !(replica.Origin.IsLeftBehind || isOvertaken)) return;
         world.Statistics.Sometimes("copy left behind by compaction");
         if (!lost.IsLost(group, node.Member) && !lost.MayLose(node, group)) _overburdened.Add(group);
         lost.Lose(node, group);
