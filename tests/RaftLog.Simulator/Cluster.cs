@@ -390,8 +390,8 @@ public sealed partial class Cluster
 
     /// <summary>
     /// In memory mode, replicas that a power cut made suspect need the word of every voter; when one of those is lost for good, somebody has
-    /// to decide what is given up (ADR 0006). A witness that begins anew has no word either, nor has a replica that was being filled when all others fell
-    /// under suspicion.
+    /// to decide what is given up (ADR 0006). A witness that begins anew has no word either, nor has a replica that was being filled when so many others fell
+    /// under suspicion that the rest are no majority.
     /// </summary>
     private bool MayWaitForOperator(int group)
     {
@@ -400,7 +400,15 @@ public sealed partial class Cluster
         if (Witness is { IsUp: true } witness && witness.Replicas[group].Node.IsRefilling) return true;
         var replicas = _nodes.Where(static node => node.IsUp).Select(node => node.Partitions[group].Replica.Node).ToList();
         if (replicas.TrueForAll(static replica => replica.IsSuspect) && replicas.Exists(static replica => replica.IsRefilling)) return true;
+        if (replicas.Exists(replica => NeedsWordOfRefilling(replica.Configuration.Voters))) return true;
         return replicas.Exists(replica => replica.Configuration.AllMembers().Any(member => _lost.IsLost(group, member)));
+
+        bool NeedsWordOfRefilling(IReadOnlyList<Member> voters)
+        {
+            var doubted = _nodes.Where(node => node.IsUp && voters.Contains(node.Member)).Select(node => node.Partitions[group].Replica.Node)
+                .Where(static replica => replica.IsSuspect || replica.IsRefilling).ToList();
+            return doubted.Count * 2 >= voters.Count && doubted.Exists(static replica => replica.IsRefilling) && doubted.Exists(static replica => !replica.IsRefilling);
+        }
     }
 
     private string Describe(Node node, int group)
