@@ -185,6 +185,7 @@ internal sealed class Endpoints : IAsyncDisposable
             Logger = loggers.CreateLogger("RaftLog.Server.Handlers"),
             Fetch = new FetchOptions(),
         };
+        metrics.KafkaNames?.ReadFrom(new LayoutSource(services, node.Options.Listeners[0].Name));
         var apis = ServedApis.Build(services);
         node.Calls.RegisterController(PeerCallKind.ForwardRequest, new ForwardedRequests(apis, time).AnswerAsync);
         node.Calls.Register(PeerCallKind.TransferLeadership, transfers.AnswerAsync);

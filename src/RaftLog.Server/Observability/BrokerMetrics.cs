@@ -1,5 +1,6 @@
 using Prometheus;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Observability.KafkaNames;
 
 namespace RaftLog.Server.Observability;
 
@@ -37,9 +38,10 @@ public sealed class BrokerMetrics
         Storage = new StorageMetrics(factory);
         Compaction = new CompactionMetrics(factory, Registry);
         Raft = new RaftMetrics(factory);
-        Groups = new GroupMetrics(factory, Registry, options.PerPartition);
+        KafkaNames = options.KafkaNames ? new KafkaNamedMetrics(factory, Topics, Connections, options.PerPartition) : null;
+        Groups = new GroupMetrics(factory, Registry, options.PerPartition, KafkaNames);
         Transactions = new TransactionMetrics(factory, Registry);
-        State = new StateMetrics(factory, Registry, Topics, options.PerPartition);
+        State = new StateMetrics(factory, Registry, Topics, options.PerPartition, KafkaNames);
 
         // The process: CPU, memory, handles, threads, collections.
         DotNetStats.Register(Registry);
@@ -89,4 +91,7 @@ public sealed class BrokerMetrics
 
     /// <summary>What is read at each scrape: partitions, health, disks.</summary>
     public StateMetrics State { get; }
+
+    /// <summary>The same numbers under the names of Kafka's exporters; null unless <c>metrics.kafkaNames</c> asks for them.</summary>
+    internal KafkaNamedMetrics? KafkaNames { get; }
 }

@@ -67,6 +67,9 @@ public sealed class ConnectionMetrics
     /// <summary>A connection for which <see cref="SoftwareSeen"/> was called is gone.</summary>
     public void SoftwareGone(string name, string version) => CountSoftware((name, version), -1);
 
+    /// <summary>How many connections each listener has now.</summary>
+    internal IEnumerable<(string Listener, double Open)> Sample() => _open.GetAllLabelValues().Select(labels => (labels[0], _open.WithLabels(labels).Value));
+
     private void CountSoftware((string Name, string Version) pair, int change)
     {
         lock (_softwareGuard)

@@ -2,6 +2,7 @@ using System.Globalization;
 using Prometheus;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Primitives;
+using RaftLog.Server.Observability.KafkaNames;
 
 namespace RaftLog.Server.Observability;
 
@@ -33,12 +34,14 @@ public sealed class GroupMetrics : IGroupObserver
     private readonly ShownSeries _lagMax;
     private readonly Gauge _left;
     private readonly bool _perPartition;
+    private readonly KafkaNamedMetrics? _kafkaNames;
     private readonly HashSet<string> _rebalanced = new(StringComparer.Ordinal);
     private int _isCollecting;
     private IGroupMetricsSource? _source;
 
-    internal GroupMetrics(MetricFactory factory, CollectorRegistry registry, bool perPartition)
+    internal GroupMetrics(MetricFactory factory, CollectorRegistry registry, bool perPartition, KafkaNamedMetrics? kafkaNames)
     {
+        _kafkaNames = kafkaNames;
         _perPartition = perPartition;
         _commits = factory.CreateCounter("raftlog_group_offset_commits_total", "Offsets committed by consumers, one per partition.");
         _removals = factory.CreateCounter("raftlog_group_offsets_removed_total", "Committed offsets that expired or were deleted.");
@@ -135,6 +138,7 @@ public sealed class GroupMetrics : IGroupObserver
         _lag.End();
         _lagMax.End();
         _left.Set(Math.Max(0, groups.Count - GroupsShownMax));
+        _kafkaNames?.Show(shown, ends);
     }
 
     private void Show(GroupSample group, IReadOnlyDictionary<TopicPartition, long> ends)
@@ -151,32 +155,5 @@ public sealed class GroupMetrics : IGroupObserver
         }
 
         if (lagMax is { } largest) _lagMax.Set(largest, group.GroupId);
-    }
-
-    /// <summary>Series that come and go with what they are about.</summary>
-    private sealed class ShownSeries(Gauge gauge)
-    {
-        private Dictionary<string, string[]> _shown = new(StringComparer.Ordinal);
-        private Dictionary<string, string[]> _next = new(StringComparer.Ordinal);
-
-        internal int Count => _next.Count;
-
-        internal void Begin() => _next.Clear();
-
-        internal void Set(double value, params string[] labels)
-        {
-            _next[string.Join('\n', labels)] = labels;
-            gauge.WithLabels(labels).Set(value);
-        }
-
-        internal void End()
-        {
-            foreach (var (key, labels) in _shown)
-            {
-                if (!_next.ContainsKey(key)) gauge.RemoveLabelled(labels);
-            }
-
-            (_shown, _next) = (_next, _shown);
-        }
     }
 }

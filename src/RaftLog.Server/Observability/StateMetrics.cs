@@ -1,5 +1,6 @@
 using System.Globalization;
 using Prometheus;
+using RaftLog.Server.Observability.KafkaNames;
 
 namespace RaftLog.Server.Observability;
 
@@ -9,6 +10,7 @@ public sealed class StateMetrics
     private static readonly string[] RoleNames = ["follower", "leader", "failed"];
 
     private readonly TopicMetrics _topics;
+    private readonly KafkaNamedMetrics? _kafkaNames;
     private readonly PartitionGauges? _partitions;
     private readonly Gauge _topicSize;
     private readonly Gauge _leaderless;
@@ -27,9 +29,10 @@ public sealed class StateMetrics
     private readonly Lock _guard = new();
     private IBrokerMetricsSource? _source;
 
-    internal StateMetrics(MetricFactory factory, CollectorRegistry registry, TopicMetrics topics, bool perPartition)
+    internal StateMetrics(MetricFactory factory, CollectorRegistry registry, TopicMetrics topics, bool perPartition, KafkaNamedMetrics? kafkaNames)
     {
         _topics = topics;
+        _kafkaNames = kafkaNames;
         _topicSize = factory.CreateGauge("raftlog_topic_size_bytes", "Bytes of the topic's logs on this broker.", "topic");
         _leaderless = factory.CreateGauge("raftlog_partitions_leaderless",
             "Replicas on this broker whose partition has no known leader: clients cannot use those partitions. Should be 0.");
@@ -67,8 +70,10 @@ public sealed class StateMetrics
         {
             if (_source is null) return;
             var cluster = _source.Cluster();
-            CollectPartitions(_source, cluster.MetadataRole);
+            var partitions = _source.Partitions().ToList();
+            CollectPartitions(partitions, cluster.MetadataRole);
             _cluster.Set(cluster);
+            _kafkaNames?.Show(cluster, partitions);
             foreach (var disk in _source.Disks())
             {
                 _diskFull.WithLabels(disk.Path).Set(disk.IsFull ? 1 : 0);
@@ -78,7 +83,7 @@ public sealed class StateMetrics
         }
     }
 
-    private void CollectPartitions(IBrokerMetricsSource source, ReplicaRole metadataRole)
+    private void CollectPartitions(List<PartitionSample> partitions, ReplicaRole metadataRole)
     {
         Span<int> roles = stackalloc int[RoleNames.Length];
         int leaderless = 0, underReplicated = 0, underMinIsr = 0, refilling = 0, damaged = 0;
@@ -86,7 +91,7 @@ public sealed class StateMetrics
         var topicSizes = new Dictionary<string, long>(StringComparer.Ordinal);
 
         _partitions?.Begin();
-        foreach (var partition in source.Partitions())
+        foreach (var partition in partitions)
         {
             var isLeader = partition.Role == ReplicaRole.Leader;
             roles[(int)partition.Role]++;

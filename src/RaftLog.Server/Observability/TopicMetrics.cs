@@ -13,6 +13,7 @@ public sealed class TopicMetrics
 
     /// <summary>Held while a topic's series come or go: those of a new topic would go with those of a deleted one that had its name.</summary>
     private readonly Lock _series = new();
+    private TrafficSample _ofTopicsGone;
 
     internal TopicMetrics(MetricFactory factory)
     {
@@ -31,6 +32,16 @@ public sealed class TopicMetrics
         }
     }
 
+    /// <summary>What each topic has counted, and the sum over all that ever were on this broker, which does not fall when one leaves.</summary>
+    internal (Dictionary<string, TrafficSample> ByTopic, TrafficSample All) Sample()
+    {
+        lock (_series)
+        {
+            var byTopic = _topics.ToDictionary(static topic => topic.Key, static topic => topic.Value.Sample, StringComparer.Ordinal);
+            return (byTopic, byTopic.Values.Aggregate(_ofTopicsGone, static (sum, topic) => sum.Plus(topic)));
+        }
+    }
+
     /// <summary>
     /// Drops the series of topics that are not on this broker any more. Objects from <see cref="Of"/> may still be called and count nothing.
     /// </summary>
@@ -42,7 +53,7 @@ public sealed class TopicMetrics
             if (topics.ContainsKey(topic)) continue;
             lock (_series)
             {
-                _topics.TryRemove(topic, out _);
+                if (_topics.TryRemove(topic, out var gone)) _ofTopicsGone = _ofTopicsGone.Plus(gone.Sample);
                 _received.RemoveLabelled(topic);
                 _sent.RemoveLabelled(topic);
                 _recordsIn.RemoveLabelled(topic);
@@ -64,6 +75,8 @@ public sealed class TopicTraffic
         _sentBytes = sentBytes;
         _recordsIn = recordsIn;
     }
+
+    internal TrafficSample Sample => new(_recordsIn.Value, _receivedBytes.Value, _sentBytes.Value);
 
     /// <summary>A producer's batches were appended.</summary>
     public void Received(long bytes, int records)

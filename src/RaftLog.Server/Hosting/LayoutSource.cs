@@ -1,0 +1,41 @@
+using System.Globalization;
+using RaftLog.Server.Handlers;
+using RaftLog.Server.Observability.KafkaNames;
+
+namespace RaftLog.Server.Hosting;
+
+/// <summary>What a scrape reads of the whole cluster: what Metadata would answer on <paramref name="listener"/>, which is where kafka_exporter has it from.</summary>
+internal sealed class LayoutSource(HandlerServices services, string listener) : ILayoutSource
+{
+    /// <summary>Any but 0, which leaves out replicas.</summary>
+    private const short MetadataVersion = 1;
+
+    /// <inheritdoc/>
+    public IEnumerable<(int Id, string Address)> Brokers()
+    {
+        foreach (var broker in services.Cluster.Image.Brokers.Values)
+        {
+            if (broker.IsFenced || broker.FindEndpoint(listener) is not { } endpoint) continue;
+            var host = endpoint.Host.Contains(':') ? $"[{endpoint.Host}]" : endpoint.Host;
+            yield return (broker.Id.Value, string.Create(CultureInfo.InvariantCulture, $"{host}:{endpoint.Port}"));
+        }
+    }
+
+    /// <inheritdoc/>
+    public IEnumerable<PartitionLayout> Partitions()
+    {
+        var image = services.Cluster.Image;
+        foreach (var topic in image.TopicsByName.Values)
+        {
+            foreach (var partition in topic.Partitions)
+            {
+                var view = PartitionView.Of(services, image, topic, partition, listener, MetadataVersion);
+                var leader = Leadership.IsOutOfReach(services, image, topic, partition) ? -1 : view.LeaderId;
+                yield return new PartitionLayout(topic.Name, partition.Index, leader, view.Replicas[0], view.Replicas.Count, view.InSync.Count);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public int PartitionCountOf(string topic) => services.Cluster.Image.TryGetTopic(topic, out var found) ? found.Partitions.Length : 0;
+}

@@ -1,0 +1,67 @@
+using Prometheus;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Primitives;
+
+namespace RaftLog.Server.Observability.KafkaNames;
+
+/// <summary>The groups that this broker coordinates, within the bounds of <see cref="GroupMetrics"/>.</summary>
+internal sealed class ConsumerGroupSeries
+{
+    /// <summary>Offset and lag of a partition for which the group has committed nothing, in a topic for which it has.</summary>
+    private const long NotCommitted = -1;
+
+    private readonly int _partitionsMax;
+    private readonly SeriesSet _set;
+    private readonly ShownSeries _members;
+    private readonly ShownSeries _offset;
+    private readonly ShownSeries _offsetSum;
+    private readonly ShownSeries _lag;
+    private readonly ShownSeries _lagSum;
+
+    internal ConsumerGroupSeries(MetricFactory factory, bool perPartition)
+    {
+        const string Group = "consumergroup";
+        _partitionsMax = perPartition ? GroupMetrics.LagsShownMax : 0;
+        _set = new SeriesSet(factory);
+        _members = _set.Add("kafka_consumergroup_members", "Members of the group.", Group);
+        _offset = _set.Add("kafka_consumergroup_current_offset", "What the group has committed; -1 for nothing.", Group, "topic", "partition");
+        _offsetSum = _set.Add("kafka_consumergroup_current_offset_sum", "Sum of what the group has committed in the topic.", Group, "topic");
+        _lag = _set.Add("kafka_consumergroup_lag", "Records behind what the group has committed; -1 when it has committed nothing.", Group, "topic", "partition");
+        _lagSum = _set.Add("kafka_consumergroup_lag_sum", "Sum of the group's lags in the topic.", Group, "topic");
+    }
+
+    internal void Show(IReadOnlyList<GroupSample> groups, IReadOnlyDictionary<TopicPartition, long> ends, ILayoutSource layout)
+    {
+        _set.Begin();
+        foreach (var group in groups)
+        {
+            _members.Set(group.Members, group.GroupId);
+            foreach (var topic in group.Offsets.Where(static offset => offset.Position >= 0).GroupBy(static offset => offset.Topic, StringComparer.Ordinal))
+            {
+                var committed = topic.ToDictionary(static offset => offset.Partition, static offset => offset.Position);
+                Show(group.GroupId, topic.Key, layout.PartitionCountOf(topic.Key), committed, ends);
+            }
+        }
+
+        _set.End();
+    }
+
+    private void Show(string group, string topic, int partitions, Dictionary<int, long> committed, IReadOnlyDictionary<TopicPartition, long> ends)
+    {
+        _offsetSum.Set(committed.Values.Sum(static position => (double)position), group, topic);
+        if (committed.Keys.Select(LagOf).OfType<long>().ToList() is { Count: > 0 } lags) _lagSum.Set(lags.Sum(), group, topic);
+        for (var partition = 0; partition < partitions && _offset.Count < _partitionsMax; partition++)
+        {
+            string[] labels = [group, topic, SeriesSet.Label(partition)];
+            _offset.Set(committed.GetValueOrDefault(partition, NotCommitted), labels);
+            if (LagOf(partition) is { } lag) _lag.Set(lag, labels);
+        }
+
+        // Null while the partition's leader does not answer.
+        long? LagOf(int index)
+        {
+            if (!committed.TryGetValue(index, out var position)) return NotCommitted;
+            return ends.TryGetValue(new TopicPartition(topic, index), out var end) ? Math.Max(0, end - position) : null;
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using Prometheus;
+using static RaftLog.Server.Observability.KafkaNames.SeriesSet;
+
+namespace RaftLog.Server.Observability.KafkaNames;
+
+/// <summary>What is true of the whole cluster. The controller tells it, also of partitions that have no leader to speak for them.</summary>
+internal sealed class ControllerSeries
+{
+    private const string Jmx = "kafka_controller_kafkacontroller_";
+
+    private readonly bool _perPartition;
+    private readonly SeriesSet _set;
+    private readonly Gauge _brokers;
+    private readonly ShownSeries _brokerInfo;
+    private readonly ShownSeries _partitions;
+    private readonly ShownSeries _leader;
+    private readonly ShownSeries _replicas;
+    private readonly ShownSeries _inSync;
+    private readonly ShownSeries _isPreferred;
+    private readonly ShownSeries _isUnderReplicated;
+    private readonly Gauge _isActive;
+    private readonly Gauge _activeBrokers;
+    private readonly Gauge _fencedBrokers;
+    private readonly Gauge _allTopics;
+    private readonly Gauge _allPartitions;
+    private readonly Gauge _offline;
+    private readonly Gauge _imbalance;
+
+    internal ControllerSeries(MetricFactory factory, bool perPartition)
+    {
+        string[] ofPartition = ["topic", "partition"];
+        _perPartition = perPartition;
+        _set = new SeriesSet(factory);
+        _brokers = factory.CreateGauge("kafka_brokers", "Brokers that clients are told of.", new GaugeConfiguration { SuppressInitialValue = true });
+        _brokerInfo = _set.Add("kafka_broker_info", "Always 1; the labels tell where clients find a broker.", "id", "address");
+        _partitions = _set.Add("kafka_topic_partitions", "Partitions that the topic has.", "topic");
+        _leader = _set.Add("kafka_topic_partition_leader", "Node id of the leader; missing while nobody leads.", ofPartition);
+        _replicas = _set.Add("kafka_topic_partition_replicas", "Replicas that the partition has.", ofPartition);
+        _inSync = _set.Add("kafka_topic_partition_in_sync_replica", "Replicas that keep up with the leader.", ofPartition);
+        _isPreferred = _set.Add("kafka_topic_partition_leader_is_preferred", "1 while the first of the replicas leads.", ofPartition);
+        _isUnderReplicated = _set.Add("kafka_topic_partition_under_replicated_partition", "1 while some replica is not in sync.", ofPartition);
+
+        _isActive = factory.CreateGauge(Jmx + "activecontrollercount", "1 on the controller, 0 elsewhere.");
+        _activeBrokers = factory.CreateGauge(Jmx + "activebrokercount", "Brokers that are not fenced; 0 on all but the controller.");
+        _fencedBrokers = factory.CreateGauge(Jmx + "fencedbrokercount", "Brokers that are fenced; 0 on all but the controller.");
+        _allTopics = factory.CreateGauge(Jmx + "globaltopiccount", "Topics of the cluster; 0 on all but the controller.");
+        _allPartitions = factory.CreateGauge(Jmx + "globalpartitioncount", "Partitions of the cluster; 0 on all but the controller.");
+        _offline = factory.CreateGauge(Jmx + "offlinepartitionscount", "Partitions that nobody leads; 0 on all but the controller.");
+        _imbalance = factory.CreateGauge(Jmx + "preferredreplicaimbalancecount", "Partitions that their first replica does not lead; 0 on all but the controller.");
+    }
+
+    internal void Show(in ClusterSample cluster, ILayoutSource? source)
+    {
+        var layout = cluster.IsController ? source : null;
+        var brokers = layout?.Brokers().ToList() ?? [];
+        var partitions = layout?.Partitions().ToList() ?? [];
+        var topics = partitions.CountBy(static partition => partition.Topic, StringComparer.Ordinal).ToList();
+
+        _set.Begin();
+        foreach (var (id, address) in brokers) _brokerInfo.Set(1, Label(id), address);
+        foreach (var (topic, count) in topics) _partitions.Set(count, topic);
+        if (_perPartition) partitions.ForEach(Show);
+        _set.End();
+
+        if (layout is null) _brokers.Unpublish();
+        else _brokers.Set(brokers.Count);
+        _isActive.Set(Flag(cluster.IsController));
+        _activeBrokers.Set(cluster.IsController ? cluster.Brokers - cluster.FencedBrokers : 0);
+        _fencedBrokers.Set(cluster.IsController ? cluster.FencedBrokers : 0);
+        _allTopics.Set(topics.Count);
+        _allPartitions.Set(partitions.Count);
+        _offline.Set(partitions.Count(static partition => partition.LeaderId < 0));
+        _imbalance.Set(partitions.Count(static partition => partition.LeaderId != partition.PreferredLeaderId));
+    }
+
+    private void Show(PartitionLayout partition)
+    {
+        string[] labels = [partition.Topic, Label(partition.Partition)];
+        if (partition.LeaderId >= 0) _leader.Set(partition.LeaderId, labels);
+        _replicas.Set(partition.Replicas, labels);
+        _inSync.Set(partition.InSyncReplicas, labels);
+        _isPreferred.Set(Flag(partition.LeaderId == partition.PreferredLeaderId), labels);
+        _isUnderReplicated.Set(Flag(partition.InSyncReplicas < partition.Replicas), labels);
+    }
+}

@@ -1,0 +1,77 @@
+using Prometheus;
+using static RaftLog.Server.Observability.KafkaNames.SeriesSet;
+
+namespace RaftLog.Server.Observability.KafkaNames;
+
+/// <summary>This broker's replicas. As in Kafka, what only a leader knows is 0 on the followers, and each replica tells of its own log.</summary>
+internal sealed class ReplicaSeries
+{
+    private const string Jmx = "kafka_server_replicamanager_";
+
+    private readonly SeriesSet _set;
+    private readonly Gauge _moving;
+    private readonly (Gauge Gauge, Func<PartitionSample, bool> Counts)[] _counts;
+    private readonly (ShownSeries Series, Func<PartitionSample, long> ValueOf)[] _ofReplicas = [];
+    private readonly (ShownSeries Series, Func<PartitionSample, long> ValueOf)[] _ofLeaders = [];
+
+    internal ReplicaSeries(MetricFactory factory, bool perPartition)
+    {
+        _set = new SeriesSet(factory);
+        _moving = factory.CreateGauge(Jmx + "reassigningpartitions", "Partitions led here that are being moved.");
+        _counts =
+        [
+            (factory.CreateGauge(Jmx + "partitioncount", "Replicas on this broker."), static _ => true),
+            (factory.CreateGauge(Jmx + "leadercount", "Partitions led here."), Leads),
+            (factory.CreateGauge(Jmx + "offlinereplicacount", "Replicas here whose disk or log failed."), static p => p.Role == ReplicaRole.Failed),
+            (factory.CreateGauge(Jmx + "underreplicatedpartitions", "Partitions led here of which some replica is not in sync."), IsUnderReplicated),
+            (factory.CreateGauge(Jmx + "underminisrpartitioncount", "Partitions led here with fewer replicas in sync than min.insync.replicas."), IsUnderMin),
+            (factory.CreateGauge(Jmx + "atminisrpartitioncount", "Partitions led here with just min.insync.replicas in sync."), IsAtMin),
+        ];
+        if (!perPartition) return;
+
+        _ofLeaders =
+        [
+            (Add("kafka_topic_partition_current_offset", "Where the partition ends for consumers."), static p => p.HighWatermark),
+            (Add("kafka_topic_partition_oldest_offset", "First offset that can be read."), static p => p.LogStartOffset),
+        ];
+        _ofReplicas =
+        [
+            (Add("kafka_log_log_size", "Bytes of this replica's log."), static p => p.SizeBytes),
+            (Add("kafka_log_log_numlogsegments", "Segments of this replica's log."), static p => p.Segments),
+            (Add("kafka_log_log_logstartoffset", "First offset of this replica's log."), static p => p.LogStartOffset),
+            (Add("kafka_log_log_logendoffset", "Offset that the next record in this replica's log will get."), static p => p.LogEndOffset),
+            (Add("kafka_cluster_partition_replicascount", "Replicas of the partition; 0 on followers."), static p => Leads(p) ? p.Replicas : 0),
+            (Add("kafka_cluster_partition_insyncreplicascount", "Replicas in sync; 0 on followers."), static p => Leads(p) ? p.InSyncReplicas : 0),
+            (Add("kafka_cluster_partition_underreplicated", "1 on the leader while some replica is not in sync."), static p => Flag(IsUnderReplicated(p))),
+            (Add("kafka_cluster_partition_underminisr", "1 on the leader while fewer than min.insync.replicas are in sync."), static p => Flag(IsUnderMin(p))),
+            (Add("kafka_cluster_partition_atminisr", "1 on the leader while just min.insync.replicas are in sync."), static p => Flag(IsAtMin(p))),
+        ];
+    }
+
+    internal void Show(in ClusterSample cluster, IReadOnlyList<PartitionSample> partitions)
+    {
+        _moving.Set(cluster.Moves);
+        foreach (var (gauge, counts) in _counts) gauge.Set(partitions.Count(counts));
+
+        _set.Begin();
+        foreach (var partition in partitions.Where(static partition => partition.IsOpen))
+        {
+            string[] labels = [partition.Topic, Label(partition.Partition)];
+            foreach (var (series, valueOf) in _ofReplicas) series.Set(valueOf(partition), labels);
+            if (!Leads(partition)) continue;
+            foreach (var (series, valueOf) in _ofLeaders) series.Set(valueOf(partition), labels);
+        }
+
+        _set.End();
+    }
+
+    private static bool Leads(PartitionSample partition) => partition.Role == ReplicaRole.Leader;
+
+    private static bool IsUnderReplicated(PartitionSample partition) => Leads(partition) && partition.InSyncReplicas < partition.Replicas;
+
+    private static bool IsUnderMin(PartitionSample partition) => Leads(partition) && partition.InSyncReplicas < partition.InSyncReplicasMin;
+
+    private static bool IsAtMin(PartitionSample partition) => Leads(partition) && partition.InSyncReplicas == partition.InSyncReplicasMin;
+
+    private ShownSeries Add(string name, string help) => _set.Add(name, help, "topic", "partition");
+}

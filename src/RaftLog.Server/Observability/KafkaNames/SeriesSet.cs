@@ -1,0 +1,27 @@
+using System.Globalization;
+using Prometheus;
+
+namespace RaftLog.Server.Observability.KafkaNames;
+
+/// <summary>Gauges with labels that one pass fills together. What a pass does not set is gone afterwards.</summary>
+internal sealed class SeriesSet(MetricFactory factory)
+{
+    private readonly List<ShownSeries> _all = [];
+
+    /// <summary>A number as the value of a label.</summary>
+    internal static string Label(int number) => number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Kafka has no booleans in its metrics.</summary>
+    internal static int Flag(bool isSo) => isSo ? 1 : 0;
+
+    internal ShownSeries Add(string name, string help, params string[] labels)
+    {
+        var series = new ShownSeries(factory.CreateGauge(name, help, labels));
+        _all.Add(series);
+        return series;
+    }
+
+    internal void Begin() => _all.ForEach(static series => series.Begin());
+
+    internal void End() => _all.ForEach(static series => series.End());
+}

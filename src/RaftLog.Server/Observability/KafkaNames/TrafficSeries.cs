@@ -1,0 +1,38 @@
+using Prometheus;
+
+namespace RaftLog.Server.Observability.KafkaNames;
+
+/// <summary>What clients send and get, and over how many connections.</summary>
+internal sealed class TrafficSeries(MetricFactory factory, TopicMetrics topics, ConnectionMetrics connections)
+{
+    private const string Jmx = "kafka_server_brokertopicmetrics_";
+
+    /// <summary>Kafka has one series without a topic, for all of them. To Prometheus an empty label is none.</summary>
+    private const string AllTopics = "";
+
+    /// <summary>Kafka counts connections for each network thread of a listener. Here none belongs to a thread.</summary>
+    private const string OnlyProcessor = "0";
+
+    private readonly (Counter Counter, Func<TrafficSample, double> ValueOf)[] _counters =
+    [
+        (factory.CreateCounter(Jmx + "messagesin_total", "Records appended for producers; without a topic, for all.", "topic"), static t => t.RecordsIn),
+        (factory.CreateCounter(Jmx + "bytesin_total", "Bytes appended for producers; without a topic, for all.", "topic"), static t => t.BytesIn),
+        (factory.CreateCounter(Jmx + "bytesout_total", "Bytes handed to consumers; without a topic, for all.", "topic"), static t => t.BytesOut),
+    ];
+
+    private readonly Gauge _connections = factory.CreateGauge(
+        "kafka_server_socket_server_metrics_connection_count", "Client connections that are open.", "listener", "networkProcessor");
+
+    internal void Show()
+    {
+        var (byTopic, all) = topics.Sample();
+        byTopic[AllTopics] = all;
+        foreach (var (counter, valueOf) in _counters)
+        {
+            foreach (var gone in counter.GetAllLabelValues().Where(labels => !byTopic.ContainsKey(labels[0])).ToList()) counter.RemoveLabelled(gone);
+            foreach (var (topic, traffic) in byTopic) counter.WithLabels(topic).IncTo(valueOf(traffic));
+        }
+
+        foreach (var (listener, open) in connections.Sample()) _connections.WithLabels(listener, OnlyProcessor).Set(open);
+    }
+}
