@@ -1,0 +1,159 @@
+# Each alert of docs/deploy/monitoring/alerts.yaml, for `promtool test rules`. There is a sample a minute, and the trouble begins in minute 10.
+# The alert is silent until it has lasted for its time, and fires then.
+rule_files: [../../docs/deploy/monitoring/alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="raftlog",instance="a"}', values: 1x9 0x60 }
+      - { series: 'up{job="other",instance="b"}', values: 0x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 11m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 12m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_cluster_active_controller{job="raftlog",instance="a"}', values: 1x9 0x60 }
+      - { series: 'raftlog_cluster_active_controller{job="raftlog",instance="b"}', values: 0x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 11m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogNoController",alertstate="firing",severity="critical",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_partitions_leaderless{job="raftlog",instance="a"}', values: 0x9 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 11m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsWithoutLeader",alertstate="firing",severity="critical",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_partitions_under_min_isr{job="raftlog",instance="a"}', values: 0x9 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 11m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsUnderMinInSync",alertstate="firing",severity="critical",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_disk_full{job="raftlog",instance="a"}', values: 0x9 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 11m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDiskFull",alertstate="firing",severity="critical",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_cluster_fenced_brokers{job="raftlog",instance="a"}', values: 0x9 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogBrokerFenced",alertstate="firing",severity="warning",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_partitions_under_replicated{job="raftlog",instance="a"}', values: 0x9 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 20m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsUnderReplicated",alertstate="firing",severity="warning",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_partitions_failed{job="raftlog",instance="a"}', values: 0x70 }
+      - { series: 'raftlog_partitions_damaged{job="raftlog",instance="a"}', values: 0x9 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogReplicasFailed",alertstate="firing",severity="critical",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_raft_leader_changes_total{job="raftlog",instance="a"}', values: 0 20x8 100+100x60 }
+      - { series: 'raftlog_raft_groups{job="raftlog",instance="a",role="leader"}', values: 4x70 }
+      - { series: 'raftlog_raft_groups{job="raftlog",instance="a",role="follower"}', values: 6x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogElectionStorm",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_disk_free_bytes{job="raftlog",instance="a"}', values: 16x9 14x60 }
+      - { series: 'raftlog_disk_total_bytes{job="raftlog",instance="a"}', values: 100x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 20m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDiskFilling",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_storage_fsync_duration_seconds_bucket{job="raftlog",instance="a",le="0.25"}', values: 0+100x9 900x60 }
+      - { series: 'raftlog_storage_fsync_duration_seconds_bucket{job="raftlog",instance="a",le="1"}', values: 0+100x70 }
+      - { series: 'raftlog_storage_fsync_duration_seconds_bucket{job="raftlog",instance="a",le="+Inf"}', values: 0+100x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 20m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDiskSlow",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'process_open_fds{job="raftlog",instance="a"}', values: 70x9 90x60 }
+      - { series: 'process_max_fds{job="raftlog",instance="a"}', values: 100x70 }
+      - { series: 'raftlog_build_info{job="raftlog",instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogFilesRunningOut",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_clock_difference_seconds{job="raftlog",instance="a"}', values: 1x9 90x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogClocksDiffer",alertstate="firing",severity="warning",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_certificate_expiry_timestamp_seconds{job="raftlog",instance="a",section="admin.tls"}', values: 1210170x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogCertificateExpires",alertstate="firing",severity="warning",job="raftlog",instance="a",section="admin.tls"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_group_lag_max{job="raftlog",instance="a",group="billing"}', values: 0x9 20000+1000x60 }
+      - { series: 'raftlog_group_lag_max{job="raftlog",instance="a",group="catching-up"}', values: 900000-1000x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 24m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 25m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogGroupFallsBehind",alertstate="firing",severity="warning",job="raftlog",group="billing"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_transaction_oldest_age_seconds{job="raftlog",instance="a"}', values: 60x9 1260+60x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 11m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogTransactionHangs",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]

@@ -1,0 +1,102 @@
+#!/usr/bin/env bash
+# The dashboards and alert rules of docs/deploy/monitoring, judged by Prometheus while it scrapes three brokers at work.
+#   tests/programs/monitoring.sh BROKER
+# Needs prometheus, promtool, kcat, jq, curl, openssl and python3.
+set -u
+. "$(dirname "$0")/common.sh"
+here=$(cd "$(dirname "$0")" && pwd)
+docs=$here/../../docs
+monitoring=$docs/deploy/monitoring
+needs prometheus promtool kcat jq curl openssl python3
+
+ask() { curl -sS --noproxy '*' -m 30 "http://$prometheus/api/v1/$1" "${@:2}"; }
+
+# has_series: each expression on the standard input parses and gives at least one series.
+has_series() {
+  local expression answer asked=0 wrong=0
+  while read -r expression; do
+    asked=$((asked + 1))
+    answer=$(ask query --data-urlencode "query=$expression")
+    [[ $answer == *'"result":[{'* ]] || { echo "$expression: $answer"; wrong=1; }
+  done
+  [ "$asked" -gt 0 ] && [ "$wrong" -eq 0 ]
+}
+holds() { printf '%s\n' "$@" | has_series; }
+
+# With Grafana's variables as they are when a dashboard opens.
+filled() { sed -E 's/\$job/raftlog/g; s/\$(instance|topic|group)/.+/g; s/\$__rate_interval/5m/g'; }
+selectors() { grep -oE '\b((raftlog|process)_[a-z_]+(\{[^}]*\})?|up\{[^}]*\})' | sort -u; }
+
+panels_show_something() { jq -r '.panels[].targets[]?.expr' "$1" | filled | tee "$work/panels" | has_series && selectors <"$work/panels" | has_series; }
+variables_have_values() {
+  jq -r '.templating.list[] | select(.type == "query").query' "$1" | filled | sed -E 's/^label_values\((.*), (\w+)\)$/count by (\2) (\1) unless on (\2) vector(1)/' | has_series
+}
+rules_select_something() { ask rules | jq -r '.data.groups[].rules[].query' | selectors | has_series; }
+rules_are_sound() { ask rules | jq -e '[.data.groups[].rules[] | select(.health != "ok" or (.annotations | .summary == null or .description == null))] | debug | length == 0'; }
+each_rule_has_a_test() { diff <(sed -n 's/.*- alert: //p' "$monitoring/alerts.yaml") <(sed -n 's/.*alertname="\([^"]*\)".*/\1/p' "$here/alerts.test.yaml"); }
+page_names_what_is_there() { grep -oE '`kafka_[a-z_]+`' "$docs/monitoring.md" | tr -d '`' | sort -u | has_series; }
+
+# alerts_are NAME...: these, and no other, fire or wait for their time. How full and how slow this machine's disk is, is not up to the test.
+alerts_are() {
+  diff <(ask alerts | jq -r '.data.alerts[].labels.alertname' | grep -vxE 'RaftLogDisk(Filling|Slow)' | sort -u) <(for name; do echo "$name"; done)
+}
+
+check "promtool takes the configuration and the rules" promtool check config --lint-fatal "$monitoring/prometheus.yaml"
+check "each alert has a test" each_rule_has_a_test
+check "each alert fires when it should, and not before" promtool test rules "$here/alerts.test.yaml"
+
+read -r -a ports < <(free_ports 3)
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -subj /CN=localhost -keyout "$work/key" -out "$work/certificate" 2>/dev/null
+cat >"$work/broker.yaml" <<END
+node: { dataDir: "$work/data-{node.id}" }
+cluster: { seeds: "1@127.0.0.1:${ports[0]},2@127.0.0.1:${ports[1]},3@127.0.0.1:${ports[2]}", electionTimeout: 2s }
+listeners:
+  - { name: plain, address: 127.0.0.1, port: 0 }
+  - { name: secure, address: 127.0.0.1, port: 0, security: tls, tls: { certificate: "$work/certificate", key: "$work/key" } }
+admin: { address: 127.0.0.1, port: 0 }
+topicDefaults: { num.partitions: 3, default.replication.factor: 3, min.insync.replicas: 2 }
+groups: { group.initial.rebalance.delay.ms: 0, offsets.topic.num.partitions: 3 }
+storage: { minFreeDisk: 0 }
+metrics: { kafkaNames: true }
+END
+for id in 1 2 3; do
+  "$broker" --config "$work/broker.yaml" --set node.id=$id >"$work/broker-$id" 2>&1 &
+  pids[id]=$!
+done
+for id in 1 2 3; do await_broker "${pids[id]}" "$work/broker-$id"; done
+targets=$(sed -n 's|^RaftLog is ready.* admin=http://\([^ ]*\) .*|"\1"|p' "$work"/broker-? | paste -sd ,)
+
+sed "s|15s|1s|; s|targets: .*|targets: [$targets]|; s|alerts.yaml|\"$monitoring/alerts.yaml\"|" "$monitoring/prometheus.yaml" >"$work/prometheus.yaml"
+prometheus --config.file="$work/prometheus.yaml" --storage.tsdb.path="$work/series" --web.listen-address=127.0.0.1:0 >"$work/prometheus" 2>&1 &
+if ! await $! "$work/prometheus" 'Server is ready'; then
+  fail "Prometheus starts" "$work/prometheus"
+  finish
+fi
+prometheus=$(sed -n 's/.*msg="Listening on" address=//p' "$work/prometheus")
+
+# 30 records, of which a group reads 10, and a client that asks for what is not there.
+check "records are written" timeout 60 kcat -b "$servers" -P -t orders -p 0 -X enable.idempotence=true < <(seq 30)
+check "a group reads some" timeout 60 kcat -b "$servers" -G billing -X auto.offset.reset=earliest -c 10 orders
+timeout 10 kcat -b "$servers" -L -t 'no such topic' >/dev/null 2>&1
+
+for dashboard in "$monitoring"/*.json; do
+  check "each panel of ${dashboard##*/} shows something" soon panels_show_something "$dashboard"
+  check "each variable of ${dashboard##*/} has values" soon variables_have_values "$dashboard"
+done
+check "what the rules select has series" soon rules_select_something
+check "each rule is evaluated, and has a sentence and a next step" soon rules_are_sound
+check "a healthy cluster has no alert" soon alerts_are
+check "Kafka's names that the page lists have series" soon page_names_what_is_there
+check "under Kafka's names, sums over the brokers count everything once" soon holds \
+  'sum(kafka_brokers) == 3' \
+  'sum(kafka_topic_partitions{topic="orders"}) == 3' \
+  'sum(kafka_topic_partition_current_offset{topic="orders"}) == 30' \
+  'sum(kafka_topic_partition_in_sync_replica{topic="orders"}) == 9' \
+  'sum(kafka_consumergroup_current_offset_sum{consumergroup="billing"}) == 10' \
+  'sum(kafka_consumergroup_lag_sum{consumergroup="billing"}) == 20' \
+  'sum(kafka_server_brokertopicmetrics_messagesin_total{topic=""}) == sum(raftlog_topic_records_in_total)' \
+  'sum(kafka_controller_kafkacontroller_activecontrollercount) == 1'
+
+{ kill -9 "${pids[3]}" && wait "${pids[3]}"; } 2>/dev/null
+check "the loss of a broker is noticed" soon alerts_are RaftLogBrokerDown RaftLogBrokerFenced RaftLogPartitionsUnderReplicated
+finish
