@@ -46,18 +46,19 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
                 var configuration = BrokerConfiguration.Load(
                     commandLine.ConfigFile, ReadEnvironment(), commandLine.Settings, new KafkaConfigRules());
                 return configuration.IsValid
-                    ? await RunBrokerAsync(configuration.Options, stop)
+                    ? await RunBrokerAsync(configuration, stop)
                     : await RefuseAsync(configuration.Errors.Select(e => e.ToString()), "reference: docs/configuration.md");
         }
     }
 
-    private async Task<int> RunBrokerAsync(BrokerOptions options, CancellationToken stop)
+    private async Task<int> RunBrokerAsync(BrokerConfiguration configuration, CancellationToken stop)
     {
+        var options = configuration.Options;
         using var loggers = BrokerLogging.CreateFactory(options.Logging, options.Node.Id, time);
         var logger = loggers.CreateLogger("RaftLog.Broker");
         if (LogOutput is not null) LogOutput.Restored = (failures, reason) => Log.LinesLost(logger, failures, reason);
         Log.Starting(logger, BuildIdentity.Version, options.Cluster.Name, options.Node.DataDir, Environment.ProcessId);
-        foreach (var warning in BrokerOptionsChecks.WarningsOf(options)) Log.ConfigurationWarning(logger, warning);
+        foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(options))) Log.ConfigurationWarning(logger, warning);
 
         var manager = new ServiceManager(Notifier, time, logger);
         IRunningBroker broker;

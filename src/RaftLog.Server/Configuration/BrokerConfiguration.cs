@@ -1,4 +1,5 @@
 using System.Security;
+using RaftLog.Server.Configuration.DropIn;
 
 namespace RaftLog.Server.Configuration;
 
@@ -13,9 +14,12 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
     /// <summary>True when the options can be started.</summary>
     public bool IsValid => Errors.Count == 0;
 
+    /// <summary>What was written and is not taken at its word, one sentence each, for the log.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>Reads the file, the environment and the settings, each over the one before.</summary>
     /// <param name="configFile">The file to read; null for <see cref="DefaultFileName"/> when it exists in the working directory.</param>
-    /// <param name="environment">Variables; those that start with <c>RAFTLOG__</c> count.</param>
+    /// <param name="environment">Variables; those that start with <c>RAFTLOG__</c> count, and Kafka's with <c>RAFTLOG_KAFKA_VARIABLES=true</c>.</param>
     /// <param name="settings"><c>key=value</c> from the command line.</param>
     /// <param name="rules">Judges <c>topicDefaults</c>; null accepts all names and values.</param>
     /// <remarks>Reads that one file, and the certificates that it names for clients, and touches nothing else. A file that cannot be read is an error in the result.</remarks>
@@ -66,11 +70,13 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         var errors = new ConfigErrors();
         var keys = BrokerKeys.Root(rules);
         var tree = YamlReader.Read(fileName, yaml, errors);
+        var variables = environment.ToList();
+        var kafka = KafkaVariables.Apply(variables, keys, tree, errors);
         var overrides = new Overrides(keys, tree, errors);
-        overrides.ApplyEnvironment(environment);
+        overrides.ApplyEnvironment(variables);
         overrides.ApplySettings(settings);
         overrides.ReportMisspeltVariables();
-        return Bind(keys, tree, errors);
+        return Bind(keys, tree, errors, kafka);
     }
 
     /// <summary>Reads a section of an application's configuration instead of a file: the same keys, without regard to case.</summary>
@@ -86,12 +92,13 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         return Bind(keys, tree, errors);
     }
 
-    private static BrokerConfiguration Bind(ConfigKey<BrokerOptions>[] keys, RawNode tree, ConfigErrors errors)
+    private static BrokerConfiguration Bind(ConfigKey<BrokerOptions>[] keys, RawNode tree, ConfigErrors errors, KafkaVariables? kafka = null)
     {
         NodeIdPlaceholder.Fill(tree);
         var options = new BrokerOptions();
         ConfigKey<BrokerOptions>.BindAll(keys, options, tree, "", errors);
         BrokerOptionsChecks.AddCrossErrors(options, errors);
-        return new BrokerConfiguration(options, errors.InReadingOrder());
+        var warnings = kafka?.Judge(options) ?? [];
+        return new BrokerConfiguration(options, errors.InReadingOrder()) { Warnings = warnings };
     }
 }

@@ -21,6 +21,7 @@ internal sealed record ConfigOrigin(ConfigSource Source, int Line, int Column, s
 internal enum ConfigSource
 {
     File,
+    KafkaVariables,
     Environment,
     CommandLine,
 }

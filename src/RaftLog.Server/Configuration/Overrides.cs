@@ -46,6 +46,9 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         }
     }
 
+    /// <summary>Applies one value that was written in other words at <paramref name="origin"/>.</summary>
+    public void Apply(string key, string value, ConfigOrigin origin) => Apply(key.Split('.'), RawNode.Scalar(origin, value), isEnvironment: false);
+
     /// <summary>Applies what a section of an application's configuration says, with colons between the names; they are read without regard to case.</summary>
     public void ApplySection(string section, IEnumerable<KeyValuePair<string, string>> keys)
     {

@@ -1,0 +1,48 @@
+namespace RaftLog.Server.Configuration.DropIn;
+
+/// <summary>The <c>KAFKA_*</c> variables by the names of the broker configs that they stand for, and which of them nobody has taken.</summary>
+internal sealed class KafkaEnvironment
+{
+    private const string Prefix = "KAFKA_";
+    private const string BitnamiPrefix = "KAFKA_CFG_";
+
+    /// <summary>The one variable that Apache's and Confluent's images read without the prefix.</summary>
+    private const string ClusterId = "CLUSTER_ID";
+
+    private readonly Dictionary<string, KafkaVariable> _byConfig = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _left = new(StringComparer.Ordinal);
+
+    /// <summary>An empty variable is none: compose files write <c>${NAME}</c> for what may be unset. Of two spellings, Bitnami's counts.</summary>
+    internal KafkaEnvironment(IEnumerable<KeyValuePair<string, string>> variables)
+    {
+        var ours = variables
+            .Where(static v => (v.Key.StartsWith(Prefix, StringComparison.Ordinal) || v.Key == ClusterId) && !string.IsNullOrWhiteSpace(v.Value))
+            .OrderBy(static v => v.Key.StartsWith(BitnamiPrefix, StringComparison.Ordinal))
+            .ThenBy(static v => v.Key, StringComparer.Ordinal);
+        foreach (var (name, value) in ours)
+        {
+            _left.Add(name);
+            _byConfig[ConfigOf(name)] = new KafkaVariable(new ConfigOrigin(ConfigSource.KafkaVariables, _left.Count, 0, name), value.Trim());
+        }
+    }
+
+    /// <summary>The names of the variables that have no effect.</summary>
+    internal IReadOnlyCollection<string> Left => _left;
+
+    /// <summary>The variable of the first of these configs that has one; it is still left afterwards.</summary>
+    internal KafkaVariable? Find(params string[] configs) => configs.Select(config => _byConfig.GetValueOrDefault(config)).FirstOrDefault(static v => v is not null);
+
+    /// <summary>As <see cref="Find"/>, for a variable that gets its effect.</summary>
+    internal KafkaVariable? Take(params string[] configs)
+    {
+        var variable = Find(configs);
+        if (variable is not null) _left.Remove(variable.Origin.Text);
+        return variable;
+    }
+
+    /// <summary>A config's name as it comes out of a variable, in which dots, dashes and underscores are all written with underscores.</summary>
+    internal static string Fold(string name) => string.Join('.', name.ToLowerInvariant().Split(['_', '-'], StringSplitOptions.RemoveEmptyEntries));
+
+    private static string ConfigOf(string name) =>
+        Fold(name == ClusterId ? name : name[(name.StartsWith(BitnamiPrefix, StringComparison.Ordinal) ? BitnamiPrefix : Prefix).Length..]);
+}

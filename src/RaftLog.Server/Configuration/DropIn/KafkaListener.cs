@@ -1,0 +1,36 @@
+using System.Globalization;
+using System.Net;
+
+namespace RaftLog.Server.Configuration.DropIn;
+
+/// <summary>One item of Kafka's <c>listeners</c> or <c>advertised.listeners</c>: <c>NAME://host:port</c>.</summary>
+/// <param name="Name">In capitals, as Kafka compares it.</param>
+/// <param name="Host">As written, an IPv6 address in brackets; may be empty.</param>
+/// <param name="Port">The port.</param>
+/// <param name="Origin">The variable it stands in.</param>
+internal sealed record KafkaListener(string Name, string Host, ushort Port, ConfigOrigin Origin)
+{
+    private const string Separator = "://";
+
+    internal string PortText => Port.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Where others find it. Without a host, Kafka tells them the name of its machine.</summary>
+    internal string Reachable => $"{(Host.Length > 0 ? Host : Dns.GetHostName())}:{PortText}";
+
+    /// <summary>The items of a variable; those that cannot be read are reported and left out.</summary>
+    internal static List<KafkaListener> ListOf(KafkaVariable? variable, ConfigErrors errors)
+    {
+        List<KafkaListener> listeners = [];
+        if (variable is null) return listeners;
+        foreach (var item in variable.Items())
+        {
+            var nameEnd = item.IndexOf(Separator, StringComparison.Ordinal);
+            var hostEnd = item.LastIndexOf(':');
+            if (nameEnd > 0 && hostEnd > nameEnd && ushort.TryParse(item.AsSpan(hostEnd + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port))
+                listeners.Add(new(item[..nameEnd].ToUpperInvariant(), item[(nameEnd + Separator.Length)..hostEnd], port, variable.Origin));
+            else errors.Add(variable.Origin, "", $"'{item}' is not NAME://host:port");
+        }
+
+        return listeners;
+    }
+}

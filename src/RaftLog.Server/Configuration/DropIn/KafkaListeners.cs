@@ -1,0 +1,96 @@
+using System.Text.Json;
+using RaftLog.Coordination.Configs;
+
+namespace RaftLog.Server.Configuration.DropIn;
+
+/// <summary>Puts together what Kafka says of each listener in several configs. The controller's listener is the one for other brokers.</summary>
+internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides overrides, RawNode tree, ConfigErrors errors, List<string> warnings)
+{
+    private const string Everywhere = "0.0.0.0";
+
+    /// <summary>The variable that wants the controller's listener protected; null when none does.</summary>
+    internal ConfigOrigin? ProtectedPeers { get; private set; }
+
+    /// <summary>Sets <c>cluster.listener</c>, and replaces the file's <c>listeners</c> when the variables have any.</summary>
+    internal void Apply()
+    {
+        var ofControllers = environment.Take("controller.listener.names")?.Items() ?? ["CONTROLLER"];
+        var advertised = KafkaListener.ListOf(environment.Take(BrokerConfigs.AdvertisedListeners), errors);
+        var said = environment.Take(BrokerConfigs.Listeners);
+
+        // Confluent's image listens on the advertised ports when it is told no others.
+        var bound = said is null ? advertised.ConvertAll(static listener => listener with { Host = "" }) : KafkaListener.ListOf(said, errors);
+        if (errors.IsSound(""))
+        {
+            foreach (var stray in advertised.Where(a => !bound.Exists(b => b.Name == a.Name)))
+                errors.Add(stray.Origin, "", $"{stray.Name} is none of the listeners in {said?.Origin.Text}");
+        }
+
+        var byUse = bound.ToLookup(listener => ofControllers.Contains(listener.Name, StringComparer.OrdinalIgnoreCase));
+        if (byUse[true].FirstOrDefault() is { } peers) ApplyPeers(peers, advertised.Find(a => a.Name == peers.Name));
+        if (byUse[false].Any()) tree.Children.Remove("listeners");
+        foreach (var (index, listener) in byUse[false].Index()) Apply($"listeners.{index}", listener, advertised.Find(a => a.Name == listener.Name));
+    }
+
+    private void ApplyPeers(KafkaListener listener, KafkaListener? advertised)
+    {
+        overrides.Apply("cluster.listener.address", AddressOf(listener), listener.Origin);
+        overrides.Apply("cluster.listener.port", listener.PortText, listener.Origin);
+        if (advertised is not null) overrides.Apply("cluster.listener.advertised", advertised.Reachable, advertised.Origin);
+        if (ProtocolOf(listener) is var (protocol, origin) && SecurityOf(protocol) is not (null or ListenerSecurity.Plaintext)) ProtectedPeers = origin;
+    }
+
+    private void Apply(string path, KafkaListener listener, KafkaListener? advertised)
+    {
+        overrides.Apply(path + ".name", listener.Name, listener.Origin);
+        overrides.Apply(path + ".address", AddressOf(listener), listener.Origin);
+        overrides.Apply(path + ".port", listener.PortText, listener.Origin);
+        if ((advertised ?? listener) is { Port: > 0 } told) overrides.Apply(path + ".advertised", told.Reachable, told.Origin);
+
+        var (protocol, origin) = ProtocolOf(listener);
+        if (SecurityOf(protocol) is not { } security)
+        {
+            errors.Add(origin, "", $"the protocol of {listener.Name} is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL; say which in KAFKA_LISTENER_SECURITY_PROTOCOL_MAP");
+            return;
+        }
+
+        overrides.Apply(path + ".security", JsonNamingPolicy.CamelCase.ConvertName(security.ToString()), origin);
+        var own = $"listener.name.{KafkaEnvironment.Fold(listener.Name)}.";
+        if (security.WantsLogins() && environment.Take(own + BrokerConfigs.SaslEnabledMechanisms, BrokerConfigs.SaslEnabledMechanisms) is { } mechanisms)
+            overrides.Apply(path + ".sasl.mechanisms", mechanisms.Value, mechanisms.Origin);
+
+        // Where clients log in, Kafka asks for their certificates only when that is said for the listener itself.
+        if (!security.IsEncrypted()) return;
+        var clientAuth = environment.Take(own + BrokerConfigs.SslClientAuth) ?? (security.WantsLogins() ? null : environment.Take(BrokerConfigs.SslClientAuth));
+        if (clientAuth is not null) overrides.Apply(path + ".tls.clientAuth", ClientAuthOf(clientAuth.Value), clientAuth.Origin);
+    }
+
+    /// <summary>Kafka looks a name up and listens there. A broker binds addresses only, and a container has few.</summary>
+    private string AddressOf(KafkaListener listener)
+    {
+        if (listener.Host.Length == 0) return Everywhere;
+        if (HostAddress.TryParseIp(listener.Host, out _)) return listener.Host.Trim('[', ']');
+        warnings.Add($"{listener.Origin.Text}: {listener.Name} listens on {Everywhere}, because '{listener.Host}' is a name; write an IP address to listen on that alone");
+        return Everywhere;
+    }
+
+    /// <summary>A listener that is not in the map is named after its protocol.</summary>
+    private (string Protocol, ConfigOrigin Origin) ProtocolOf(KafkaListener listener)
+    {
+        var map = environment.Take(BrokerConfigs.ListenerSecurityProtocolMap);
+        var entry = map?.Items()
+            .Select(static item => item.Split(':', 2, StringSplitOptions.TrimEntries))
+            .FirstOrDefault(pair => pair.Length == 2 && pair[0].Equals(listener.Name, StringComparison.OrdinalIgnoreCase));
+        return map is null || entry is null ? (listener.Name, listener.Origin) : (entry[1], map.Origin);
+    }
+
+    private static ListenerSecurity? SecurityOf(string protocol) =>
+        Enum.GetValues<ListenerSecurity>().Cast<ListenerSecurity?>().FirstOrDefault(s => protocol.Equals(s?.KafkaName(), StringComparison.OrdinalIgnoreCase));
+
+    private static string ClientAuthOf(string word) => word.ToLowerInvariant() switch
+    {
+        "required" => "require",
+        "requested" => "request",
+        var other => other,
+    };
+}

@@ -1,0 +1,151 @@
+using System.Globalization;
+using RaftLog.Coordination.Configs;
+
+namespace RaftLog.Server.Configuration.DropIn;
+
+/// <summary>
+/// The variables that Apache's, Confluent's and Bitnami's images of Kafka read, as a source of configuration between the file and our own variables.
+/// </summary>
+/// <remarks>
+/// Many machines have variables that begin with <c>KAFKA_</c> and are not meant for this process, so they are read only when <see cref="Switch"/>
+/// says so. Of those that are left, only the names are ever told: some hold passwords.
+/// </remarks>
+internal sealed class KafkaVariables
+{
+    /// <summary>The variable that switches this source on.</summary>
+    internal const string Switch = "RAFTLOG_KAFKA_VARIABLES";
+
+    private const string Voters = "KAFKA_CONTROLLER_QUORUM_VOTERS";
+
+    /// <summary>Keys that mean what a config of Kafka's means, and take its value as it is. Of several configs the first counts.</summary>
+    private static readonly (string Key, string[] Configs)[] Alike =
+    [
+        ("node.id", [BrokerConfigs.NodeId, BrokerConfigs.BrokerId]),
+        ("node.rack", [BrokerConfigs.BrokerRack]),
+        ("cluster.seeds", ["controller.quorum.voters"]),
+        ("autoCreateTopics", [BrokerConfigs.AutoCreateTopicsEnable]),
+        ("network.requestBytesMax", [BrokerConfigs.SocketRequestMaxBytes]),
+        ("network.connectionsMax", [BrokerConfigs.MaxConnections]),
+        ("network.connectionsPerIpMax", [BrokerConfigs.MaxConnectionsPerIp]),
+        ("network.idleTimeout", [BrokerConfigs.ConnectionsMaxIdleMs]),
+    ];
+
+    private readonly KafkaEnvironment _environment;
+    private readonly Overrides _overrides;
+    private readonly ConfigErrors _errors;
+    private readonly KafkaListeners _listeners;
+    private readonly List<string> _warnings = [];
+
+    private KafkaVariables(KafkaEnvironment environment, IReadOnlyList<ConfigKey> keys, RawNode tree, ConfigErrors errors)
+    {
+        _environment = environment;
+        _overrides = new Overrides(keys, tree, errors);
+        _errors = errors;
+        _listeners = new KafkaListeners(environment, _overrides, tree, errors, _warnings);
+    }
+
+    /// <summary>Lays the variables over <paramref name="tree"/>.</summary>
+    /// <returns>Null when they are not switched on.</returns>
+    internal static KafkaVariables? Apply(IReadOnlyList<KeyValuePair<string, string>> variables, IReadOnlyList<ConfigKey> keys, RawNode tree, ConfigErrors errors)
+    {
+        if (!IsSwitchedOn(variables, errors)) return null;
+        var source = new KafkaVariables(new KafkaEnvironment(variables), keys, tree, errors);
+        source._listeners.Apply();
+        foreach (var (key, configs) in Alike) source.Set(key, configs);
+        foreach (var section in keys.OfType<KafkaConfigsKey>()) source.ApplyConfigs(section);
+        source.ApplyDataDir();
+        source.ApplyClusterId();
+        source.ApplyRoles();
+        source.ApplyPermissions();
+        return source;
+    }
+
+    /// <summary>Reports what the variables ask for and no source has seen to, once all are read.</summary>
+    /// <returns>The warnings.</returns>
+    internal IReadOnlyList<string> Judge(BrokerOptions options)
+    {
+        if (options.Cluster.Seeds.Count == 0 && _errors.IsSound("cluster.seeds")) JudgeLoneliness(options);
+        if (_listeners.ProtectedPeers is { } origin && !PeerListener.IsAlone(options) && options.Cluster.SecretFile is null && !options.Cluster.Listener.Tls.IsOn)
+            _errors.Add(origin, "", "protects the controller's listener; between these brokers, cluster.listener.tls or cluster.secretFile does that: set one");
+        if (_environment.Left.Count > 0) _warnings.Add($"these variables are ignored: {string.Join(", ", _environment.Left)}");
+        return _warnings;
+    }
+
+    private static bool IsSwitchedOn(IReadOnlyList<KeyValuePair<string, string>> variables, ConfigErrors errors)
+    {
+        if (variables.FirstOrDefault(static variable => variable.Key == Switch).Value is not { Length: > 0 } word) return false;
+        if (new TrueOrFalse().TryParse(word, out var isOn, out var problem)) return isOn;
+        errors.Add(new ConfigOrigin(ConfigSource.KafkaVariables, 0, 0, Switch), "", problem);
+        return false;
+    }
+
+    private void Set(string key, params string[] configs)
+    {
+        if (_environment.Take(configs) is { } variable) _overrides.Apply(key, variable.Value, variable.Origin);
+    }
+
+    /// <summary>A broker states the default of a topic config under another name, and perhaps in another unit: <c>log.retention.hours</c>.</summary>
+    private void ApplyConfigs(KafkaConfigsKey section)
+    {
+        foreach (var config in section.ConfigNames)
+        {
+            var key = $"{section.Name}.{config}";
+            foreach (var (name, multiplier) in TopicConfigs.Registry.Find(config)?.Synonyms ?? [new ConfigSynonym(config)])
+            {
+                if (_environment.Take(name) is not { } variable) continue;
+                if (multiplier == 1) _overrides.Apply(key, variable.Value, variable.Origin);
+                else if (int.TryParse(variable.Value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var count))
+                    _overrides.Apply(key, Math.Max(-1, count * multiplier).ToString(CultureInfo.InvariantCulture), variable.Origin);
+                else _errors.Add(variable.Origin, key, $"'{variable.Value}' is not a whole number");
+                break;
+            }
+        }
+    }
+
+    private void ApplyDataDir()
+    {
+        if (_environment.Take(BrokerConfigs.LogDirs, BrokerConfigs.LogDir) is not { } variable) return;
+        if (variable.Items() is [var folder]) _overrides.Apply("node.dataDir", folder, variable.Origin);
+        else _errors.Add(variable.Origin, "node.dataDir", "a broker keeps its data in one folder; name one");
+    }
+
+    /// <summary>
+    /// The last of 22 characters has four bits too many, which Java overlooks: the ids in Confluent's and Bitnami's samples have some set. Text of
+    /// another form, which Kafka also takes, is left: brokers need no id to find each other.
+    /// </summary>
+    private void ApplyClusterId()
+    {
+        const string Digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+        const int SpareBits = 0b1111;
+        string[] configs = ["kraft.cluster.id", "cluster.id"];
+        if (_environment.Find(configs) is not { Value: { Length: 22 } id } variable || !id.All(Digits.Contains)) return;
+        _environment.Take(configs);
+        _overrides.Apply("cluster.id", id[..^1] + Digits[Digits.IndexOf(id[^1]) & ~SpareBits], variable.Origin);
+    }
+
+    private void ApplyRoles()
+    {
+        if (_environment.Take("process.roles") is not { } roles) return;
+        if (roles.Items().Order(StringComparer.OrdinalIgnoreCase).SequenceEqual(["broker", "controller"], StringComparer.OrdinalIgnoreCase)) return;
+        _errors.Add(roles.Origin, "", $"is '{roles.Value}', and every RaftLog node is both; write broker,controller, leave out nodes that are only controllers, and name brokers in {Voters}");
+    }
+
+    /// <summary>Whichever class Kafka was to load, a broker that was meant to refuse must not let everybody in.</summary>
+    private void ApplyPermissions()
+    {
+        if (_environment.Take(BrokerConfigs.AuthorizerClassName) is not { } authorizer) return;
+        _overrides.Apply("security.authorizer", "acl", authorizer.Origin);
+        Set("security.superUsers", "super.users");
+    }
+
+    /// <summary>Brokers that were to meet in another way would each be a cluster of their own, and clients would not notice.</summary>
+    private void JudgeLoneliness(BrokerOptions options)
+    {
+        if (_environment.Take("zookeeper.connect", "controller.quorum.bootstrap.servers") is not { } meeting) return;
+        var problem = $"brokers find each other by {Voters} only, such as 1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093";
+        var wantsCopies = options.TopicDefaults.Concat(options.Groups).Concat(options.Transactions)
+            .Any(static config => config.Key.EndsWith("replication.factor", StringComparison.Ordinal) && config.Value != "1");
+        if (wantsCopies) _errors.Add(meeting.Origin, "", problem);
+        else _warnings.Add($"{meeting.Origin.Text}: this broker is alone; {problem}");
+    }
+}
