@@ -27,6 +27,13 @@ internal static class Advice
         ErrorCode.TransactionAbortable or ErrorCode.InvalidProducerIdMapping => "Dispose the transaction, and begin another.",
         ErrorCode.InvalidTxnState or ErrorCode.InvalidProducerEpoch or ErrorCode.ProducerFenced =>
             "A transaction may have taken longer than TransactionTimeout. Dispose it, and begin another.",
+        ErrorCode.BrokerNotAvailable or ErrorCode.BrokerIdNotRegistered => "Check its number against the cluster's brokers.",
+        ErrorCode.InvalidReplicaAssignment => "Name brokers of the cluster, each of them once.",
+        ErrorCode.NoReassignmentInProgress => "The move may have ended: list the reassignments again.",
+        ErrorCode.PreferredLeaderNotAvailable => "Start the broker of the partition's first replica, or wait until it has caught up.",
+        ErrorCode.InvalidUpdateVersion => "Choose a higher level that all brokers can run.",
+        ErrorCode.SecurityDisabled => "Start the brokers with an authorizer: security.authorizer in RaftLog.",
+        ErrorCode.ResourceNotFound => "Check the name.",
         _ when code.IsRetriable() => "Try again later.",
         _ => "The broker's log says more.",
     };

@@ -45,7 +45,7 @@ public sealed class RaftLogClient : IAsyncDisposable
     /// <summary>The cluster's id; null until a broker has answered.</summary>
     public string? ClusterId => Metadata.View.ClusterId;
 
-    /// <summary>Creates, deletes and describes topics.</summary>
+    /// <summary>Looks after topics, groups, transactions, brokers and permissions.</summary>
     public AdminClient Admin { get; }
 
     internal RaftLogClientOptions Options { get; }

@@ -13,6 +13,21 @@ internal sealed class AdminCalls(RaftLogClient client)
     internal static Problem? ProblemOf(ErrorCode code, string? message = null, string? remedy = null) =>
         code == ErrorCode.None ? null : new Problem(code, null, message, Remedy: remedy);
 
+    /// <summary>The problem with the first row that has one.</summary>
+    internal static Problem? FirstProblem(IEnumerable<(ErrorCode Code, string? Message)> results) =>
+        results.Select(static r => ProblemOf(r.Code, r.Message)).FirstOrDefault(static p => p is not null);
+
+    /// <summary>The problem with the first partition that has one.</summary>
+    internal static Problem? FirstProblem(IEnumerable<(string Topic, int Partition, ErrorCode Code, string? Message)> results, Func<ErrorCode, string?>? remedyFor = null)
+    {
+        var (topic, partition, code, message) = results.FirstOrDefault(static r => r.Code != ErrorCode.None);
+        return code == ErrorCode.None ? null : ProblemOf(code, $"Partition {topic}-{partition}: {message ?? code.DefaultMessage()}", remedyFor?.Invoke(code));
+    }
+
+    /// <summary>Null for a number that is no date: brokers say so that they do not know, and producers choose their timestamps.</summary>
+    internal static DateTimeOffset? TimeOf(long ms) =>
+        ms < 0 || ms > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms);
+
     internal Patience Begin(string what) => new(what, client.Options.CallTimeout, client.Options);
 
     /// <summary>Asks any broker.</summary>
@@ -51,6 +66,54 @@ internal sealed class AdminCalls(RaftLogClient client)
             // An unknown topic is retriable where it may be about to appear, and not here.
             Invariant.Check(problem is not null);
             if (!problem.IsRetriable || problem.Code == ErrorCode.UnknownTopicOrPartition) throw patience.Failure(problem);
+            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Asks any broker for an answer in which there is no problem. It must have no bytes in it: these go with its frame.</summary>
+    internal async Task<TResponse> ReadAnyAsync<TRequest, TResponse>(Patience patience, TRequest request, Func<TResponse, Problem?> judge, CancellationToken ct)
+        where TRequest : class, IKafkaMessage<TRequest>
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        TResponse? last = null;
+        await AskAnyAsync<TRequest, TResponse>(patience, request, (response, _) => judge(last = response), ct).ConfigureAwait(false);
+        return last!; // no problem: an answer
+    }
+
+    /// <summary>As <see cref="ReadAnyAsync"/>, from one broker.</summary>
+    internal async Task<TResponse> ReadBrokerAsync<TRequest, TResponse>(
+        string what, int broker, TRequest request, Func<TResponse, Problem?> judge, CancellationToken ct)
+        where TRequest : class, IKafkaMessage<TRequest>
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        var patience = Begin(what);
+        for (var isFirst = true; ; isFirst = false)
+        {
+            Problem? problem;
+            try
+            {
+                if (!isFirst || !client.Metadata.View.Brokers.ContainsKey(broker)) await client.Metadata.AskAsync([], mayCreate: false, ct, patience).ConfigureAwait(false);
+                if (!client.Metadata.View.Brokers.TryGetValue(broker, out var address))
+                {
+                    // One that has just joined is known to the others a moment later.
+                    problem = new Problem(ErrorCode.BrokerNotAvailable, Detail: $"The cluster has no broker {broker} that runs.");
+                    if (patience.Elapsed > client.Calls.LookTimeout) throw patience.Failure(problem);
+                }
+                else
+                {
+                    using var answer = await client.Calls
+                        .AskAsync<TRequest, TResponse>(address, request, client.Options.RequestTimeout, ct, patience).ConfigureAwait(false);
+                    problem = judge(answer.Body);
+                    if (problem is null) return answer.Body;
+                    if (!problem.IsRetriable) throw patience.Failure(problem with { Where = address.ToString() });
+                }
+            }
+            catch (CallFailedException e)
+            {
+                problem = e.Problem;
+                if (!problem.IsRetriable) throw patience.Failure(problem);
+            }
+
             await patience.PauseAsync(problem, ct).ConfigureAwait(false);
         }
     }

@@ -4,20 +4,31 @@ using RaftLog.Client.Reading;
 
 namespace RaftLog.Client;
 
-/// <summary>Looks after topics, consumer groups and transactions. Thread-safe; found at <see cref="RaftLogClient.Admin"/>.</summary>
-/// <remarks>A token that ends a call ends the wait: what was asked for may be done all the same.</remarks>
+/// <summary>Looks after topics, consumer groups, transactions, brokers, and who may do what. Thread-safe; found at <see cref="RaftLogClient.Admin"/>.</summary>
+/// <remarks>
+/// A token that ends a call ends the wait: what was asked for may be done all the same. Brokers hear of a change one after the other, so a description
+/// may be without it for a moment.
+/// </remarks>
 public sealed class AdminClient
 {
     private readonly RaftLogClient _client;
     private readonly TopicAdmin _topics;
     private readonly GroupAdmin _groups;
     private readonly TransactionAdmin _transactions;
+    private readonly ConfigAdmin _configs;
+    private readonly ClusterAdmin _cluster;
+    private readonly PlacementAdmin _placement;
+    private readonly AclAdmin _acls;
+    private readonly UserAdmin _users;
+    private readonly QuotaAdmin _quotas;
 
     internal AdminClient(RaftLogClient client)
     {
         var calls = new AdminCalls(client);
         (_client, _topics, _groups) = (client, new TopicAdmin(client, calls), new GroupAdmin(client, calls));
         _transactions = new TransactionAdmin(client, calls);
+        (_configs, _cluster, _placement) = (new ConfigAdmin(calls), new ClusterAdmin(calls), new PlacementAdmin(calls));
+        (_acls, _users, _quotas) = (new AclAdmin(calls), new UserAdmin(calls), new QuotaAdmin(calls));
     }
 
     /// <summary>Lists the topics by name, as one broker knows them.</summary>
@@ -54,6 +65,13 @@ public sealed class AdminClient
         return _topics.DescribeAsync(topic, ct);
     }
 
+    /// <summary>Says where the partitions of all topics are, by the topics' names, as one broker knows it.</summary>
+    /// <exception cref="RaftLogException">No broker answers.</exception>
+    public async IAsyncEnumerable<TopicDescription> DescribeTopicsAsync([EnumeratorCancellation] CancellationToken ct = default)
+    {
+        foreach (var topic in await _topics.DescribeAllAsync(ct).ConfigureAwait(false)) yield return topic;
+    }
+
     /// <summary>
     /// Gives a topic more partitions, and waits until they can be written. Most keys belong to another partition from then on; records stay where they are.
     /// </summary>
@@ -73,7 +91,7 @@ public sealed class AdminClient
     public async Task<IReadOnlyDictionary<string, ConfigValue>> DescribeTopicConfigAsync(string topic, CancellationToken ct = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        return await _topics.DescribeConfigAsync(topic, ct).ConfigureAwait(false);
+        return await _configs.DescribeTopicAsync(topic, ct).ConfigureAwait(false);
     }
 
     /// <summary>Changes some of a topic's configs; the others stay.</summary>
@@ -85,7 +103,7 @@ public sealed class AdminClient
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(changes);
-        return _topics.AlterConfigAsync(topic, changes, ct);
+        return _configs.AlterTopicAsync(topic, changes, ct);
     }
 
     /// <summary>The offset that a position has in each partition.</summary>
@@ -133,6 +151,18 @@ public sealed class AdminClient
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
         return _groups.DeleteAsync(groupId, ct);
+    }
+
+    /// <summary>Takes members out of a group, so that others get their partitions without waiting for a timeout. One that still runs joins again.</summary>
+    /// <param name="groupId">The group.</param>
+    /// <param name="members">Each is known by its <see cref="GroupMember.InstanceId"/>, or without one by its <see cref="GroupMember.MemberId"/>.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">One is not in the group. Others may be removed.</exception>
+    public Task RemoveGroupMembersAsync(string groupId, IReadOnlyCollection<GroupMember> members, CancellationToken ct = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(groupId);
+        ArgumentNullException.ThrowIfNull(members);
+        return members.Count == 0 ? Task.CompletedTask : _groups.RemoveMembersAsync(groupId, members, ct);
     }
 
     /// <summary>How far a group is: the offset of the next record in each partition where it has committed one.</summary>
@@ -186,5 +216,193 @@ public sealed class AdminClient
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         return await _transactions.DescribeProducersAsync(topic, ct).ConfigureAwait(false);
+    }
+
+    /// <summary>Aborts the open transaction of a transactional id, in all its partitions, and fences its producer: that one can write no more.</summary>
+    /// <exception cref="RaftLogException">There is no such id.</exception>
+    public Task FenceProducerAsync(string transactionalId, CancellationToken ct = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(transactionalId);
+        return _transactions.FenceAsync(transactionalId, ct);
+    }
+
+    /// <summary>
+    /// Aborts a transaction that hangs in a partition: one that no coordinator knows of any more (KIP-664). Of one that is going on, the rest could still
+    /// commit without this partition's records; <see cref="FenceProducerAsync"/> ends such a one.
+    /// </summary>
+    /// <param name="partition">Where it hangs.</param>
+    /// <param name="producer">Whose it is, from <see cref="DescribeProducersAsync"/>.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">There is no such partition, or the producer has gone on since.</exception>
+    public Task AbortTransactionAsync(TopicPartition partition, ProducerDescription producer, CancellationToken ct = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(partition.Topic, nameof(partition));
+        ArgumentOutOfRangeException.ThrowIfNegative(partition.Partition, nameof(partition));
+        ArgumentNullException.ThrowIfNull(producer);
+        return _transactions.AbortAsync(partition, producer, ct);
+    }
+
+    /// <summary>Says which brokers the cluster has.</summary>
+    /// <exception cref="RaftLogException">No broker answers.</exception>
+    public Task<ClusterDescription> DescribeClusterAsync(CancellationToken ct = default) => _cluster.DescribeAsync(ct);
+
+    /// <summary>Reads all of a broker's configs, by Kafka's names: <c>log.retention.ms</c>.</summary>
+    /// <exception cref="RaftLogException">There is no such broker, or it does not answer.</exception>
+    public async Task<IReadOnlyDictionary<string, ConfigValue>> DescribeBrokerConfigAsync(int broker, CancellationToken ct = default) =>
+        await _configs.DescribeBrokerAsync(broker, ct).ConfigureAwait(false);
+
+    /// <summary>Says what a broker's replicas take on its disks, and what is free there.</summary>
+    /// <exception cref="RaftLogException">There is no such broker, or it does not answer.</exception>
+    public async Task<IReadOnlyList<LogDirDescription>> DescribeLogDirsAsync(int broker, CancellationToken ct = default) =>
+        await _cluster.DescribeLogDirsAsync(broker, ct).ConfigureAwait(false);
+
+    /// <summary>Says which requests a broker serves, by their keys.</summary>
+    /// <exception cref="RaftLogException">There is no such broker, or it does not answer.</exception>
+    public async Task<IReadOnlyList<ApiDescription>> DescribeApisAsync(int broker, CancellationToken ct = default) =>
+        await _cluster.DescribeApisAsync(broker, ct).ConfigureAwait(false);
+
+    /// <summary>Has the cluster forget a broker that is gone for good. Its replicas are not moved, and its vote is not taken: do that first.</summary>
+    /// <exception cref="RaftLogException">There is no such broker.</exception>
+    public Task UnregisterBrokerAsync(int broker, CancellationToken ct = default) => _cluster.UnregisterAsync(broker, ct);
+
+    /// <summary>Says who leads the cluster's metadata, who votes on it, and how far each member is.</summary>
+    /// <exception cref="RaftLogException">The metadata has no leader.</exception>
+    public Task<QuorumDescription> DescribeQuorumAsync(CancellationToken ct = default) => _cluster.DescribeQuorumAsync(ct);
+
+    /// <summary>Gives one of the <see cref="QuorumDescription.Observers"/> a vote on the metadata.</summary>
+    /// <exception cref="RaftLogException">It has one, is not known, or the cluster's voters are fixed.</exception>
+    public Task AddVoterAsync(NewVoter voter, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(voter);
+        return _cluster.AddVoterAsync(voter, ct);
+    }
+
+    /// <summary>Takes the vote on the metadata from one of the <see cref="QuorumDescription.Voters"/>.</summary>
+    /// <param name="voter">Its number.</param>
+    /// <param name="directoryId">Its <see cref="QuorumMember.DirectoryId"/>.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">It has none, is the only voter, or the cluster's voters are fixed.</exception>
+    public Task RemoveVoterAsync(int voter, Guid directoryId, CancellationToken ct = default) => _cluster.RemoveVoterAsync(voter, directoryId, ct);
+
+    /// <summary>The cluster's features by name, such as <c>group.version</c>, as one broker knows them.</summary>
+    /// <exception cref="RaftLogException">No broker answers.</exception>
+    public async Task<IReadOnlyDictionary<string, FeatureDescription>> DescribeFeaturesAsync(CancellationToken ct = default) =>
+        await _cluster.DescribeFeaturesAsync(ct).ConfigureAwait(false);
+
+    /// <summary>Raises features. Brokers that cannot run the new levels cannot join the cluster from then on.</summary>
+    /// <param name="levels">The new levels by name.</param>
+    /// <param name="validateOnly">True to find out whether the cluster would do it, and to change nothing.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">A level is below the one in force, or a broker cannot run it.</exception>
+    public Task UpgradeFeaturesAsync(IReadOnlyDictionary<string, short> levels, bool validateOnly = false, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(levels);
+        return levels.Count == 0 ? Task.CompletedTask : _cluster.UpgradeFeaturesAsync(levels, validateOnly, ct);
+    }
+
+    /// <summary>The partitions that are on their way to other brokers.</summary>
+    /// <exception cref="RaftLogException">The metadata has no leader.</exception>
+    public async Task<IReadOnlyDictionary<TopicPartition, Reassignment>> ListReassignmentsAsync(CancellationToken ct = default) =>
+        await _placement.ListAsync(ct).ConfigureAwait(false);
+
+    /// <summary>Begins to move partitions. They are there when <see cref="ListReassignmentsAsync"/> no longer has them; clients go on meanwhile.</summary>
+    /// <param name="replicas">The brokers that each is to be on, the preferred leader first.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">There is no such partition or broker. The message names the partition; others may move.</exception>
+    public Task ReassignPartitionsAsync(IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> replicas, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(replicas);
+        return replicas.Count == 0 ? Task.CompletedTask : _placement.ReassignAsync(replicas, ct);
+    }
+
+    /// <summary>Has partitions that are moving stay on the brokers that they came from.</summary>
+    /// <exception cref="RaftLogException">One is not moving. The message names it; the moves of others may be cancelled.</exception>
+    public Task CancelReassignmentsAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(partitions);
+        return partitions.Count == 0 ? Task.CompletedTask : _placement.CancelAsync(partitions, ct);
+    }
+
+    /// <summary>Has the first of each partition's replicas lead it, and waits for those that have to catch up for that. No record is lost.</summary>
+    /// <exception cref="RaftLogException">There is no such partition, or its first replica is away. The message names it; others may have changed.</exception>
+    public Task ElectPreferredLeadersAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(partitions);
+        return partitions.Count == 0 ? Task.CompletedTask : _placement.ElectPreferredAsync(partitions, ct);
+    }
+
+    /// <summary>Lists rules by principal and resource.</summary>
+    /// <param name="filter">Which; null for all.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">The brokers have no authorizer.</exception>
+    public async IAsyncEnumerable<AclRule> ListAclsAsync(AclFilter? filter = null, [EnumeratorCancellation] CancellationToken ct = default)
+    {
+        foreach (var rule in await _acls.ListAsync(filter ?? new AclFilter(), ct).ConfigureAwait(false)) yield return rule;
+    }
+
+    /// <summary>Adds rules. Those that exist stay as they are.</summary>
+    /// <exception cref="RaftLogException">The brokers have no authorizer, or a rule is wrong. Others may be added.</exception>
+    public Task CreateAclsAsync(IReadOnlyCollection<AclRule> rules, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(rules);
+        return rules.Count == 0 ? Task.CompletedTask : _acls.CreateAsync(rules, ct);
+    }
+
+    /// <summary>Deletes every rule that one of the filters chooses, if there is any. <see cref="ListAclsAsync"/> shows which these are.</summary>
+    /// <exception cref="RaftLogException">The brokers have no authorizer, or a filter is wrong. Rules of others may be deleted.</exception>
+    public Task DeleteAclsAsync(IReadOnlyCollection<AclFilter> filters, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(filters);
+        return filters.Count == 0 ? Task.CompletedTask : _acls.DeleteAsync(filters, ct);
+    }
+
+    /// <summary>Lists the users that have a password in the cluster, by name.</summary>
+    /// <exception cref="RaftLogException">No broker answers.</exception>
+    public async IAsyncEnumerable<UserListing> ListUsersAsync([EnumeratorCancellation] CancellationToken ct = default)
+    {
+        foreach (var user in await _users.ListAsync(ct).ConfigureAwait(false)) yield return user;
+    }
+
+    /// <summary>Sets a user's password for one mechanism; makes the user if there is none.</summary>
+    /// <remarks>The broker is sent a salted hash, not the password. Who overhears that can log in with it: use TLS.</remarks>
+    /// <param name="user">The name.</param>
+    /// <param name="password">The password.</param>
+    /// <param name="mechanism">One of the two of SCRAM. A password for the other one stays as it is.</param>
+    /// <param name="iterations">How often it is hashed, from 4,096 to 16,384; null for the client's choice.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">The cluster refuses.</exception>
+    public Task SetUserPasswordAsync(
+        string user, string password, SaslMechanism mechanism = SaslMechanism.ScramSha512, int? iterations = null, CancellationToken ct = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(user);
+        ArgumentException.ThrowIfNullOrEmpty(password);
+        return _users.SetPasswordAsync(user, password, mechanism, iterations, ct);
+    }
+
+    /// <summary>Deletes a user's password for one mechanism. The user goes with the last one; rules and quotas that name it stay.</summary>
+    /// <exception cref="RaftLogException">There is no such password.</exception>
+    public Task DeleteUserPasswordAsync(string user, SaslMechanism mechanism, CancellationToken ct = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(user);
+        return _users.DeletePasswordAsync(user, mechanism, ct);
+    }
+
+    /// <summary>Lists all quotas: those of client ids, then of users, then of addresses.</summary>
+    /// <exception cref="RaftLogException">No broker answers.</exception>
+    public async IAsyncEnumerable<QuotaListing> ListQuotasAsync([EnumeratorCancellation] CancellationToken ct = default)
+    {
+        foreach (var quotas in await _quotas.ListAsync(ct).ConfigureAwait(false)) yield return quotas;
+    }
+
+    /// <summary>Changes some of an entity's quotas; the others stay.</summary>
+    /// <param name="entity">Whose.</param>
+    /// <param name="changes">The new bounds by Kafka's names, such as <c>producer_byte_rate</c>; null for none.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">The entity, a name or a bound is wrong.</exception>
+    public Task AlterQuotasAsync(QuotaEntity entity, IReadOnlyDictionary<string, double?> changes, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(entity);
+        ArgumentNullException.ThrowIfNull(changes);
+        return _quotas.AlterAsync(entity, changes, ct);
     }
 }

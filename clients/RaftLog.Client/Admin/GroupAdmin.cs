@@ -52,6 +52,28 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         },
         ct);
 
+    internal Task RemoveMembersAsync(string groupId, IEnumerable<GroupMember> members, CancellationToken ct) =>
+        calls.AskCoordinatorAsync<LeaveGroupRequest, LeaveGroupResponse>(
+            calls.Begin($"Removing members of group {groupId}"),
+            new Coordinator(client, groupId),
+            new LeaveGroupRequest
+            {
+                GroupId = groupId,
+                Members =
+                [
+                    .. members.Select(static m => new LeaveGroupRequest.MemberIdentity
+                    { MemberId = m.InstanceId is null ? m.MemberId : "", GroupInstanceId = m.InstanceId, Reason = "removed by an administrator" }),
+                ],
+            },
+            static (response, mayBeDone) =>
+            {
+                var refused = response.Members.Find(m => m.ErrorCode != ErrorCode.None && !(m.ErrorCode == ErrorCode.UnknownMemberId && mayBeDone));
+                var code = refused?.ErrorCode ?? response.ErrorCode;
+                var detail = refused is null ? null : $"Member {refused.GroupInstanceId ?? refused.MemberId}: {code.DefaultMessage()}";
+                return AdminCalls.ProblemOf(code, detail, code == ErrorCode.UnknownMemberId ? "Describe the group to see who is in it." : null);
+            },
+            ct);
+
     internal async Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(string groupId, CancellationToken ct)
     {
         var found = new Dictionary<TopicPartition, long>();
@@ -157,11 +179,8 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         return found!; // no problem: a group
     }
 
-    private static Problem? FirstProblem(IEnumerable<(string Topic, int Partition, ErrorCode Code)> results)
-    {
-        var (topic, partition, code) = results.FirstOrDefault(static r => r.Code != ErrorCode.None);
-        return code == ErrorCode.None ? null : AdminCalls.ProblemOf(code, $"Partition {topic}-{partition}: {code.DefaultMessage()}", RemedyFor(code));
-    }
+    private static Problem? FirstProblem(IEnumerable<(string Topic, int Partition, ErrorCode Code)> results) =>
+        AdminCalls.FirstProblem(results.Select(static r => (r.Topic, r.Partition, r.Code, (string?)null)), RemedyFor);
 
     private static string? RemedyFor(ErrorCode code) => code is ErrorCode.UnknownMemberId or ErrorCode.IllegalGeneration or ErrorCode.StaleMemberEpoch
         or ErrorCode.NonEmptyGroup or ErrorCode.GroupSubscribedToTopic or ErrorCode.RebalanceInProgress ? StopFirst : null;

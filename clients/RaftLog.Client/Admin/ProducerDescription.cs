@@ -9,6 +9,9 @@ public sealed record ProducerDescription
     /// <summary>The latest epoch that the partition has seen.</summary>
     public int ProducerEpoch { get; init; }
 
+    /// <summary>The epoch of the coordinator that last ended a transaction of it here; -1 when none has.</summary>
+    public int CoordinatorEpoch { get; init; }
+
     /// <summary>The number of its last record in that epoch; -1 when there is none.</summary>
     public int LastSequence { get; init; }
 

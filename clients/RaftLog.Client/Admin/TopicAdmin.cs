@@ -6,26 +6,25 @@ namespace RaftLog.Client.Admin;
 /// <summary>What an <see cref="AdminClient"/> does with topics.</summary>
 internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
 {
-    private const sbyte TopicResource = 2;
-    private const sbyte TopicSource = 1;
-    private const sbyte SetOperation = 0;
-    private const sbyte DeleteOperation = 1;
+    internal async Task<IEnumerable<TopicListing>> ListAsync(CancellationToken ct) =>
+        from topic in await DescribeAllAsync(ct).ConfigureAwait(false)
+        select new TopicListing { Name = topic.Name, Id = topic.Id, Partitions = topic.Partitions.Count, IsInternal = topic.IsInternal };
 
-    internal async Task<List<TopicListing>> ListAsync(CancellationToken ct)
+    internal async Task<IEnumerable<TopicDescription>> DescribeAllAsync(CancellationToken ct)
     {
-        var found = new List<TopicListing>();
-        await calls.AskAnyAsync<MetadataRequest, MetadataResponse>(
-            calls.Begin("Listing topics"),
-            new MetadataRequest { Topics = null },
-            (response, _) =>
-            {
-                found.AddRange(response.Topics.Select(static t => new TopicListing
-                { Name = t.Name!, Id = t.TopicId, Partitions = t.Partitions.Count, IsInternal = t.IsInternal })); // all have names
-                return null;
-            },
-            ct).ConfigureAwait(false);
-        found.Sort(static (a, b) => string.CompareOrdinal(a.Name, b.Name));
-        return found;
+        var response = await calls.ReadAnyAsync<MetadataRequest, MetadataResponse>(
+            calls.Begin("Listing topics"), new MetadataRequest { Topics = null }, static _ => null, ct).ConfigureAwait(false);
+        return response.Topics.OrderBy(static t => t.Name, StringComparer.Ordinal).Select(static t => new TopicDescription
+        {
+            Name = t.Name!, // all have names
+            Id = t.TopicId,
+            IsInternal = t.IsInternal,
+            Partitions =
+            [
+                .. t.Partitions.OrderBy(static p => p.PartitionIndex)
+                    .Select(static p => new PartitionDescription { Leader = p.LeaderId, Replicas = p.ReplicaNodes, InSyncReplicas = p.IsrNodes }),
+            ],
+        });
     }
 
     internal async Task CreateAsync(NewTopic topic, bool ifNotExists, CancellationToken ct)
@@ -79,6 +78,7 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
         {
             Name = view.Name,
             Id = view.Id,
+            IsInternal = view.IsInternal,
             Partitions = [.. view.Partitions.Select(static p => new PartitionDescription { Leader = p.Leader, Replicas = p.Replicas, InSyncReplicas = p.InSyncReplicas })],
         };
     }
@@ -105,41 +105,6 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
             ct).ConfigureAwait(false);
         var view = await WaitAsync(topic, total, patience, ct, refusal).ConfigureAwait(false);
         CheckIsDone(refusal, view, total, patience);
-    }
-
-    internal async Task<Dictionary<string, ConfigValue>> DescribeConfigAsync(string topic, CancellationToken ct)
-    {
-        var found = new Dictionary<string, ConfigValue>();
-        await calls.AskAnyAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
-            calls.Begin($"Reading the config of topic {topic}"),
-            new DescribeConfigsRequest
-            {
-                Resources = [new DescribeConfigsRequest.DescribeConfigsResource { ResourceType = TopicResource, ResourceName = topic, ConfigurationKeys = null }],
-            },
-            (response, _) =>
-            {
-                var result = response.Results[0];
-                foreach (var config in result.Configs) found[config.Name] = new ConfigValue { Value = config.Value, IsOverridden = config.ConfigSource == TopicSource };
-                return AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
-            },
-            ct).ConfigureAwait(false);
-        return found;
-    }
-
-    internal Task AlterConfigAsync(string topic, IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
-    {
-        var resource = new IncrementalAlterConfigsRequest.AlterConfigsResource { ResourceType = TopicResource, ResourceName = topic };
-        foreach (var (name, value) in changes)
-        {
-            resource.Configs.Add(new IncrementalAlterConfigsRequest.AlterableConfig
-            { Name = name, Value = value, ConfigOperation = value is null ? DeleteOperation : SetOperation });
-        }
-
-        return calls.AskAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-            calls.Begin($"Changing the config of topic {topic}"),
-            new IncrementalAlterConfigsRequest { Resources = [resource] },
-            static (response, _) => AdminCalls.ProblemOf(response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage),
-            ct);
     }
 
     internal async Task<Dictionary<int, long>> DeleteRecordsAsync(string topic, Position before, CancellationToken ct)

@@ -11,4 +11,7 @@ public sealed record TopicDescription
 
     /// <summary>By their number.</summary>
     public IReadOnlyList<PartitionDescription> Partitions { get; init; } = [];
+
+    /// <summary>True when brokers keep their own state in it.</summary>
+    public bool IsInternal { get; init; }
 }

@@ -3,7 +3,7 @@ using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client.Admin;
 
-/// <summary>What an <see cref="AdminClient"/> finds out about transactions and producers.</summary>
+/// <summary>What an <see cref="AdminClient"/> does with transactions and their producers.</summary>
 internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
 {
     internal Task<List<TransactionListing>> ListAsync(CancellationToken ct) => calls.ListAsync<ListTransactionsRequest, ListTransactionsResponse, TransactionListing>(
@@ -30,7 +30,7 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
                     ProducerId = row.ProducerId,
                     ProducerEpoch = row.ProducerEpoch,
                     State = row.TransactionState,
-                    StartedAt = TimeOf(row.TransactionStartTimeMs),
+                    StartedAt = AdminCalls.TimeOf(row.TransactionStartTimeMs),
                     Timeout = TimeSpan.FromMilliseconds(row.TransactionTimeoutMs),
                     Partitions = [.. row.Topics.SelectMany(static t => t.Partitions, static (t, p) => new TopicPartition(t.Topic, p))],
                 };
@@ -63,16 +63,60 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
         }
     }
 
+    /// <summary>Starts as a producer with the id would. The id is described first: else a misspelt one would be created.</summary>
+    internal async Task FenceAsync(string transactionalId, CancellationToken ct)
+    {
+        var last = await DescribeAsync(transactionalId, ct).ConfigureAwait(false);
+        await calls.AskCoordinatorAsync<InitProducerIdRequest, InitProducerIdResponse>(
+            calls.Begin($"Fencing the producer of {transactionalId}"),
+            Coordinator.OfTransactions(client, transactionalId),
+            new InitProducerIdRequest { TransactionalId = transactionalId, TransactionTimeoutMs = (int)last.Timeout.TotalMilliseconds },
+            static (response, _) => AdminCalls.ProblemOf(response.ErrorCode),
+            ct).ConfigureAwait(false);
+    }
+
+    internal async Task AbortAsync(TopicPartition partition, ProducerDescription producer, CancellationToken ct)
+    {
+        var what = $"Aborting the transaction of producer {producer.ProducerId}";
+        var view = await client.Metadata.GetTopicAsync(partition.Topic, mayCreate: false, ct).ConfigureAwait(false);
+        if (partition.Partition >= view.Partitions.Length)
+            throw calls.Begin(what).Failure(new Problem(ErrorCode.UnknownTopicOrPartition, Detail: $"Topic {partition.Topic} has no partition {partition.Partition}."));
+        var marker = new WriteTxnMarkersRequest.WritableTxnMarker
+        {
+            ProducerId = producer.ProducerId,
+            ProducerEpoch = (short)producer.ProducerEpoch,
+
+            // As Kafka's tool does: a partition that has had no marker of the producer knows no epoch.
+            CoordinatorEpoch = Math.Max(0, producer.CoordinatorEpoch),
+            Topics = [new() { Name = partition.Topic, PartitionIndexes = [partition.Partition] }],
+        };
+        var attempts = 0;
+        await client.Leaders.AskEachAsync<bool>(what, partition.Topic, [partition.Partition], AskLeaderAsync, ct).ConfigureAwait(false);
+
+        async Task<Problem?> AskLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, bool> done, Patience patience)
+        {
+            var mayBeDone = attempts++ > 0;
+            using var answer = await client.Leaders.AskAsync<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
+                leader, asked, new WriteTxnMarkersRequest { Markers = [marker] }, TimeSpan.Zero, ct, patience).ConfigureAwait(false);
+            var code = answer.Body.Markers[0].Topics[0].Partitions[0].ErrorCode;
+            if (code == ErrorCode.None || (code == ErrorCode.InvalidTxnState && mayBeDone))
+            {
+                done[partition.Partition] = true;
+                return null;
+            }
+
+            var isStale = code is ErrorCode.InvalidTxnState or ErrorCode.InvalidProducerEpoch or ErrorCode.TransactionCoordinatorFenced;
+            return Problem.At(partition, code, leader.ToString()) with { Remedy = isStale ? "The transaction may have ended: describe the producers again." : null };
+        }
+    }
+
     private static ProducerDescription ProducerOf(DescribeProducersResponse.ProducerState producer) => new()
     {
         ProducerId = producer.ProducerId,
         ProducerEpoch = producer.ProducerEpoch,
+        CoordinatorEpoch = producer.CoordinatorEpoch,
         LastSequence = producer.LastSequence,
-        LastTimestamp = TimeOf(producer.LastTimestamp),
+        LastTimestamp = AdminCalls.TimeOf(producer.LastTimestamp),
         TransactionStartOffset = producer.CurrentTxnStartOffset < 0 ? null : producer.CurrentTxnStartOffset,
     };
-
-    /// <summary>Producers choose their timestamps, also some that are no date.</summary>
-    private static DateTimeOffset? TimeOf(long ms) =>
-        ms < 0 || ms > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms);
 }

@@ -135,7 +135,7 @@ internal sealed partial class BrokerConnection : IDisposable
 
     private async Task<OfferedVersions> NegotiateAsync(CancellationToken ct)
     {
-        var request = new ApiVersionsRequest { ClientSoftwareName = "raftlog-dotnet", ClientSoftwareVersion = ConnectionServices.Version };
+        var request = OfferedVersions.NewRequest();
         var version = MessageTable.Get(ApiKey.ApiVersions).Versions.Highest;
         var response = await AskVersionsAsync(request, version, ct).ConfigureAwait(false);
         if (response.ErrorCode == ErrorCode.UnsupportedVersion)

@@ -13,6 +13,9 @@ internal sealed class OfferedVersions
         foreach (var feature in response.FinalizedFeatures) _features[feature.Name] = feature.MaxVersionLevel;
     }
 
+    /// <summary>Asks a broker for its versions and features.</summary>
+    internal static ApiVersionsRequest NewRequest() => new() { ClientSoftwareName = "raftlog-dotnet", ClientSoftwareVersion = ConnectionServices.Version };
+
     /// <summary>True when the cluster has switched a feature on (KIP-584).</summary>
     internal bool HasFeature(string name, short level = 1) => _features.GetValueOrDefault(name) >= level;
 

@@ -14,6 +14,8 @@ internal sealed class TopicView
     /// <summary>Zero when the broker has no ids.</summary>
     internal Guid Id { get; }
 
+    internal bool IsInternal { get; private init; }
+
     internal PartitionView[] Partitions { get; }
 
     /// <summary>Numbers of the partitions that have a leader.</summary>
@@ -23,7 +25,7 @@ internal sealed class TopicView
     internal long? MissingSince { get; private init; }
 
     /// <summary>This topic, which a broker does not know.</summary>
-    internal TopicView Missing(long since) => new(Name, Id, Partitions) { MissingSince = since };
+    internal TopicView Missing(long since) => new(Name, Id, Partitions) { IsInternal = IsInternal, MissingSince = since };
 
     /// <summary>Reads a topic; null when it lacks a partition, as it may while it is being created.</summary>
     internal static TopicView? Of(MetadataResponse.Topic topic)
@@ -36,7 +38,8 @@ internal sealed class TopicView
                 new PartitionView(partition.LeaderId, partition.LeaderEpoch, partition.ReplicaNodes, partition.IsrNodes);
         }
 
-        return partitions.Length == 0 || Array.IndexOf(partitions, null) >= 0 ? null : new TopicView(topic.Name!, topic.TopicId, partitions); // asked by name
+        if (partitions.Length == 0 || Array.IndexOf(partitions, null) >= 0) return null;
+        return new TopicView(topic.Name!, topic.TopicId, partitions) { IsInternal = topic.IsInternal }; // asked by name
     }
 
     /// <summary>
@@ -56,6 +59,6 @@ internal sealed class TopicView
             if (saysWhen && partitions[i].LeaderEpoch < known.Partitions[i].LeaderEpoch) partitions[i] = known.Partitions[i];
         }
 
-        return new TopicView(Name, Id, partitions);
+        return new TopicView(Name, Id, partitions) { IsInternal = IsInternal };
     }
 }

@@ -54,6 +54,22 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task A_member_is_removed_and_a_stranger_is_named()
+    {
+        await using var client = broker.Connect();
+        var (topic, group) = (await CreateTopicAsync(client), BrokerUnderTest.NewTopic());
+        await JoinAsync(client, group, topic);
+        var members = (await client.Admin.DescribeGroupAsync(group, Ct)).Members;
+
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.RemoveGroupMembersAsync(group, [new() { MemberId = "nobody" }], Ct));
+        await client.Admin.RemoveGroupMembersAsync(group, members, Ct);
+
+        Assert.Equal(ErrorCode.UnknownMemberId, failure.ErrorCode);
+        Assert.Contains("Member nobody", failure.Message, StringComparison.Ordinal);
+        Assert.Empty((await client.Admin.DescribeGroupAsync(group, Ct)).Members);
+    }
+
+    [Fact]
     public async Task A_group_that_is_made_while_somebody_looks_for_it_is_found()
     {
         await using var client = broker.Connect();

@@ -1,0 +1,61 @@
+using System.Globalization;
+
+namespace RaftLog.Client.Admin;
+
+/// <summary>What an <see cref="AdminClient"/> does with the configs of topics and brokers.</summary>
+internal sealed class ConfigAdmin(AdminCalls calls)
+{
+    private const sbyte TopicResource = 2;
+    private const sbyte BrokerResource = 4;
+    private const sbyte SetOperation = 0;
+    private const sbyte DeleteOperation = 1;
+
+    internal async Task<Dictionary<string, ConfigValue>> DescribeTopicAsync(string topic, CancellationToken ct)
+    {
+        var response = await calls.ReadAnyAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
+            calls.Begin($"Reading the config of topic {topic}"), RequestFor(TopicResource, topic), Judge, ct).ConfigureAwait(false);
+        return ValuesOf(response, ConfigSource.Topic);
+    }
+
+    internal async Task<Dictionary<string, ConfigValue>> DescribeBrokerAsync(int broker, CancellationToken ct)
+    {
+        var request = RequestFor(BrokerResource, broker.ToString(CultureInfo.InvariantCulture));
+        var response = await calls.ReadBrokerAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
+            $"Reading the config of broker {broker}", broker, request, Judge, ct).ConfigureAwait(false);
+        return ValuesOf(response, ConfigSource.Broker);
+    }
+
+    internal Task AlterTopicAsync(string topic, IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
+    {
+        var resource = new IncrementalAlterConfigsRequest.AlterConfigsResource { ResourceType = TopicResource, ResourceName = topic };
+        foreach (var (name, value) in changes)
+        {
+            resource.Configs.Add(new IncrementalAlterConfigsRequest.AlterableConfig
+            { Name = name, Value = value, ConfigOperation = value is null ? DeleteOperation : SetOperation });
+        }
+
+        return calls.AskAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+            calls.Begin($"Changing the config of topic {topic}"),
+            new IncrementalAlterConfigsRequest { Resources = [resource] },
+            static (response, _) => AdminCalls.ProblemOf(response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage),
+            ct);
+    }
+
+    private static DescribeConfigsRequest RequestFor(sbyte resource, string name) =>
+        new() { Resources = [new DescribeConfigsRequest.DescribeConfigsResource { ResourceType = resource, ResourceName = name, ConfigurationKeys = null }] };
+
+    private static Problem? Judge(DescribeConfigsResponse response) => AdminCalls.ProblemOf(response.Results[0].ErrorCode, response.Results[0].ErrorMessage);
+
+    private static Dictionary<string, ConfigValue> ValuesOf(DescribeConfigsResponse response, ConfigSource own)
+    {
+        var values = new Dictionary<string, ConfigValue>();
+        foreach (var config in response.Results[0].Configs)
+        {
+            var source = Enum.IsDefined((ConfigSource)config.ConfigSource) ? (ConfigSource)config.ConfigSource : ConfigSource.Unknown;
+            values[config.Name] = new ConfigValue
+            { Value = config.Value, IsOverridden = source == own, Source = source, IsSensitive = config.IsSensitive, IsReadOnly = config.ReadOnly };
+        }
+
+        return values;
+    }
+}

@@ -1,0 +1,26 @@
+namespace RaftLog.Client;
+
+/// <summary>A user, client id or address in a <see cref="QuotaEntity"/>, or the default for all of its kind.</summary>
+public sealed record QuotaName
+{
+    /// <summary>One by name.</summary>
+    /// <exception cref="ArgumentException">The name is empty.</exception>
+    public QuotaName(string value)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(value);
+        Value = value;
+    }
+
+    private QuotaName()
+    {
+    }
+
+    /// <summary>Each one that has no quota of its own; not all of them together.</summary>
+    public static QuotaName Default { get; } = new();
+
+    /// <summary>The name; null for <see cref="Default"/>.</summary>
+    public string? Value { get; }
+
+    /// <summary>The name, or <c>&lt;default&gt;</c>, as Kafka's tools write it.</summary>
+    public override string ToString() => Value ?? "<default>";
+}

@@ -1,0 +1,59 @@
+using System.Security.Cryptography;
+
+namespace RaftLog.Client.Admin;
+
+/// <summary>What an <see cref="AdminClient"/> does with users and their SCRAM credentials (KIP-554).</summary>
+/// <remarks>One mechanism in a request: Apache Kafka refuses a user that is named twice.</remarks>
+internal sealed class UserAdmin(AdminCalls calls)
+{
+    private const sbyte Sha256 = 1;
+    private const sbyte Sha512 = 2;
+    private const int SaltBytes = 32;
+
+    /// <summary>Brokers take 4,096 to 16,384.</summary>
+    private const int IterationsDefault = 8192;
+
+    internal async Task<IEnumerable<UserListing>> ListAsync(CancellationToken ct)
+    {
+        var response = await calls.ReadAnyAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(
+            calls.Begin("Listing users"),
+            new DescribeUserScramCredentialsRequest { Users = null },
+            static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage) ?? AdminCalls.FirstProblem(r.Results.Select(static u => (u.ErrorCode, u.ErrorMessage))),
+            ct).ConfigureAwait(false);
+        return response.Results.OrderBy(static u => u.User, StringComparer.Ordinal).Select(static user =>
+        {
+            var iterations = new Dictionary<SaslMechanism, int>();
+            foreach (var credential in user.CredentialInfos.Where(static c => c.Mechanism is Sha256 or Sha512))
+                iterations[credential.Mechanism == Sha256 ? SaslMechanism.ScramSha256 : SaslMechanism.ScramSha512] = credential.Iterations;
+            return new UserListing { Name = user.User, Iterations = iterations };
+        });
+    }
+
+    internal Task SetPasswordAsync(string user, string password, SaslMechanism mechanism, int? iterations, CancellationToken ct)
+    {
+        var number = NumberOf(mechanism);
+        var (hash, hashBytes) = number == Sha256 ? (HashAlgorithmName.SHA256, SHA256.HashSizeInBytes) : (HashAlgorithmName.SHA512, SHA512.HashSizeInBytes);
+        var row = new AlterUserScramCredentialsRequest.ScramCredentialUpsertion
+        { Name = user, Mechanism = number, Iterations = iterations ?? IterationsDefault, Salt = RandomNumberGenerator.GetBytes(SaltBytes) };
+        row.SaltedPassword = Rfc2898DeriveBytes.Pbkdf2(password, row.Salt.Span, row.Iterations, hash, hashBytes);
+        return AlterAsync($"Setting the password of user {user}", new AlterUserScramCredentialsRequest { Upsertions = [row] }, ct);
+    }
+
+    internal Task DeletePasswordAsync(string user, SaslMechanism mechanism, CancellationToken ct) => AlterAsync(
+        $"Deleting the password of user {user}", new AlterUserScramCredentialsRequest { Deletions = [new() { Name = user, Mechanism = NumberOf(mechanism) }] }, ct);
+
+    private static sbyte NumberOf(SaslMechanism mechanism) => mechanism switch
+    {
+        SaslMechanism.ScramSha256 => Sha256,
+        SaslMechanism.ScramSha512 => Sha512,
+        _ => throw new ArgumentOutOfRangeException(nameof(mechanism), mechanism, "A cluster keeps passwords for ScramSha256 and ScramSha512 only."),
+    };
+
+    private Task AlterAsync(string what, AlterUserScramCredentialsRequest request, CancellationToken ct) =>
+        calls.AskAnyAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
+            calls.Begin(what),
+            request,
+            static (response, mayBeDone) => AdminCalls.FirstProblem(
+                response.Results.Where(r => !(r.ErrorCode == ErrorCode.ResourceNotFound && mayBeDone)).Select(static r => (r.ErrorCode, r.ErrorMessage))),
+            ct);
+}
