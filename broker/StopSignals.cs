@@ -13,11 +13,12 @@ internal sealed class StopSignals : IDisposable
     private readonly PosixSignalRegistration _interrupt;
     private readonly PosixSignalRegistration _hangUp;
 
-    public StopSignals()
+    /// <param name="outlivesTerminal">False to leave SIGHUP as it is, for a command that somebody watches.</param>
+    public StopSignals(bool outlivesTerminal = true)
     {
         _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Handle);
         _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Handle);
-        _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, static context => context.Cancel = true);
+        _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => context.Cancel |= outlivesTerminal);
     }
 
     public CancellationToken Token => _stop.Token;
