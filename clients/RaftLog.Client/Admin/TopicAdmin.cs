@@ -72,7 +72,7 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
         // One broker has created it, and another one that is asked may hear of it a moment later.
         var hearsay = new Patience(what, client.Calls.LookTimeout, client.Options);
         Metadata.TopicView? view;
-        while ((view = await LookAsync(topic, patience, ct).ConfigureAwait(false)) is null)
+        while ((view = await LookAsync(topic, patience, ct, needsPermission: true).ConfigureAwait(false)) is null)
             await hearsay.PauseAsync(new Problem(ErrorCode.UnknownTopicOrPartition), ct).ConfigureAwait(false);
         return new TopicDescription
         {
@@ -151,13 +151,14 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
         }
     }
 
-    private async Task<Metadata.TopicView?> LookAsync(string topic, Patience patience, CancellationToken ct)
+    private async Task<Metadata.TopicView?> LookAsync(string topic, Patience patience, CancellationToken ct, bool needsPermission = false)
     {
         while (true)
         {
             try
             {
-                return (await client.Metadata.AskForAsync(topic, mayCreate: false, ct, patience).ConfigureAwait(false)).Topic;
+                var (view, code) = await client.Metadata.AskForAsync(topic, mayCreate: false, ct, patience).ConfigureAwait(false);
+                return needsPermission && code == ErrorCode.TopicAuthorizationFailed ? throw patience.Failure(new Problem(code)) : view;
             }
             catch (CallFailedException e)
             {
