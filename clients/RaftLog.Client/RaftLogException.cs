@@ -11,13 +11,14 @@ public sealed class RaftLogException : Exception
         : base(Describe(what, problem, elapsed), problem.Cause)
     {
         (ErrorCode, IsRetriable, Where, Elapsed) = (problem.Code, problem.IsRetriable, problem.Where, elapsed);
+        (What, Problem) = (what, problem);
     }
 
     private RaftLogException(RaftLogException original, string message)
         : base(message, original)
     {
         (ErrorCode, IsRetriable, Where, Elapsed) = (original.ErrorCode, original.IsRetriable, original.Where, original.Elapsed);
-        IsFatal = original.IsFatal;
+        (IsFatal, What, Problem) = (original.IsFatal, original.What, original.Problem);
     }
 
     /// <summary>What the broker said, or <see cref="ErrorCode.NetworkException"/> when no broker could be reached.</summary>
@@ -34,6 +35,12 @@ public sealed class RaftLogException : Exception
 
     /// <summary>How long it was tried.</summary>
     public TimeSpan Elapsed { get; }
+
+    /// <summary>The call that failed: <c>Creating topic orders</c>.</summary>
+    internal string What { get; }
+
+    /// <summary>Why its last attempt failed.</summary>
+    internal Problem Problem { get; }
 
     /// <summary>The same failure for another caller who waited for it: each throws an exception of his own.</summary>
     internal RaftLogException ForAnother() => new(this, Message);

@@ -29,4 +29,7 @@ public sealed class EmbeddedBrokerOptions
 
     /// <summary>Where the broker logs; nowhere when null.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
+
+    /// <summary>Has the last word on each broker's options, for tests of logins and permissions.</summary>
+    internal Action<BrokerOptions>? Alter { get; set; }
 }

@@ -67,6 +67,7 @@ internal sealed class HostedBroker : IAsyncDisposable
             Transactions = new(options.Transactions, StringComparer.Ordinal),
         };
         if (place is not null) Join(place, options.DataDirectory);
+        options.Alter?.Invoke(_options);
         Faults = new BrokerFaults(this);
         Time = place?.Time ?? new BrokerTime(() => _server?.CatchUpWithCalendarAsync() ?? Task.CompletedTask);
     }

@@ -23,6 +23,7 @@ public class ProjectGraphTests
         ["Client.Hosting"] = ["Client"],
         ["Broker.Hosting"] = ["Client", "Server"],
         ["Aspire.Hosting"] = ["Client", "Testing"],
+        ["Cli"] = ["Client", "Server"],
         ["Testing"] = ["Client", "Broker.Hosting"],
         ["Server"] = ["Options", "Coordination", "Replication", "Protocol", "Net", "Storage", "PeerProtocol", "Raft", "Records", "Primitives"],
     };

@@ -85,7 +85,7 @@ internal sealed class KafkaConfigsKey(
         : null;
 
     /// <summary>Kafka knows plain numbers only; a size or duration with a unit becomes one. Anything else stays as written.</summary>
-    private static string WithoutUnit(string config, string text)
+    internal static string WithoutUnit(string config, string text)
     {
         if (config.EndsWith(".ms", StringComparison.Ordinal) && Units.TryParseMilliseconds(text, out var milliseconds))
         {

@@ -71,6 +71,9 @@ internal sealed class ClusterMember : IAsyncDisposable
 
     internal ClusterMetadata Metadata { get; }
 
+    /// <summary>How far its metadata are, for tests in the same process.</summary>
+    internal MetadataState State => _state;
+
     /// <summary>Told each image before it is applied, the first of them included when asked for before <see cref="JoinAsync"/>. One thread at a time.</summary>
     internal event Action<MetadataImage> Applying
     {

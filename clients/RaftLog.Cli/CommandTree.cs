@@ -1,0 +1,37 @@
+using System.CommandLine.Help;
+using RaftLog.Cli.Topics;
+
+namespace RaftLog.Cli;
+
+/// <summary>All nouns and verbs, in the order of the help.</summary>
+internal sealed class CommandTree : Command
+{
+    public CommandTree()
+        : base("raftlog", "The command line of RaftLog. All but its brokers and its admin endpoint work with Apache Kafka, too.")
+    {
+        foreach (var option in Globals.All.Concat(Connection.All.Select(static setting => setting.Option)).Append(Connection.Profile))
+        {
+            option.Recursive = true;
+            Add(option);
+        }
+
+        Add(new HelpOption("--help", "-h") { Description = "Show what a command does, with examples." });
+
+        Add(new Command("topic", "Create, look at, change and delete topics.")
+        {
+            new TopicList(), new TopicCreate(), new TopicDelete(),
+        });
+        Add(new VersionVerb());
+    }
+
+    internal GlobalOptions Globals { get; } = new();
+
+    internal ConnectionOptions Connection { get; } = new();
+
+    /// <summary>The words that lead to a command: <c>raftlog topic list</c>.</summary>
+    internal static string PathOf(Command command) =>
+        command.Parents.OfType<Command>().FirstOrDefault() is { } parent ? $"{PathOf(parent)} {command.Name}" : command.Name;
+
+    /// <summary>A word that begins with <c>@</c> is an offset or somebody's text, and never the name of a file with more words.</summary>
+    internal ParseResult Read(IReadOnlyList<string> arguments) => Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
+}

@@ -1,0 +1,79 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using RaftLog.Client.Connections.Security;
+
+namespace RaftLog.Cli;
+
+/// <summary>The HTTP endpoint of one RaftLog broker. It is reached directly: by no proxy, and a login follows no redirect.</summary>
+internal sealed class AdminEndpoint : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly HttpClient _http;
+    private string? _distrust;
+
+    /// <exception cref="CliException">A certificate cannot be read.</exception>
+    internal AdminEndpoint(Uri url, TlsOptions tls, SaslOptions? login)
+    {
+        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
+        if (url.Scheme == Uri.UriSchemeHttps) Secure(handler, tls, tls.ServerName ?? url.IdnHost);
+        (Url, _http) = (url, new HttpClient(handler) { BaseAddress = url, Timeout = Patience });
+        if (login is { Username: { } user, Password: { } password })
+            _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
+    }
+
+    internal Uri Url { get; }
+
+    /// <summary>Gets a page. The status is for the caller to judge, unless it says that the caller may not look.</summary>
+    /// <param name="path">Without a slash before it: <c>readyz?verbose</c>.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="CliException">The endpoint cannot be reached, or does not let this user in.</exception>
+    internal async Task<(HttpStatusCode Status, string Body)> GetAsync(string path, CancellationToken ct)
+    {
+        try
+        {
+            using var response = await _http.GetAsync(path, ct);
+            var body = await response.Content.ReadAsStringAsync(ct);
+            return response.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
+                ? (response.StatusCode, body)
+                : throw new CliException(
+                    ExitCode.NotAuthorized,
+                    $"The admin endpoint {Url} refuses.",
+                    response.StatusCode == HttpStatusCode.Forbidden ? "This user may not look at the cluster. (HTTP 403)" : "It wants a valid login. (HTTP 401)",
+                    "Use --sasl-user with a user who may describe the cluster. The password is sent only over HTTPS or to this machine.");
+        }
+        catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !ct.IsCancellationRequested))
+        {
+            throw new CliException(
+                ExitCode.CannotConnect, $"Cannot reach the admin endpoint {Url}.", _distrust ?? e.Message, "Check --admin-url. Only RaftLog has this endpoint; Apache Kafka has not.");
+        }
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private void Secure(SocketsHttpHandler handler, TlsOptions tls, string name)
+    {
+        try
+        {
+            var trust = TlsFiles.ReadTrust(tls);
+            handler.SslOptions.ClientCertificateContext = TlsFiles.ReadOwn(tls);
+            handler.SslOptions.CertificateChainPolicy = trust.Policy();
+            handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            {
+                // The handler compares the certificate with the host of the URL.
+                if (tls.ServerName is not null && certificate is X509Certificate2 own)
+                    errors = own.MatchesHostname(name) ? errors & ~SslPolicyErrors.RemoteCertificateNameMismatch : errors | SslPolicyErrors.RemoteCertificateNameMismatch;
+                _distrust = trust.ProblemWith(name, certificate, chain, errors) is var (detail, remedy) ? Failures.InFlags($"{detail} {remedy}") : null;
+                return _distrust is null;
+            };
+        }
+        catch (TlsFileException e)
+        {
+            handler.Dispose();
+            throw new CliException(ExitCode.WrongUse, "A certificate cannot be read.", Failures.InFlags(e.Message), "Check that it is the right file.");
+        }
+    }
+}

@@ -1,0 +1,133 @@
+using RaftLog.Cli.Profiles;
+using RaftLog.Client.Connections;
+
+namespace RaftLog.Cli;
+
+/// <summary>
+/// The value of each <see cref="Setting"/>, and where it comes from. A flag comes first, then the profile that <c>--profile</c> names, then a variable, then
+/// the current profile. That one is left out when a flag or a variable names the brokers: its login is meant for another cluster.
+/// </summary>
+internal sealed class ConnectionSettings
+{
+    private const string DefaultServers = "localhost:9092";
+    private const int DefaultAdminPort = 9644;
+
+    private static readonly Dictionary<string, SaslMechanism> Mechanisms = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["SCRAM-SHA-512"] = SaslMechanism.ScramSha512,
+        ["SCRAM-SHA-256"] = SaslMechanism.ScramSha256,
+        ["PLAIN"] = SaslMechanism.Plain,
+        ["OAUTHBEARER"] = SaslMechanism.OAuthBearer,
+    };
+
+    private readonly OrderedDictionary<Setting, (string Value, string Source)> _values = [];
+    private readonly ConnectionOptions _options;
+
+    private ConnectionSettings(ConnectionOptions options) => _options = options;
+
+    /// <summary>Those that are set.</summary>
+    internal IReadOnlyDictionary<Setting, (string Value, string Source)> All => _values;
+
+    internal string BootstrapServers => this[_options.BootstrapServers] ?? DefaultServers;
+
+    internal bool HasTls => this[_options.Tls] is not null
+        ? IsOn(_options.Tls)
+        : (this[_options.TlsCa] ?? this[_options.TlsCert] ?? this[_options.TlsServerName]) is not null;
+
+    internal Uri AdminUrl => this[_options.AdminUrl] is { } url
+        ? new Uri(url.TrimEnd('/') + "/")
+        : new UriBuilder(HasTls ? "https" : "http", BrokerAddress.ParseList(BootstrapServers)[0].Host, DefaultAdminPort).Uri;
+
+    /// <summary>Null when there is no login.</summary>
+    internal SaslMechanism? Mechanism =>
+        this[_options.SaslMechanism] is { } name ? Mechanisms[name]
+        : this[_options.SaslUser] is not null ? SaslMechanism.ScramSha512
+        : this[_options.SaslTokenFile] is not null ? SaslMechanism.OAuthBearer
+        : null;
+
+    /// <summary>Null when it is not set. A path is a full one.</summary>
+    internal string? this[Setting setting] => _values.TryGetValue(setting, out var found) ? found.Value : null;
+
+    /// <exception cref="CliException">A value is wrong, or there is no such profile.</exception>
+    internal static ConnectionSettings Of(Invocation run) => Of(run, run.Get(run.Tree.Connection.Profile));
+
+    /// <summary>As if <c>--profile</c> named this one.</summary>
+    /// <inheritdoc cref="Of(Invocation)"/>
+    internal static ConnectionSettings Of(Invocation run, string? profile)
+    {
+        var (options, surroundings) = (run.Tree.Connection, run.Surroundings);
+        var settings = new ConnectionSettings(options);
+        settings.TakeFlags(run);
+        if (profile is not null) settings.Take(ProfileFile.Read(run), profile);
+        settings.Take(setting => surroundings.Variable(setting.Variable), static setting => setting.Variable, surroundings.Folder);
+        if (profile is null && surroundings.Variable(ProfileFile.Variable) is { } chosen) settings.Take(ProfileFile.Read(run), chosen);
+        else if (profile is null && settings[options.BootstrapServers] is null && ProfileFile.Read(run) is { Current: { } current } file) settings.Take(file, current);
+        return settings.Checked();
+    }
+
+    /// <summary>Only what the command line says.</summary>
+    /// <inheritdoc cref="Of(Invocation)"/>
+    internal static ConnectionSettings OfFlags(Invocation run)
+    {
+        var settings = new ConnectionSettings(run.Tree.Connection);
+        settings.TakeFlags(run);
+        return settings.Checked();
+    }
+
+    internal bool IsOn(Setting setting) => this[setting]?.ToUpperInvariant() is "TRUE" or "1";
+
+    private void TakeFlags(Invocation run) => Take(setting => setting.FlagIn(run), static setting => setting.Option.Name, run.Surroundings.Folder);
+
+    private void Take(ProfileFile file, string name)
+    {
+        var profile = file.Find(name);
+        Take(setting => profile.GetValueOrDefault(setting.Key), _ => $"profile {name}", file.Folder);
+    }
+
+    private void Take(Func<Setting, string?> valueOf, Func<Setting, string> sourceOf, string folder)
+    {
+        foreach (var setting in _options.All)
+        {
+            if (valueOf(setting) is { Length: > 0 } value) _values.TryAdd(setting, (setting.IsFile ? Path.GetFullPath(value, folder) : value, sourceOf(setting)));
+        }
+    }
+
+    private ConnectionSettings Checked()
+    {
+        foreach (var (setting, (value, source)) in _values)
+        {
+            if (ProblemWith(setting, value) is { } problem) throw Wrong($"{setting.Key} (from {source}) {problem}.");
+        }
+
+        if (this[_options.TlsKey] is not null && this[_options.TlsCert] is null) throw Wrong("There is a --tls-key, and no --tls-cert that it belongs to.");
+        if (Mechanism is not (null or SaslMechanism.OAuthBearer) && this[_options.SaslUser] is null) throw Wrong("This --sasl-mechanism takes a --sasl-user.");
+        if (Mechanism is SaslMechanism.Plain or SaslMechanism.OAuthBearer && !HasTls && !IsOn(_options.AllowUnencryptedSecrets))
+            throw Wrong("PLAIN and OAUTHBEARER show their secret to everybody on the way: add --tls, or --allow-unencrypted-secrets if that does no harm.");
+        return this;
+    }
+
+    private string? ProblemWith(Setting setting, string value)
+    {
+        if (setting.Option is Option<bool>) return value.ToUpperInvariant() is "TRUE" or "FALSE" or "1" or "0" ? null : $"is '{value}', and must be true or false";
+        if (setting == _options.SaslMechanism) return Mechanisms.ContainsKey(value) ? null : $"is '{value}', and must be one of {string.Join(", ", Mechanisms.Keys)}";
+
+        // Addresses are not repeated: people write passwords into them.
+        if (setting == _options.AdminUrl)
+            return Uri.TryCreate(value, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" } ? null : "must be like http://localhost:9644, without a login";
+        return setting != _options.BootstrapServers || AreBrokers(value) ? null : "must be like localhost:9092 or node1:9092,node2:9092";
+    }
+
+    private static bool AreBrokers(string servers)
+    {
+        try
+        {
+            return Array.TrueForAll(BrokerAddress.ParseList(servers), static broker => Uri.CheckHostName(broker.Host) != UriHostNameType.Unknown);
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private static CliException Wrong(string why) => new(ExitCode.WrongUse, "The settings of the connection are wrong.", why, "See them all: raftlog --help");
+}

@@ -1,0 +1,66 @@
+namespace RaftLog.Cli;
+
+/// <summary>The one way in which verbs change something: so all of them ask alike, and none forgets <c>--dry-run</c>.</summary>
+internal static class Changes
+{
+    /// <exception cref="CliException">The answer is no, or nobody can be asked.</exception>
+    internal static async Task ConfirmAsync(Invocation run, IReadOnlyList<Change> changes, string? cluster)
+    {
+        if (!run.Surroundings.IsInTerminal)
+        {
+            var others = changes.Count > 1 ? $", and {Wording.Count(changes.Count - 1, "more change")}" : "";
+            throw new CliException(
+                ExitCode.WrongUse, "Nothing was changed.", $"This would {changes[0].Plan}{others}, and there is no terminal to ask at.", "Add --yes to do it, or --dry-run to see it.");
+        }
+
+        foreach (var change in changes) run.Terminal.Show([$"This will {change.Plan}.", .. Table.Below(change.Row, isWide: false)]);
+        if (!await run.Terminal.AgreesAsync(cluster is null ? "Go on?" : $"Go on, at {cluster}?", run.Token))
+            throw new CliException(ExitCode.Failed, "Nothing was changed.", "The answer was not yes.", "Answer y, or add --yes.");
+    }
+
+    internal static async Task ApplyAsync(Invocation run, string kind, IReadOnlyList<Change> changes)
+    {
+        var failures = new List<CliException>();
+        run.Output.Begin(kind);
+        foreach (var change in changes)
+        {
+            if (run.IsDryRun)
+            {
+                change.Row.Add("status", "planned");
+                run.Output.Tell(change.Row, $"Would {change.Plan}.");
+            }
+            else if (await TryAsync(change) is { } failure)
+            {
+                change.Row.Add("status", "failed");
+                change.Row.Add("error", failure.ToRow());
+                run.Output.Tell(change.Row, sentence: null);
+                failures.Add(failure);
+            }
+            else
+            {
+                change.Row.Add("status", "done");
+                run.Output.Tell(change.Row, change.Done);
+            }
+        }
+
+        if (failures.Count == 0) return;
+        if (changes.Count == 1) throw failures[0];
+        foreach (var failure in failures) run.Terminal.Fail(failure);
+        var isOneReason = failures.Count == changes.Count && failures.TrueForAll(failure => failure.ExitCode == failures[0].ExitCode);
+        throw new CliException(
+            isOneReason ? failures[0].ExitCode : ExitCode.Failed, $"{failures.Count} of {changes.Count} changes failed.", "Each has its reason above.", "Repeat only those that failed.");
+    }
+
+    private static async Task<CliException?> TryAsync(Change change)
+    {
+        try
+        {
+            await change.Apply();
+            return null;
+        }
+        catch (Exception e) when (Failures.Explain(e) is { } failure)
+        {
+            return failure;
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using System.CommandLine.Help;
+using System.Text;
+
+namespace RaftLog.Cli;
+
+/// <summary>The life of a command: its words are read, its verb runs, and whatever ends it becomes an exit code and three lines.</summary>
+internal static class CliProgram
+{
+    /// <summary>EPIPE on Linux and macOS.</summary>
+    private const int BrokenPipe = 32;
+
+    /// <param name="arguments">The words behind the program's name.</param>
+    /// <param name="surroundings">The process.</param>
+    /// <param name="interrupt">Ctrl-C.</param>
+    /// <returns>One of <see cref="ExitCode"/>.</returns>
+    internal static async Task<int> RunAsync(string[] arguments, Surroundings surroundings, CancellationToken interrupt)
+    {
+        var tree = new CommandTree();
+        var line = tree.Read(arguments is ["--version"] ? ["version"] : arguments);
+        try
+        {
+            if (line.Action is HelpAction || arguments.Length == 0)
+            {
+                surroundings.Out.Write(Encoding.UTF8.GetBytes(HelpText.Of(line.CommandResult.Command)));
+                return (int)ExitCode.Done;
+            }
+
+            await using var run = new Invocation(tree, line, surroundings, interrupt);
+            var failure = WrongUse.In(line) ?? await RunAsync((Verb)line.CommandResult.Command, run, interrupt);
+            run.Output.End(failure);
+            if (failure is { ExitCode: not ExitCode.Interrupted }) run.Terminal.Fail(failure);
+            return (int)(failure?.ExitCode ?? run.ExitCode);
+        }
+        catch (IOException e) when (e.HResult == BrokenPipe)
+        {
+            // Whoever read the results has all that they wanted, as head has.
+            return (int)ExitCode.Done;
+        }
+        catch (IOException e)
+        {
+            new Terminal(surroundings).Fail(new CliException(ExitCode.Failed, "The results cannot be written.", e.Message, "Check where stdout leads."));
+            return (int)ExitCode.Failed;
+        }
+    }
+
+    private static async Task<CliException?> RunAsync(Verb verb, Invocation run, CancellationToken interrupt)
+    {
+        try
+        {
+            await verb.RunAsync(run);
+            return null;
+        }
+        catch (OperationCanceledException) when (run.Token.IsCancellationRequested)
+        {
+            const string Advice = "What was asked of the cluster may be done all the same: look before you repeat it.";
+            return interrupt.IsCancellationRequested
+                ? new CliException(ExitCode.Interrupted, $"{CommandTree.PathOf(verb)} did not finish.", "It was interrupted.", Advice)
+                : new CliException(ExitCode.TimedOut, $"{CommandTree.PathOf(verb)} did not finish.", "The time of --timeout is over.", $"Allow more time. {Advice}");
+        }
+        catch (Exception e) when (e is not IOException { HResult: BrokenPipe })
+        {
+            run.Terminal.Detail(e.ToString().Split('\n'));
+            return Failures.Explain(e) ?? new CliException(
+                ExitCode.Failed, $"{CommandTree.PathOf(verb)} failed unexpectedly.", $"{e.GetType().Name}: {e.Message}", "Run it again with --verbose, and report what that shows.");
+        }
+    }
+}

@@ -1,0 +1,70 @@
+namespace RaftLog.Cli;
+
+/// <summary>Puts what the libraries throw into the words and exit codes of the command line.</summary>
+internal static class Failures
+{
+    /// <summary>The client speaks of its options. People at a terminal know them by their flags. Longer phrases come first.</summary>
+    private static readonly (string Option, string Flag)[] Flags =
+    [
+        ("Check Sasl in the client's options: the mechanism, the user and the password or token", "Check --sasl-mechanism, --sasl-user and the password or token"),
+        ("Sasl out of the client's options", "--sasl-user out"),
+        ("Tls out of the client's options", "--tls out"),
+        ("Sasl in the client's options", "--sasl-user"),
+        ("Tls in the client's options", "--tls"),
+        (" in the client's options", ""),
+        ("Tls.CaFile", "--tls-ca"),
+        ("Tls.CertificateFile", "--tls-cert"),
+        ("Tls.KeyFile", "--tls-key"),
+        ("Tls.KeyPassword", "--tls-key-password-file"),
+        ("Tls.ServerName", "--tls-server-name"),
+        ("Sasl.TokenProvider", "--sasl-token-file"),
+        ("BootstrapServers", "--bootstrap-servers"),
+        ("at Position.Earliest", "with --from start"),
+    ];
+
+    /// <summary>What to tell of an exception; null for one that is a defect of this program.</summary>
+    internal static CliException? Explain(Exception exception) => exception switch
+    {
+        CliException explained => explained,
+        RaftLogException failure => Explain(failure),
+        IOException or UnauthorizedAccessException =>
+            new CliException(ExitCode.Failed, "A file cannot be used.", exception.Message, "Check its path, its permissions, and that the disk has room."),
+        _ => null,
+    };
+
+    internal static CliException Explain(RaftLogException failure)
+    {
+        var (code, name) = (failure.ErrorCode, failure.ErrorCode.ProtocolName());
+        var advice = failure.Problem.Remedy ?? AdviceFor(code) ?? Advice.For(code);
+        var what = failure.Where is null ? $"{failure.What} failed." : $"{failure.What} failed at {failure.Where}.";
+        return new CliException(ExitCodeOf(code), what, $"{InFlags(failure.Problem.Sentence)} ({name})", InFlags(advice)) { Code = name };
+    }
+
+    /// <summary>A sentence of the client, with flags in place of its options.</summary>
+    internal static string InFlags(string sentence) =>
+        Flags.Aggregate(sentence, static (text, pair) => text.Replace(pair.Option, pair.Flag, StringComparison.Ordinal));
+
+    private static ExitCode ExitCodeOf(ErrorCode code) => code switch
+    {
+        ErrorCode.NetworkException => ExitCode.CannotConnect,
+        ErrorCode.SaslAuthenticationFailed or ErrorCode.UnsupportedSaslMechanism or ErrorCode.IllegalSaslState or ErrorCode.TopicAuthorizationFailed
+            or ErrorCode.GroupAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed => ExitCode.NotAuthorized,
+        ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId or ErrorCode.GroupIdNotFound or ErrorCode.UnknownMemberId
+            or ErrorCode.TransactionalIdNotFound or ErrorCode.ResourceNotFound or ErrorCode.BrokerIdNotRegistered => ExitCode.NotFound,
+        ErrorCode.TopicAlreadyExists or ErrorCode.NonEmptyGroup or ErrorCode.GroupSubscribedToTopic or ErrorCode.ReassignmentInProgress => ExitCode.Conflict,
+        _ => ExitCode.Failed,
+    };
+
+    /// <summary>Where a command is the best advice.</summary>
+    private static string? AdviceFor(ErrorCode code) => code switch
+    {
+        ErrorCode.NetworkException => "Check --bootstrap-servers, and that a broker runs there. To start one on this machine: raftlog dev",
+        ErrorCode.UnknownTopicOrPartition => "See which topics there are: raftlog topic list",
+        ErrorCode.GroupIdNotFound => "See which groups there are: raftlog group list",
+        ErrorCode.TopicAlreadyExists => "Choose another name, or take the topic as it is: raftlog topic create --if-not-exists",
+        ErrorCode.InvalidConfig => "See the configs of a topic and their values: raftlog topic config get TOPIC --all",
+        ErrorCode.InvalidReplicationFactor => "Ask for no more replicas than the cluster has brokers.",
+        ErrorCode.NonEmptyGroup => "Stop the group's consumers first. See who they are: raftlog group describe GROUP",
+        _ => null,
+    };
+}

@@ -1,0 +1,73 @@
+using System.Text;
+
+namespace RaftLog.Cli;
+
+/// <summary>What <c>--help</c> prints. The options that all commands have are listed once, at the root, so that those of a verb stand out.</summary>
+internal static class HelpText
+{
+    private const int Width = 100;
+
+    /// <summary>A longer name gets a line of its own.</summary>
+    private const int NameWidthMax = 32;
+
+    private const string ExitCodes = """
+        Exit codes:
+          0 done, 1 failed, 2 wrong use, 3 cannot connect, 4 not authorized, 5 not found, 6 conflict,
+          124 --timeout is over, 130 interrupted
+
+        """;
+
+    /// <summary>A command's own options, then those of all.</summary>
+    internal static IEnumerable<Option> OptionsOf(Command command) =>
+        command.Options.Concat(command.Parents.OfType<Command>().SelectMany(OptionsOf)).Where(static option => !option.Hidden);
+
+    internal static string Of(Command command)
+    {
+        var text = new StringBuilder();
+        foreach (var paragraph in (command.Description ?? "").Split('\n')) text.AppendJoin('\n', Wrap(paragraph, Width)).Append('\n');
+        var words = command is Verb ? command.Arguments.Select(NameOf) : ["COMMAND"];
+        text.Append("\nUsage:\n  ").AppendJoin(' ', [CommandTree.PathOf(command), .. words, "[options]"]).Append('\n');
+        Section(text, "Commands", command.Subcommands.Where(static c => !c.Hidden).Select(static c => (c.Name, c.Description?.Split('\n')[0])));
+        Section(text, "Arguments", command.Arguments.Select(static a => (a.Name.ToUpperInvariant(), a.Description)));
+        Section(text, "Options", command.Options.Where(static o => !o.Hidden).Select(static o => (NameOf(o), o.Description)));
+        if (command is Verb verb) text.Append("\nExamples:\n").AppendJoin("", verb.Examples.Select(static example => $"  {example}\n"));
+        return text.Append('\n').Append(command is CommandTree ? ExitCodes : "The options of all commands, and the exit codes: raftlog --help\n").ToString();
+    }
+
+    private static string NameOf(Argument argument)
+    {
+        var name = argument.Name.ToUpperInvariant() + (argument.Arity.MaximumNumberOfValues > 1 ? "..." : "");
+        return argument.Arity.MinimumNumberOfValues == 0 ? $"[{name}]" : name;
+    }
+
+    private static string NameOf(Option option)
+    {
+        var letter = option.Aliases.FirstOrDefault(static alias => alias.Length == 2) is { } alias ? $"{alias}, " : "    ";
+        return option.Arity.MinimumNumberOfValues == 0 && option.HelpName is null ? letter + option.Name : $"{letter}{option.Name} {option.HelpName ?? "VALUE"}";
+    }
+
+    private static void Section(StringBuilder text, string title, IEnumerable<(string Name, string? Description)> entries)
+    {
+        var rows = entries.ToList();
+        if (rows.Count == 0) return;
+        var indent = 4 + rows.Select(static row => row.Name.Length).Where(static length => length <= NameWidthMax).DefaultIfEmpty().Max();
+        var nextLine = "\n" + new string(' ', indent);
+        text.Append('\n').Append(title).Append(":\n");
+        foreach (var (name, description) in rows)
+        {
+            text.Append(name.Length > NameWidthMax ? $"  {name}{nextLine}" : $"  {name}".PadRight(indent));
+            text.AppendJoin(nextLine, Wrap(description ?? "", Width - indent)).Append('\n');
+        }
+    }
+
+    private static IEnumerable<string> Wrap(string text, int width)
+    {
+        while (text.Length > width && text.LastIndexOf(' ', width) is > 0 and var gap)
+        {
+            yield return text[..gap];
+            text = text[(gap + 1)..];
+        }
+
+        yield return text;
+    }
+}

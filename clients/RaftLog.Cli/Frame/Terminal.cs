@@ -1,0 +1,94 @@
+using System.Diagnostics;
+using System.Text;
+
+namespace RaftLog.Cli;
+
+/// <summary>All that is said to people beside the results: notes, progress, questions and errors. It goes to stderr, with control characters escaped. Any thread.</summary>
+internal sealed class Terminal(Surroundings surroundings)
+{
+    private const string ClearLine = "\r\e[K";
+    private static readonly TimeSpan RedrawInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _gate = new();
+    private long _lastProgress = Stopwatch.GetTimestamp();
+    private bool _isProgressShown;
+
+    internal bool IsQuiet { get; init; }
+
+    internal bool IsVerbose { get; init; }
+
+    /// <summary>True when terminals may be sent colours.</summary>
+    internal bool HasColor { get; init; }
+
+    private bool IsStyled => HasColor && surroundings.IsErrorTerminal;
+
+    /// <summary>Lines that are said in any case.</summary>
+    internal void Show(params IEnumerable<string> lines) => Write(string.Concat(lines.Select(static line => SafeText.Of(line) + "\n")));
+
+    /// <summary>Lines that <c>--quiet</c> leaves out.</summary>
+    internal void Note(params IEnumerable<string> lines)
+    {
+        if (!IsQuiet) Show(lines);
+    }
+
+    /// <summary>Lines for <c>--verbose</c>.</summary>
+    internal void Detail(params IEnumerable<string> lines)
+    {
+        if (IsVerbose) Show(lines);
+    }
+
+    /// <summary>How far a long task is; may be called often. A terminal gets one short line that changes, a log a line every ten seconds.</summary>
+    internal void Progress(Func<string> line)
+    {
+        if (IsQuiet || Stopwatch.GetElapsedTime(Volatile.Read(ref _lastProgress)) < (IsStyled ? RedrawInterval : LogInterval)) return;
+        lock (_gate)
+        {
+            _lastProgress = Stopwatch.GetTimestamp();
+            Write(SafeText.Of(line()) + (IsStyled ? "" : "\n"));
+            _isProgressShown = IsStyled;
+        }
+    }
+
+    /// <summary>Takes the line of <see cref="Progress"/> away.</summary>
+    internal void EndProgress() => Write("");
+
+    internal void Fail(CliException failure)
+    {
+        var label = IsStyled ? "\e[1;31merror:\e[0m" : "error:";
+        Write($"{label} {SafeText.Of(failure.Message)}\n  why: {SafeText.Of(failure.Why)}\n  try: {SafeText.Of(failure.Advice)}\n");
+    }
+
+    internal async Task<bool> AgreesAsync(string question, CancellationToken ct)
+    {
+        Write($"{SafeText.Of(question)} [y/N] ");
+        return (await Task.Run(ReadLine, ct).WaitAsync(ct)).Trim().ToUpperInvariant() is "Y" or "YES";
+    }
+
+    /// <summary>Asks for a secret without showing it. Where stdin is no terminal, the secret is its next line.</summary>
+    internal async Task<string> AskSecretAsync(string prompt, CancellationToken ct)
+    {
+        if (!surroundings.IsInTerminal) return await Task.Run(ReadLine, ct).WaitAsync(ct);
+        Write($"{SafeText.Of(prompt)}: ");
+        var secret = await Task.Run(surroundings.ReadHidden, ct).WaitAsync(ct);
+        Write("\n");
+        return secret;
+    }
+
+    /// <summary>Byte by byte, so that nothing behind the line is taken from a later reader.</summary>
+    private string ReadLine()
+    {
+        var line = new List<byte>();
+        while (surroundings.In.ReadByte() is >= 0 and not '\n' and var next) line.Add((byte)next);
+        return Encoding.UTF8.GetString([.. line]).TrimStart('\uFEFF').TrimEnd('\r');
+    }
+
+    private void Write(string text)
+    {
+        lock (_gate)
+        {
+            surroundings.Error.Write(_isProgressShown ? ClearLine + text : text);
+            _isProgressShown = false;
+        }
+    }
+}

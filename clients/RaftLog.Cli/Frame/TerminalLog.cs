@@ -1,0 +1,32 @@
+using Microsoft.Extensions.Logging;
+
+namespace RaftLog.Cli;
+
+/// <summary>The log of a client or a broker, on stderr.</summary>
+/// <param name="terminal">Where.</param>
+/// <param name="least">The least important level that is shown.</param>
+/// <param name="prefix">What each line begins with.</param>
+internal sealed class TerminalLog(Terminal terminal, LogLevel least, string prefix = "") : ILoggerFactory, ILogger
+{
+    public ILogger CreateLogger(string categoryName) =>
+        categoryName.StartsWith("Microsoft.", StringComparison.Ordinal) && least < LogLevel.Warning ? new TerminalLog(terminal, LogLevel.Warning, prefix) : this;
+
+    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= least;
+
+    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        if (!IsEnabled(logLevel)) return;
+        var level = logLevel >= LogLevel.Warning ? $"{logLevel.ToString().ToLowerInvariant()}: " : "";
+        terminal.Show($"{prefix}{level}{formatter(state, exception)}{(exception is null ? "" : $" ({exception.Message})")}");
+    }
+
+    public void Dispose()
+    {
+        // Nothing is held back.
+    }
+}

@@ -1,0 +1,4 @@
+global using System.CommandLine;
+global using RaftLog.Client;
+global using RaftLog.Primitives;
+global using RaftLog.Protocol;

@@ -1,0 +1,64 @@
+using System.Globalization;
+
+namespace RaftLog.Cli;
+
+/// <summary>A value of a result: exact for scripts, and easy to read for people. What is not known is null, and a dash in tables.</summary>
+internal readonly struct Cell
+{
+    private readonly string? _text;
+
+    private Cell(object? value, string? text = null) => (Value, _text) = (value, text);
+
+    /// <summary>Null, a string, a long, a double, a bool, a <see cref="Row"/>, or an array of cells or of rows.</summary>
+    internal object? Value { get; }
+
+    /// <summary>The end of a field's name that the heading leaves out, since <see cref="Text"/> has a unit of its own.</summary>
+    internal string? Unit { get; private init; }
+
+    /// <summary>For people; not yet made safe.</summary>
+    internal string Text => _text ?? Value switch
+    {
+        null or "" or Cell[] { Length: 0 } => "-",
+        bool claim => claim ? "yes" : "no",
+        double number => number.ToString("0.##", CultureInfo.InvariantCulture),
+        Cell[] cells => string.Join(',', cells.Select(static cell => cell.Text)),
+        Row row => string.Join(' ', row.Select(static part => $"{part.Name}={part.Value.Text}")),
+        Row[] rows => rows.Length.ToString(CultureInfo.InvariantCulture),
+        _ => Convert.ToString(Value, CultureInfo.InvariantCulture) ?? "",
+    };
+
+    /// <summary>What is in a list or a table.</summary>
+    internal IEnumerable<Cell> Items => Value as Cell[] ?? (Value as Row[] ?? []).Select(static Cell (row) => row);
+
+    public static implicit operator Cell(string? value) => new(value);
+
+    public static implicit operator Cell(long? value) => new(value);
+
+    public static implicit operator Cell(double? value) => new(value is { } number && double.IsFinite(number) ? number : null);
+
+    public static implicit operator Cell(bool? value) => new(value);
+
+    public static implicit operator Cell(Row? value) => new(value);
+
+    /// <summary>As Kafka's tools write ids.</summary>
+    public static implicit operator Cell(Guid value) => new(value == Guid.Empty ? null : value.ToKafkaString());
+
+    public static implicit operator Cell(DateTimeOffset? value) => new(value is { } time ? Wording.Time(time) : null);
+
+    /// <summary>Milliseconds; the field's name ends with <c>Ms</c>.</summary>
+    public static implicit operator Cell(TimeSpan? value) =>
+        new(value is { } time ? Math.Round(time.TotalMilliseconds, 3) : null, value is { } known ? Wording.Duration(known) : null) { Unit = "Ms" };
+
+    /// <summary>The field's name ends with <c>Bytes</c>.</summary>
+    internal static Cell Bytes(long? bytes) => new(bytes, bytes is { } known ? Wording.Bytes(known) : null) { Unit = "Bytes" };
+
+    internal static Cell List(IEnumerable<int> numbers) => new(numbers.Select(static Cell (number) => number).ToArray());
+
+    internal static Cell List(IEnumerable<string> words) => new(words.Select(static Cell (word) => word).ToArray());
+
+    /// <summary>People see it as a table below its item, and in a list as the number of its rows.</summary>
+    internal static Cell Table(IEnumerable<Row> rows) => new(rows.ToArray());
+
+    /// <summary>The same value, in other words for people.</summary>
+    internal Cell Reading(string text) => new(Value, text) { Unit = Unit };
+}

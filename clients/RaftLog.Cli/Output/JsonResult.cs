@@ -1,0 +1,108 @@
+using System.Buffers;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+
+namespace RaftLog.Cli;
+
+/// <summary><c>{"kind": "TopicList", "version": 1, "items": […]}</c>, or as JSON Lines only the items and, after a failure, one line of the kind <c>Error</c>.</summary>
+internal sealed class JsonResult : IDocument, IDisposable
+{
+    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly Stream _output;
+    private readonly Utf8JsonWriter _json;
+    private readonly bool _isLines;
+    private bool _isList;
+
+    internal JsonResult(Stream output, bool isLines)
+    {
+        (_output, _isLines) = (output, isLines);
+
+        // It is put into no page, so letters stay letters. Control characters are escaped all the same.
+        _json = new Utf8JsonWriter(_buffer, new JsonWriterOptions { Indented = !isLines, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+    }
+
+    public void Begin(string kind, bool isList)
+    {
+        _isList = isList;
+        if (_isLines) return;
+        _json.WriteStartObject();
+        _json.WriteString("kind", kind);
+        _json.WriteNumber("version", IDocument.Version);
+        if (isList) _json.WriteStartArray("items");
+    }
+
+    public void Add(Row item)
+    {
+        if (!_isLines && !_isList) _json.WritePropertyName("item");
+        Write(item);
+        Pass(endsLine: _isLines);
+    }
+
+    public void End(Row? error)
+    {
+        if (_isLines)
+        {
+            if (error is not null) Add(new Row { { "kind", "Error" }, { "version", IDocument.Version }, { "error", error } });
+            return;
+        }
+
+        if (_isList) _json.WriteEndArray();
+        if (error is not null)
+        {
+            _json.WritePropertyName("error");
+            Write(error);
+        }
+
+        _json.WriteEndObject();
+        Pass(endsLine: true);
+    }
+
+    public void Dispose() => _json.Dispose();
+
+    private void Pass(bool endsLine)
+    {
+        _json.Flush();
+        _output.Write(_buffer.WrittenSpan);
+        _buffer.ResetWrittenCount();
+        if (!endsLine) return;
+        _output.WriteByte((byte)'\n');
+        _json.Reset();
+    }
+
+    private void Write(Cell cell)
+    {
+        switch (cell.Value)
+        {
+            case string text:
+                _json.WriteStringValue(text);
+                break;
+            case long number:
+                _json.WriteNumberValue(number);
+                break;
+            case double number:
+                _json.WriteNumberValue(number);
+                break;
+            case bool claim:
+                _json.WriteBooleanValue(claim);
+                break;
+            case Row row:
+                _json.WriteStartObject();
+                foreach (var field in row)
+                {
+                    _json.WritePropertyName(field.Name);
+                    Write(field.Value);
+                }
+
+                _json.WriteEndObject();
+                break;
+            case Cell[] or Row[]:
+                _json.WriteStartArray();
+                foreach (var item in cell.Items) Write(item);
+                _json.WriteEndArray();
+                break;
+            default:
+                _json.WriteNullValue();
+                break;
+        }
+    }
+}

@@ -1,0 +1,112 @@
+using System.Text;
+
+namespace RaftLog.Cli;
+
+/// <summary>Prints a verb's one result on stdout, in the format that was asked for.</summary>
+internal sealed class Printer : IDisposable
+{
+    private const int BufferBytes = 64 << 10;
+
+    private readonly BufferedStream _output;
+    private readonly Terminal _terminal;
+    private readonly IDocument? _document;
+    private readonly bool _isWide;
+    private readonly bool _isStyled;
+    private bool _hasBegun;
+
+    internal Printer(Surroundings surroundings, OutputFormat format, Terminal terminal)
+    {
+        _output = new BufferedStream(surroundings.Out, BufferBytes);
+        (_terminal, _isWide, _isStyled) = (terminal, format == OutputFormat.Wide, terminal.HasColor && surroundings.IsOutTerminal);
+        _document = format switch
+        {
+            OutputFormat.Json or OutputFormat.Jsonl => new JsonResult(_output, isLines: format == OutputFormat.Jsonl),
+            OutputFormat.Yaml => new YamlResult(_output),
+            _ => null,
+        };
+    }
+
+    /// <summary>True for tables, false for JSON and YAML.</summary>
+    internal bool IsForPeople => _document is null;
+
+    internal bool IsWide => _isWide;
+
+    /// <summary>For a verb whose text for people has a form of its own. It makes that safe itself.</summary>
+    internal Stream Raw => _output;
+
+    /// <summary>Any number of items.</summary>
+    /// <param name="kind">What scripts know the result by: <c>TopicList</c>.</param>
+    /// <param name="rows">The items.</param>
+    /// <param name="whenEmpty">What people are told on stderr when there are none.</param>
+    internal void List(string kind, IEnumerable<Row> rows, string whenEmpty)
+    {
+        List<Row> all = [.. rows];
+        Begin(kind);
+        if (_document is not null) all.ForEach(_document.Add);
+        else if (all.Count == 0) _terminal.Note(whenEmpty);
+        else if (_terminal.IsQuiet) Lines(all.Select(static row => SafeText.Of(row.First().Value.Text)));
+        else Lines(Table.Of(all, _isWide).Select((line, i) => i == 0 && _isStyled ? $"\e[1m{line}\e[0m" : line));
+    }
+
+    /// <summary>One item, with the tables in it.</summary>
+    internal void Item(string kind, Row item)
+    {
+        Begin(kind, isList: false);
+        if (_document is not null) _document.Add(item);
+        else Lines(Table.Of(item, _isWide));
+    }
+
+    /// <summary>One item, of which people get lines of text.</summary>
+    internal void Sentence(string kind, Row item, params IEnumerable<string> lines)
+    {
+        Begin(kind, isList: false);
+        if (_document is not null) _document.Add(item);
+        else Lines(lines.Select(SafeText.Of));
+    }
+
+    /// <summary>Begins a list whose items come one by one: by <see cref="Tell"/> or <see cref="Add"/>.</summary>
+    internal void Begin(string kind) => Begin(kind, isList: true);
+
+    /// <summary>An item for scripts; people get nothing.</summary>
+    internal void Add(Row item) => _document?.Add(item);
+
+    /// <summary>An item of which people get a sentence, and the tables in it; with null or <c>--quiet</c> they get nothing.</summary>
+    internal void Tell(Row item, string? sentence)
+    {
+        Add(item);
+        if (IsForPeople && sentence is not null && !_terminal.IsQuiet) Lines(Table.Below(item, _isWide).Prepend(SafeText.Of(sentence)));
+        Flush();
+    }
+
+    /// <summary>Hands over what was printed, before the verb waits.</summary>
+    internal void Flush()
+    {
+        _terminal.EndProgress();
+        _output.Flush();
+    }
+
+    /// <summary>Makes the result whole. The frame calls it.</summary>
+    internal void End(CliException? failure)
+    {
+        if (!_hasBegun && failure is not null) Begin("Error", isList: false);
+        if (_hasBegun) _document?.End(failure?.ToRow());
+        Flush();
+    }
+
+    /// <summary>Stdout stays open, and is not written to again: that may be what has failed.</summary>
+    public void Dispose() => (_document as IDisposable)?.Dispose();
+
+    private void Begin(string kind, bool isList)
+    {
+        Invariant.Check(!_hasBegun);
+        _hasBegun = true;
+        _document?.Begin(kind, isList);
+    }
+
+    private void Lines(IEnumerable<string> lines)
+    {
+        _terminal.EndProgress();
+        foreach (var line in lines) _output.Write(Encoding.UTF8.GetBytes(line + "\n"));
+        Flush();
+    }
+}

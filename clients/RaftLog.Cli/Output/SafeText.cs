@@ -1,0 +1,54 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+
+namespace RaftLog.Cli;
+
+/// <summary>Keeps other people's text from giving orders to a terminal: what would move the cursor, or turn the direction of writing, is shown as an escape.</summary>
+internal static class SafeText
+{
+    /// <summary>The text on one line.</summary>
+    internal static string Of(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Of(Encoding.UTF8.GetBytes(text), keepsLayout: false) : text;
+
+    /// <param name="bytes">UTF-8. Bytes that are not become <c>\xFF</c>.</param>
+    /// <param name="keepsLayout">True to leave line feeds and tabs as they are.</param>
+    internal static string Of(ReadOnlySpan<byte> bytes, bool keepsLayout)
+    {
+        var text = new StringBuilder(bytes.Length);
+        while (!bytes.IsEmpty)
+        {
+            if (Rune.DecodeFromUtf8(bytes, out var rune, out var length) != OperationStatus.Done)
+            {
+                foreach (var stray in bytes[..length]) text.Append(CultureInfo.InvariantCulture, $"\\x{stray:X2}");
+            }
+            else if (!GivesOrders(rune) || (keepsLayout && rune.Value is '\n' or '\t'))
+            {
+                text.Append(CultureInfo.InvariantCulture, $"{rune}");
+            }
+            else
+            {
+                text.Append(rune.Value switch { '\n' => "\\n", '\r' => "\\r", '\t' => "\\t", < 0x80 => $"\\x{rune.Value:X2}", _ => $"\\u{rune.Value:X4}" });
+            }
+
+            bytes = bytes[length..];
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>How many columns a terminal gives to safe text: none to accents, and two to the scripts of East Asia and to emoji.</summary>
+    internal static int WidthOf(string text)
+    {
+        var width = 0;
+        foreach (var rune in text.EnumerateRunes())
+        {
+            if (Rune.GetUnicodeCategory(rune) is UnicodeCategory.NonSpacingMark or UnicodeCategory.EnclosingMark or UnicodeCategory.Format) continue;
+            width += rune.Value is (>= 0x1100 and <= 0x115F) or (>= 0x2E80 and <= 0xA4CF) or (>= 0xAC00 and <= 0xD7A3) or (>= 0xF900 and <= 0xFAFF)
+                or (>= 0xFF00 and <= 0xFF60) or (>= 0x1F300 and <= 0x1FAFF) or (>= 0x20000 and <= 0x3FFFD) ? 2 : 1;
+        }
+
+        return width;
+    }
+
+    private static bool GivesOrders(Rune rune) => Rune.IsControl(rune) || rune.Value is 0x061C or 0x200E or 0x200F or (>= 0x2028 and <= 0x202E) or (>= 0x2066 and <= 0x2069);
+}

@@ -1,0 +1,47 @@
+using System.Text.Json;
+
+namespace RaftLog.Cli;
+
+/// <summary>Rows as lines for people: plain columns without boxes, so that grep and awk read them too. The lines are safe for a terminal.</summary>
+internal static class Table
+{
+    private const string Gap = "  ";
+
+    /// <summary>The headings, then a line for each row. Numbers stand to the right.</summary>
+    internal static IEnumerable<string> Of(IReadOnlyList<Row> rows, bool isWide)
+    {
+        if (rows.Count == 0) return [];
+        var fields = rows.Select(row => FieldsOf(row, isWide).ToArray()).ToList();
+        List<string[]> lines = [[.. fields[0].Select(HeadingOf)], .. fields.Select(static row => row.Select(static f => SafeText.Of(f.Value.Text)).ToArray())];
+        var columns = Enumerable.Range(0, lines[0].Length)
+            .Select(i => (Width: lines.Max(line => SafeText.WidthOf(line[i])), IsNumber: i > 0 && fields.Exists(row => row[i].Value.Value is long or double)))
+            .ToArray();
+        return lines.Select(line => string.Join(Gap, line.Select((text, i) => Pad(text, columns[i].Width, columns[i].IsNumber))).TrimEnd(' '));
+    }
+
+    /// <summary>One item: a line for each field, then its tables.</summary>
+    internal static IEnumerable<string> Of(Row item, bool isWide)
+    {
+        var fields = FieldsOf(item, isWide).Where(static f => f.Value.Value is not Row[]).ToList();
+        var width = fields.Select(static f => HeadingOf(f).Length).DefaultIfEmpty().Max();
+        return fields.Select(f => HeadingOf(f).PadRight(width) + Gap + SafeText.Of(f.Value.Text)).Concat(Below(item, isWide));
+    }
+
+    /// <summary>The tables in an item, each behind an empty line.</summary>
+    internal static IEnumerable<string> Below(Row item, bool isWide) =>
+        FieldsOf(item, isWide).SelectMany(f => f.Value.Value is Row[] { Length: > 0 } rows ? Of(rows, isWide).Prepend("") : []);
+
+    private static IEnumerable<Row.Field> FieldsOf(Row row, bool isWide) => row.Where(f => f.Shown == Shown.Always || (isWide && f.Shown == Shown.Wide));
+
+    private static string HeadingOf(Row.Field field)
+    {
+        var hasUnit = field.Value.Unit is { } unit && field.Name.EndsWith(unit, StringComparison.Ordinal);
+        return JsonNamingPolicy.KebabCaseUpper.ConvertName(hasUnit ? field.Name[..^field.Value.Unit!.Length] : field.Name); // it has one
+    }
+
+    private static string Pad(string text, int width, bool isNumber)
+    {
+        var room = new string(' ', width - SafeText.WidthOf(text));
+        return isNumber ? room + text : text + room;
+    }
+}

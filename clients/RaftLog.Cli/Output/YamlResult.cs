@@ -1,0 +1,78 @@
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+
+namespace RaftLog.Cli;
+
+/// <summary>What <see cref="JsonResult"/> writes, as YAML. Each item is emitted by itself, so that a reader has it at once.</summary>
+internal sealed partial class YamlResult(Stream output) : IDocument
+{
+    private bool _isList;
+    private bool _hasItems;
+
+    public void Begin(string kind, bool isList)
+    {
+        _isList = isList;
+        Write(new Row { { "kind", kind }, { "version", IDocument.Version } });
+    }
+
+    public void Add(Row item)
+    {
+        if (_isList && !_hasItems) output.Write("items:\n"u8);
+        _hasItems = true;
+        Write(_isList ? Cell.Table([item]) : new Row { { "item", item } });
+    }
+
+    public void End(Row? error)
+    {
+        if (_isList && !_hasItems) output.Write("items: []\n"u8);
+        if (error is not null) Write(new Row { { "error", error } });
+    }
+
+    private void Write(Cell part)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
+        var emitter = new Emitter(text, EmitterSettings.Default.WithNewLine("\n"));
+        emitter.Emit(new StreamStart());
+        emitter.Emit(new DocumentStart());
+        Emit(emitter, part);
+        emitter.Emit(new DocumentEnd(isImplicit: true));
+        emitter.Emit(new StreamEnd());
+        output.Write(Encoding.UTF8.GetBytes(text.ToString()));
+    }
+
+    private static void Emit(Emitter emitter, Cell cell)
+    {
+        switch (cell.Value)
+        {
+            case Row row:
+                emitter.Emit(new MappingStart());
+                foreach (var field in row)
+                {
+                    Emit(emitter, field.Name);
+                    Emit(emitter, field.Value);
+                }
+
+                emitter.Emit(new MappingEnd());
+                break;
+            case Cell[] or Row[]:
+                emitter.Emit(new SequenceStart(AnchorName.Empty, TagName.Empty, isImplicit: true, (cell.Value is Row[]) ? SequenceStyle.Block : SequenceStyle.Flow));
+                foreach (var item in cell.Items) Emit(emitter, item);
+                emitter.Emit(new SequenceEnd());
+                break;
+            case string text:
+                var style = Word().IsMatch(text) ? ScalarStyle.Plain : ScalarStyle.DoubleQuoted;
+                emitter.Emit(new Scalar(AnchorName.Empty, TagName.Empty, text, style, isPlainImplicit: true, isQuotedImplicit: true));
+                break;
+            default:
+                emitter.Emit(new Scalar(cell.Value is null ? "null" : Convert.ToString(cell.Value, CultureInfo.InvariantCulture)!.ToLowerInvariant())); // a number or a bool
+                break;
+        }
+    }
+
+    /// <summary>Text that no version of YAML takes for anything else.</summary>
+    [GeneratedRegex(@"^(?!(y|n|yes|no|on|off|true|false|null)\z)[a-z][a-z0-9_./-]*\z", RegexOptions.IgnoreCase)]
+    private static partial Regex Word();
+}

@@ -1,0 +1,103 @@
+using YamlDotNet.Core;
+using YamlDotNet.RepresentationModel;
+
+namespace RaftLog.Cli.Profiles;
+
+/// <summary>The user's <c>profiles.yaml</c>: for each profile its settings by the names of their flags, and which one is current. It holds no secret.</summary>
+internal sealed class ProfileFile
+{
+    /// <summary>Names a profile for one shell.</summary>
+    internal const string Variable = "RAFTLOG_PROFILE";
+
+    private ProfileFile(string folder) => Folder = folder;
+
+    /// <summary>Where relative paths in it begin.</summary>
+    internal string Folder { get; }
+
+    internal string Location => Path.Combine(Folder, "profiles.yaml");
+
+    internal string? Current { get; set; }
+
+    internal SortedDictionary<string, Dictionary<string, string>> Profiles { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Without a file there are no profiles.</summary>
+    /// <exception cref="CliException">It cannot be read, or is wrong.</exception>
+    internal static ProfileFile Read(Invocation run)
+    {
+        var surroundings = run.Surroundings;
+        var home = surroundings.Variable("XDG_CONFIG_HOME")
+            ?? Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify);
+        var file = new ProfileFile(surroundings.FullPath(Path.Combine(home, "raftlog")));
+        if (!File.Exists(file.Location)) return file;
+        var yaml = new YamlStream();
+        try
+        {
+            yaml.Load(new StringReader(UserFile.ReadText("profiles", file.Location)));
+        }
+        catch (YamlException e)
+        {
+            throw file.Wrong(e.Start, e.Message);
+        }
+        catch (InvalidOperationException)
+        {
+            // The scanner's word for a bracket that is never closed.
+            throw file.Wrong(Mark.Empty, "it is not YAML");
+        }
+
+        foreach (var document in yaml.Documents) file.Take(document.RootNode, [.. run.Tree.Connection.All.Select(static setting => setting.Key)]);
+        return file;
+    }
+
+    /// <exception cref="CliException">There is no such profile.</exception>
+    internal Dictionary<string, string> Find(string name) => Profiles.GetValueOrDefault(name) ?? throw new CliException(
+        ExitCode.NotFound,
+        $"There is no profile {name}.",
+        Profiles.Count == 0 ? $"{Location} has none." : $"{Location} has {string.Join(", ", Profiles.Keys)}.",
+        $"Choose another one, or make it: raftlog profile add {name} -b HOST:PORT");
+
+    /// <summary>Replaces the file as a whole, so that no reader sees half of it. A link to it stays a link.</summary>
+    internal void Save()
+    {
+        var root = new YamlMappingNode();
+        if (Current is not null) root.Add("current", Current);
+        root.Add("profiles", new YamlMappingNode(Profiles.Select(static profile => Pair(profile.Key, new YamlMappingNode(profile.Value.Select(static s => Pair(s.Key, s.Value)))))));
+        Directory.CreateDirectory(Folder);
+        var target = File.Exists(Location) ? File.ResolveLinkTarget(Location, returnFinalTarget: true)?.FullName ?? Location : Location;
+        var draft = $"{target}.{Environment.ProcessId}.tmp";
+        using (var writer = new StreamWriter(draft)) new YamlStream(new YamlDocument(root)).Save(writer, assignAnchors: false);
+        File.Move(draft, target, overwrite: true);
+
+        static KeyValuePair<YamlNode, YamlNode> Pair(YamlNode key, YamlNode value) => new(key, value);
+    }
+
+    private void Take(YamlNode root, string[] keys)
+    {
+        foreach (var (name, node) in EntriesOf(root, ["current", "profiles"]))
+        {
+            if (name == "current")
+            {
+                Current = TextOf(node) is { Length: > 0 } current ? current : null;
+                continue;
+            }
+
+            foreach (var (profile, settings) in EntriesOf(node, known: null))
+                Profiles[profile] = EntriesOf(settings, keys).ToDictionary(static entry => entry.Name, entry => TextOf(entry.Value));
+        }
+    }
+
+    private IEnumerable<(string Name, YamlNode Value)> EntriesOf(YamlNode node, string[]? known)
+    {
+        if (node is YamlScalarNode { Value: null or "" }) yield break;
+        foreach (var (key, value) in (node as YamlMappingNode ?? throw Wrong(node.Start, "expected names with values")).Children)
+        {
+            var name = TextOf(key);
+            if (known?.Contains(name) == false) throw Wrong(key.Start, $"unknown key '{name}'{(Spelling.Closest(name, known) is { } near ? $"; did you mean '{near}'?" : "")}");
+            yield return (name, value);
+        }
+    }
+
+    private string TextOf(YamlNode node) => (node as YamlScalarNode ?? throw Wrong(node.Start, "expected one value")).Value ?? "";
+
+    private CliException Wrong(Mark place, string problem) =>
+        new(ExitCode.WrongUse, "The profiles cannot be read.", $"{Location}:{place.Line}:{place.Column}: {problem}", "Correct the file, or delete it.");
+}

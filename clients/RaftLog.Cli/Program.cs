@@ -1,0 +1,6 @@
+using RaftLog.Broker;
+using RaftLog.Cli;
+
+StandardStreams.FillGaps();
+using var signals = new StopSignals(outlivesTerminal: false);
+return await CliProgram.RunAsync(args, ProcessSurroundings.Create(), signals.Token);

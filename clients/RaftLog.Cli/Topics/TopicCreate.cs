@@ -1,0 +1,40 @@
+namespace RaftLog.Cli.Topics;
+
+/// <summary><c>raftlog topic create</c></summary>
+internal sealed class TopicCreate : Verb
+{
+    private readonly Argument<string[]> _topics = Values.Names("topic", "1 to 249 letters, digits, dots, underscores and hyphens.");
+    private readonly Option<int?> _partitions = Values.Number("--partitions", "How many partitions; by default as the cluster says.", 1, int.MaxValue, "-p");
+    private readonly Option<int?> _replicas = Values.Number("--replicas", "On how many brokers each record is kept; by default as the cluster says.", 1, short.MaxValue, "-r");
+    private readonly Option<KeyValuePair<string, string>[]> _configs = Values.Many("--config", "NAME=VALUE", TopicConfigs.Help, TopicConfigs.Parse, "-c");
+    private readonly Option<bool> _ifNotExists = new("--if-not-exists") { Description = "Take a topic that exists as it is." };
+
+    public TopicCreate()
+        : base("create", "Create topics, and wait until they can be written.", "raftlog topic create payments", "raftlog topic create payments -p 6 -r 3 -c retention.ms=7d")
+    {
+        Add(_topics);
+        Add(_partitions);
+        Add(_replicas);
+        Add(_configs);
+        Add(_ifNotExists);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var configs = TopicConfigs.Once(run, run.Get(_configs));
+        var admin = (await run.ConnectAsync()).Admin;
+        var mayExist = run.Get(_ifNotExists);
+        var existing = mayExist ? await admin.ListTopicsAsync(run.Token).Select(static topic => topic.Name).ToListAsync(run.Token) : [];
+        await run.ApplyAsync("TopicCreate", [.. run.Get(_topics).Distinct().Select(name => existing.Contains(name) ? Keep(name) : Create(name))]);
+
+        static Change Keep(string name) =>
+            new($"leave topic {name} as it is", $"Topic {name} exists already.", new Row { { "name", name }, { "existed", true } }, static () => Task.CompletedTask);
+
+        Change Create(string name)
+        {
+            var topic = new NewTopic(name) { Partitions = run.Get(_partitions), ReplicationFactor = (short?)run.Get(_replicas), Config = configs };
+            var what = topic.Partitions is { } count ? $"topic {name} with {Wording.Count(count, "partition")}" : $"topic {name}";
+            return new Change($"create {what}", $"Created {what}.", new Row { { "name", name }, { "existed", false } }, () => admin.CreateTopicAsync(topic, mayExist, run.Token));
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using System.CommandLine;
+
+namespace RaftLog.Cli.Tests;
+
+/// <summary>What holds for every verb of the command tree, also for the next one that is added. They are driven by the examples of their help.</summary>
+public class EveryVerbTests(LiveCluster live)
+{
+    private static readonly Dictionary<string, Verb> All = Below(new CommandTree()).ToDictionary(static verb => CommandTree.PathOf(verb)["raftlog ".Length..]);
+
+    public static TheoryData<string> Verbs => [.. All.Keys];
+
+    public static TheoryData<string> VerbsWithFormats => [.. All.Keys.Where(static verb => VerbTraits.Of(verb).HasFormats)];
+
+    public static TheoryData<string> VerbsOfClusters => [.. All.Keys.Where(static verb => !VerbTraits.Of(verb).IsLocal)];
+
+    public static TheoryData<string, string> Examples => [.. All.SelectMany(static verb => verb.Value.Examples.Select(example => (verb.Key, example)))];
+
+    [Theory]
+    [MemberData(nameof(Verbs))]
+    public async Task Help_explains_every_word_and_has_an_example(string verb)
+    {
+        var help = await live.WithoutBroker().DoAsync($"{verb} --help");
+
+        Assert.NotEmpty(All[verb].Examples);
+        Assert.All(All[verb].Examples, example => Assert.Contains($"raftlog {verb}", example, StringComparison.Ordinal));
+        Assert.All(All[verb].Examples, example => Assert.Contains($"\n  {example}\n", help.Out, StringComparison.Ordinal));
+        Assert.All(All[verb].Children.Append(All[verb]), static symbol => Assert.EndsWith(".", symbol.Description, StringComparison.Ordinal));
+        Assert.Distinct(HelpText.OptionsOf(All[verb]).SelectMany(static option => option.Aliases.Append(option.Name)));
+        Assert.Empty(help.Error);
+    }
+
+    [Theory]
+    [MemberData(nameof(Examples))]
+    public async Task The_example_runs_and_answers_people(string verb, string example)
+    {
+        var outcome = await RunAsync(verb, example);
+
+        Assert.NotEmpty(outcome.Out + outcome.Error);
+        Assert.DoesNotContain(LiveCluster.Password, outcome.Out + outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(VerbsWithFormats))]
+    public async Task Scripts_get_versioned_json(string verb)
+    {
+        var json = (await RunAsync(verb, All[verb].Examples[0], "-o", "json")).Json;
+
+        Assert.Matches("^[A-Z][A-Za-z]+$", json.GetProperty("kind").GetString());
+        Assert.Equal(1, json.GetProperty("version").GetInt32());
+        Assert.True(json.TryGetProperty("items", out _) != json.TryGetProperty("item", out _), json.ToString());
+    }
+
+    [Theory]
+    [MemberData(nameof(Verbs))]
+    public async Task Wrong_use_ends_with_2(string verb)
+    {
+        var outcome = await FirstExample(verb, new Scene(live), live.WithoutBroker(), "--no-such-option");
+
+        AssertFails(outcome, ExitCode.WrongUse);
+        Assert.Contains($"raftlog {verb} --help", outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(VerbsOfClusters))]
+    public async Task Without_a_broker_it_ends_with_3(string verb) =>
+        AssertFails(await FirstExample(verb, new Scene(live), live.WithoutBroker()), ExitCode.CannotConnect);
+
+    [Theory]
+    [MemberData(nameof(VerbsOfClusters))]
+    public async Task Without_permission_it_ends_with_4_or_shows_nothing(string verb)
+    {
+        var hides = VerbTraits.Of(verb).HidesWhatIsForbidden;
+        var scene = hides ? await Scene.SetAsync(live) : new Scene(live);
+
+        var outcome = await FirstExample(verb, scene, live.Stranger());
+
+        if (hides) Assert.DoesNotMatch(scene.Own("orders|billing"), outcome.Expect(ExitCode.Done).Out);
+        else AssertFails(outcome, ExitCode.NotAuthorized);
+    }
+
+    [Fact]
+    public void Traits_are_of_verbs_that_exist() => Assert.Empty(VerbTraits.Verbs.Except(All.Keys));
+
+    private static IEnumerable<Verb> Below(Command command) => command is Verb verb ? [verb] : command.Subcommands.Where(static c => !c.Hidden).SelectMany(Below);
+
+    private static Task<Outcome> FirstExample(string verb, Scene scene, Shell shell, params string[] more) =>
+        Example.Of(scene.Own(All[verb].Examples[0])).Start(shell, [.. VerbTraits.Of(verb).More, "-o", "json", .. more]).Ended;
+
+    private static void AssertFails(Outcome outcome, ExitCode exitCode) =>
+        Assert.Equal((int)exitCode, outcome.Fails(exitCode).Json.GetProperty("error").GetProperty("exitCode").GetInt32());
+
+    private async Task<Outcome> RunAsync(string verb, string example, params string[] more)
+    {
+        var traits = VerbTraits.Of(verb);
+        await using var own = traits.OwnBrokers > 0 ? await LiveCluster.StartAsync(traits.OwnBrokers) : null;
+        var hasGroup = example.Contains("billing", StringComparison.Ordinal) || verb.StartsWith("group", StringComparison.Ordinal);
+        var scene = traits.IsLocal ? new Scene(live) : await Scene.SetAsync(own ?? live, hasGroup);
+        await using var prepared = traits.Prepare is null ? null : await traits.Prepare(scene);
+        await scene.SettleAsync();
+
+        var command = Example.Of(scene.Own(example)).Start(scene.Shell, [.. traits.More, .. more]);
+        if (traits.RunsUntilItSays is null) return (await command.Ended).Expect(ExitCode.Done);
+        await command.SaysAsync(traits.RunsUntilItSays);
+        var outcome = await command.InterruptAsync();
+        return outcome.ExitCode == ExitCode.Interrupted ? outcome : outcome.Expect(ExitCode.Done);
+    }
+}

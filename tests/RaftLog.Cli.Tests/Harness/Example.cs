@@ -1,0 +1,28 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace RaftLog.Cli.Tests;
+
+/// <summary>An example of the help, as a shell would read it: perhaps <c>echo TEXT |</c>, the command, and perhaps a pipe or a file that its output goes to.</summary>
+/// <param name="Words">Those behind <c>raftlog</c>.</param>
+/// <param name="Input">What is echoed; null when nothing is.</param>
+internal sealed partial record Example(string[] Words, string? Input)
+{
+    internal static Example Of(string line)
+    {
+        string[] words = [.. Word().Matches(line).Select(static word => word.Groups["text"].Value)];
+        var start = Array.IndexOf(words, "raftlog");
+        Assert.True(start == 0 || (words[0] == "echo" && words[start - 1] == "|"), $"The tests cannot run this example: {line}");
+        return new Example([.. words[(start + 1)..].TakeWhile(static word => word is not ("|" or ">" or ">>"))], start == 0 ? null : string.Join(' ', words[1..(start - 1)]) + "\n");
+    }
+
+    /// <summary>Without an echo, somebody sits at the terminal and agrees to all.</summary>
+    internal RunningCommand Start(Shell shell, params string[] more)
+    {
+        (shell.IsTerminal, shell.Variables["NO_COLOR"]) = (Input is null, "1");
+        return shell.Start([.. Words, .. more], new MemoryStream(Encoding.UTF8.GetBytes(Input ?? "yes\nyes\nyes\n")));
+    }
+
+    [GeneratedRegex("""'(?<text>[^']*)'|"(?<text>[^"]*)"|(?<text>\S+)""")]
+    private static partial Regex Word();
+}

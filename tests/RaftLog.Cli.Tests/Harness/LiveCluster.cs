@@ -1,0 +1,88 @@
+using System.Net;
+using System.Net.Sockets;
+using RaftLog.Cli.Tests;
+using RaftLog.Server.Configuration;
+using RaftLog.Testing;
+
+[assembly: AssemblyFixture(typeof(LiveCluster))]
+
+namespace RaftLog.Cli.Tests;
+
+/// <summary>
+/// Real brokers with logins and permissions. The first listener of each is open, and who comes there may do nothing; at the second the administrator logs
+/// in. All tests share one of three brokers, and use names of their own in it. A test that stops brokers starts another.
+/// </summary>
+public sealed class LiveCluster : IAsyncLifetime
+{
+    internal const string User = "admin";
+    internal const string Password = "correct-horse-battery";
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-cli-");
+
+    /// <summary>Bound and not listening: connections are refused, and nobody else gets the port.</summary>
+    private readonly Socket _nobody = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+
+    private int _nodes = 3;
+
+    internal TestCluster Cluster { get; private set; } = null!;
+
+    /// <summary>The administrator's.</summary>
+    internal RaftLogClient Client { get; private set; } = null!;
+
+    /// <summary>Where users log in.</summary>
+    internal string LoginServers { get; private set; } = "";
+
+    internal string AdminUrl { get; private set; } = "";
+
+    internal static async Task<LiveCluster> StartAsync(int nodes)
+    {
+        var live = new LiveCluster { _nodes = nodes };
+        await live.InitializeAsync();
+        return live;
+    }
+
+    public async ValueTask InitializeAsync()
+    {
+        _nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var token = Path.Combine(_folder.FullName, "token");
+        await File.WriteAllTextAsync(token, "a-token-that-makes-the-admin-endpoint-want-logins");
+        Cluster = await TestCluster.StartAsync(_nodes, new EmbeddedBrokerOptions { AutoCreateTopics = false, Alter = options => Secure(options, token) });
+        LoginServers = string.Join(',', Cluster.Brokers.Select(static broker => broker.Server!.KafkaEndpoints[1]));
+        AdminUrl = $"http://{Cluster[1].Server!.AdminEndpoint}";
+        Client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = LoginServers, Sasl = new SaslOptions { Username = User, Password = Password } });
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Client.DisposeAsync();
+        await Cluster.DisposeAsync();
+        _nobody.Dispose();
+        _folder.Delete(recursive: true);
+    }
+
+    /// <summary>The shell of somebody who may do everything.</summary>
+    internal Shell Administrator()
+    {
+        var shell = ShellAt(LoginServers, AdminUrl);
+        (shell.Variables["RAFTLOG_SASL_USER"], shell.Variables["RAFTLOG_SASL_PASSWORD"]) = (User, Password);
+        return shell;
+    }
+
+    /// <summary>The shell of somebody who may do nothing.</summary>
+    internal Shell Stranger() => ShellAt(Cluster.BootstrapServers, AdminUrl);
+
+    /// <summary>A shell whose cluster does not run.</summary>
+    internal Shell WithoutBroker() => ShellAt($"{_nobody.LocalEndPoint}", $"http://{_nobody.LocalEndPoint}");
+
+    private Shell ShellAt(string servers, string adminUrl) => new(_folder.CreateSubdirectory(Scene.Unique("shell")).FullName)
+    {
+        Variables = { ["RAFTLOG_BOOTSTRAP_SERVERS"] = servers, ["RAFTLOG_ADMIN_URL"] = adminUrl },
+    };
+
+    private static void Secure(BrokerOptions options, string tokenFile)
+    {
+        options.Listeners.Add(new ListenerOptions { Name = "logins", Address = "127.0.0.1", Port = 0, Security = ListenerSecurity.SaslPlaintext });
+        options.Security = new SecurityOptions { Authorizer = AuthorizerKind.Acl, Administrator = { Name = User, Password = Password } };
+        options.Admin.TokenFile = tokenFile;
+    }
+}

@@ -1,0 +1,70 @@
+using System.CommandLine.Parsing;
+using System.Text;
+using RaftLog.Broker;
+
+namespace RaftLog.Cli.Tests;
+
+/// <summary>Runs the whole program inside the test's process, with a folder, variables and profiles of its own.</summary>
+internal sealed class Shell(string folder)
+{
+    internal string Folder => folder;
+
+    internal Dictionary<string, string> Variables { get; } = new() { ["XDG_CONFIG_HOME"] = folder };
+
+    /// <summary>True when somebody sits at all three streams; the input is what they type.</summary>
+    internal bool IsTerminal { get; set; }
+
+    /// <param name="line">The words behind <c>raftlog</c>; double quotes keep some together.</param>
+    /// <param name="input">Stdin.</param>
+    internal Task<Outcome> RunAsync(string line, string input = "") => Start(line, input).Ended;
+
+    internal Task<Outcome> RunAsync(string[] words, byte[]? input = null) => Start(words, new MemoryStream(input ?? [])).Ended;
+
+    /// <summary>Runs a command that has to succeed.</summary>
+    internal async Task<Outcome> DoAsync(string line, string input = "") => (await RunAsync(line, input)).Expect(ExitCode.Done);
+
+    /// <summary>Repeats a command until its outcome is the expected one: brokers learn of a change one after the other.</summary>
+    internal async Task<Outcome> UntilAsync(string line, Func<Outcome, bool> isThere)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        var deadline = DateTime.UtcNow + RunningCommand.Patience;
+        while (true)
+        {
+            var outcome = await RunAsync(line);
+            if (isThere(outcome)) return outcome;
+            Assert.True(DateTime.UtcNow < deadline, $"{line} never got there: {outcome}");
+            await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
+        }
+    }
+
+    internal RunningCommand Start(string line, string input = "") => Start([.. CommandLineParser.SplitCommandLine(line)], new MemoryStream(Encoding.UTF8.GetBytes(input)));
+
+    internal RunningCommand Start(string[] words, Stream input, Stream? output = null)
+    {
+        var (results, errors) = (new Transcript(), new Transcript());
+        var typed = new StreamReader(input);
+        var surroundings = new Surroundings
+        {
+            In = input,
+            Out = output ?? results,
+            Error = errors.Writer(),
+            Variables = new Dictionary<string, string>(Variables),
+            Folder = folder,
+            ReadHidden = () => typed.ReadLine() ?? "",
+            RunBroker = (arguments, stop) => new BrokerProgram(results.Writer(), errors.Writer(), RunningServer.StartAsync, TimeProvider.System).RunAsync(arguments, stop),
+            IsInTerminal = IsTerminal,
+            IsOutTerminal = IsTerminal,
+            IsErrorTerminal = IsTerminal,
+        };
+        return new RunningCommand(words, surroundings, results, errors);
+    }
+
+    /// <summary>Writes a file into the folder, and returns its full path.</summary>
+    internal string Write(string name, string text, Encoding? encoding = null)
+    {
+        var path = Path.Combine(folder, name);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, text, encoding ?? new UTF8Encoding(false));
+        return path;
+    }
+}

@@ -1,0 +1,31 @@
+using System.Text;
+
+namespace RaftLog.Cli.Tests;
+
+/// <summary>What a command has written so far to one of its streams. Any thread.</summary>
+internal sealed class Transcript : MemoryStream
+{
+    private readonly Lock _gate = new();
+    private TaskCompletionSource _grown = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes with the next write.</summary>
+    internal Task Grown => Volatile.Read(ref _grown).Task;
+
+    internal string Text => Encoding.UTF8.GetString(ToArray());
+
+    public override byte[] ToArray()
+    {
+        lock (_gate) return base.ToArray();
+    }
+
+    /// <summary>All other ways to write to a class that is derived from a memory stream end here.</summary>
+    public override void Write(byte[] buffer, int offset, int count)
+    {
+        lock (_gate) base.Write(buffer, offset, count);
+        Interlocked.Exchange(ref _grown, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
+
+    public override void WriteByte(byte value) => Write([value], 0, 1);
+
+    internal TextWriter Writer() => TextWriter.Synchronized(new StreamWriter(this) { AutoFlush = true, NewLine = "\n" });
+}

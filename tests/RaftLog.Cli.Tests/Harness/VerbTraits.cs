@@ -1,0 +1,36 @@
+namespace RaftLog.Cli.Tests;
+
+/// <summary>How a verb differs from what <see cref="EveryVerbTests"/> expect of all. Most need no entry.</summary>
+internal sealed record VerbTraits
+{
+    private static readonly Dictionary<string, VerbTraits> ByVerb = new()
+    {
+        ["topic list"] = new() { HidesWhatIsForbidden = true },
+        ["version"] = new() { IsLocal = true },
+    };
+
+    /// <summary>True when it talks to no cluster.</summary>
+    internal bool IsLocal { get; init; }
+
+    /// <summary>True when brokers answer it without a refusal: they leave out what the user may not see, or it takes no permission.</summary>
+    internal bool HidesWhatIsForbidden { get; init; }
+
+    /// <summary>False when what it prints is the same in every format.</summary>
+    internal bool HasFormats { get; init; } = true;
+
+    /// <summary>For examples that run until Ctrl-C: what they have said by the time it is pressed.</summary>
+    internal string? RunsUntilItSays { get; init; }
+
+    /// <summary>Words that are added to each example: free ports, a shorter run.</summary>
+    internal string[] More { get; init; } = [];
+
+    /// <summary>Makes what the examples need beside the <see cref="Scene"/>. What it returns is disposed after the example.</summary>
+    internal Func<Scene, Task<IAsyncDisposable?>>? Prepare { get; init; }
+
+    /// <summary>Brokers of a cluster for each example, when it would disturb the shared one; 0 for the shared one.</summary>
+    internal int OwnBrokers { get; init; }
+
+    internal static IEnumerable<string> Verbs => ByVerb.Keys;
+
+    internal static VerbTraits Of(string verb) => ByVerb.GetValueOrDefault(verb) ?? new VerbTraits();
+}

@@ -1,0 +1,97 @@
+namespace RaftLog.Cli.Tests;
+
+/// <summary>Reading the command line, asking before a change, and how a command ends.</summary>
+public class UseTests(LiveCluster live)
+{
+    [Theory]
+    [InlineData("topik list", "There is no command 'topik'. Did you mean topic?")]
+    [InlineData("topic", "It takes one of these commands: list, create")]
+    [InlineData("topic create", "TOPIC is missing.")]
+    [InlineData("topic create a --partitons 3", "There is no option --partitons. Did you mean --partitions?")]
+    [InlineData("topic create a -p 0", "--partitions is '0', and must be a whole number, 1 or more.")]
+    [InlineData("topic create a -r 99999", "--replicas is '99999', and must be a whole number from 1 to 32767.")]
+    [InlineData("topic create a -p", "--partitions needs a value.")]
+    [InlineData("topic create a -c retention.ms", "must be NAME=VALUE.")]
+    [InlineData("topic create a -c a=1 -c a=2", "a is given twice.")]
+    [InlineData("topic list surplus", "'surplus' is one word too many.")]
+    [InlineData("topic list -o xml", "must be one of table, wide, json, jsonl, yaml.")]
+    [InlineData("topic list -o json -o yaml", "expects a single argument")]
+    [InlineData("topic list --timeout 5", "with its unit")]
+    [InlineData("topic list -b http://node1:9092", "bootstrap-servers (from --bootstrap-servers) must be like localhost:9092")]
+    [InlineData("topic list --sasl-mechanism gssapi", "must be one of SCRAM-SHA-512")]
+    [InlineData("topic list --sasl-mechanism plain --sasl-user a", "add --tls")]
+    [InlineData("topic list --sasl-user a", "set RAFTLOG_SASL_PASSWORD")]
+    [InlineData("topic list --sasl-user a --sasl-password-file nowhere", "There is no file")]
+    public async Task A_mistake_is_named_before_anything_connects(string line, string reason) =>
+        Assert.Empty((await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.WrongUse, reason).Out);
+
+    [Theory]
+    [InlineData("topic list --password hunter2")]
+    [InlineData("topic create a --password=hunter2")]
+    [InlineData("topic list --admin-url http://me:hunter2@localhost")]
+    [InlineData("topic list -b me:hunter2@localhost:9092")]
+    public async Task A_password_in_the_wrong_place_is_not_repeated(string line)
+    {
+        var outcome = (await live.WithoutBroker().RunAsync($"{line} -o json")).Fails(ExitCode.WrongUse);
+
+        Assert.DoesNotContain("hunter2", outcome.Out + outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("--help")]
+    public async Task The_help_lists_commands_options_and_exit_codes(string line) =>
+        Assert.Matches("(?s)Commands:.*  topic .*--bootstrap-servers HOST:PORT.*Exit codes:", (await live.WithoutBroker().DoAsync(line)).Out);
+
+    [Fact]
+    public async Task Nothing_is_destroyed_without_a_yes()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+
+        (await scene.RunAsync("topic delete orders", "y\n")).Fails(ExitCode.WrongUse, "no terminal to ask at", "--yes");
+        Assert.StartsWith($"Would delete topic {scene.Orders}", (await scene.DoAsync("topic delete orders --dry-run --yes")).Out, StringComparison.Ordinal);
+        scene.Shell.IsTerminal = true;
+        (await scene.RunAsync("topic delete orders", "\n")).Fails(ExitCode.Failed, $"This will delete topic {scene.Orders}", $"Go on, at {live.LoginServers}? [y/N]");
+        Assert.Contains(scene.Orders, (await scene.DoAsync("topic list -q")).Lines);
+
+        await scene.DoAsync("topic delete orders", "Y\r\n");
+        Assert.DoesNotContain(scene.Orders, (await scene.DoAsync("topic list -q")).Lines);
+    }
+
+    [Fact]
+    public async Task One_failure_among_many_ends_with_1_and_the_others_are_done()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+
+        var outcome = (await scene.RunAsync("topic create orders payments -o json")).Fails(ExitCode.Failed, "TOPIC_ALREADY_EXISTS", "1 of 2 changes failed");
+
+        Assert.Equal(["failed", "done"], outcome.Items.Select(static item => item.GetProperty("status").GetString()));
+        Assert.Equal(6, outcome.Items[0].GetProperty("error").GetProperty("exitCode").GetInt32());
+    }
+
+    [Fact]
+    public async Task A_broker_that_never_answers_ends_it_by_timeout_or_by_interrupt()
+    {
+        using var silent = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
+        silent.Start();
+        var (shell, line) = (live.WithoutBroker(), $"topic list -b {silent.LocalEndpoint}");
+
+        (await shell.RunAsync($"{line} --timeout 1ms")).Fails(ExitCode.TimedOut, "--timeout");
+        Assert.Empty((await shell.Start(line).InterruptAsync()).Expect(ExitCode.Interrupted).Error);
+    }
+
+    [Fact]
+    public async Task A_password_comes_from_a_file_as_it_was_saved_or_from_the_terminal()
+    {
+        var shell = live.Administrator();
+        shell.Variables["RAFTLOG_SASL_PASSWORD"] = "not-the-password";
+        shell.Write("secret.txt", LiveCluster.Password + "\r\n", System.Text.Encoding.Unicode);
+
+        var refused = (await shell.RunAsync("topic list -v")).Fails(ExitCode.NotAuthorized, "Cannot log in at", "sasl-user: admin (from RAFTLOG_SASL_USER)", "Check --sasl-mechanism");
+        Assert.DoesNotContain("not-the-password", refused.Error, StringComparison.Ordinal);
+        await shell.DoAsync("topic list --sasl-password-file secret.txt");
+        shell.Variables.Remove("RAFTLOG_SASL_PASSWORD");
+        shell.IsTerminal = true;
+        Assert.StartsWith("Password of admin: \n", (await shell.DoAsync("topic list", LiveCluster.Password)).Error, StringComparison.Ordinal);
+    }
+}
