@@ -1,5 +1,12 @@
 using System.CommandLine.Help;
+using RaftLog.Cli.Acls;
+using RaftLog.Cli.Benchmarks;
+using RaftLog.Cli.Clusters;
+using RaftLog.Cli.Debugging;
+using RaftLog.Cli.Quotas;
 using RaftLog.Cli.Topics;
+using RaftLog.Cli.Transactions;
+using RaftLog.Cli.Users;
 
 namespace RaftLog.Cli;
 
@@ -21,6 +28,13 @@ internal sealed class CommandTree : Command
         {
             new TopicList(), new TopicCreate(), new TopicDelete(),
         });
+        Add(new ClusterCommand());
+        Add(new Command("txn", "Find transactions that keep readers waiting, and abort them.") { new TxnList(), new TxnDescribe(), new TxnAbort() });
+        Add(new Command("user", "Who may log in.") { new UserList(), new UserAdd(), new UserPasswd(), new UserRemove() });
+        Add(new Command("acl", "Who may do what.") { new AclList(), new AclAdd(), new AclRemove() });
+        Add(new Command("quota", "How much clients may take.") { new QuotaList(), new QuotaSet(), new QuotaUnset() });
+        Add(new Command("bench", "Measure throughput and latency.") { new BenchProduce(), new BenchConsume(), new BenchRoundtrip() });
+        Add(new Command("debug", "Find out what is wrong.") { new DebugPing(), new DebugApiVersions(), new DebugBundle() });
         Add(new VersionVerb());
     }
 

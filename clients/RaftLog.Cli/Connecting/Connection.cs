@@ -51,10 +51,11 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings) : 
     }
 
     /// <summary>RaftLog's admin endpoint, with the same certificates and the same user. The caller disposes it.</summary>
+    /// <param name="url">That of another broker than <c>--admin-url</c> names.</param>
     /// <exception cref="CliException">A secret is missing, or a certificate cannot be read.</exception>
-    internal async Task<AdminEndpoint> OpenAdminAsync()
+    internal async Task<AdminEndpoint> OpenAdminAsync(Uri? url = null)
     {
-        var url = settings.AdminUrl;
+        url ??= settings.AdminUrl;
         var login = (await ClientOptionsAsync()).Sasl;
 
         // Unlike SCRAM, a login over HTTP shows the password.

@@ -50,7 +50,7 @@ internal static class Failures
         ErrorCode.SaslAuthenticationFailed or ErrorCode.UnsupportedSaslMechanism or ErrorCode.IllegalSaslState or ErrorCode.TopicAuthorizationFailed
             or ErrorCode.GroupAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed => ExitCode.NotAuthorized,
         ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId or ErrorCode.GroupIdNotFound or ErrorCode.UnknownMemberId
-            or ErrorCode.TransactionalIdNotFound or ErrorCode.ResourceNotFound or ErrorCode.BrokerIdNotRegistered => ExitCode.NotFound,
+            or ErrorCode.TransactionalIdNotFound or ErrorCode.ResourceNotFound or ErrorCode.BrokerIdNotRegistered or ErrorCode.BrokerNotAvailable => ExitCode.NotFound,
         ErrorCode.TopicAlreadyExists or ErrorCode.NonEmptyGroup or ErrorCode.GroupSubscribedToTopic or ErrorCode.ReassignmentInProgress => ExitCode.Conflict,
         _ => ExitCode.Failed,
     };
@@ -60,6 +60,8 @@ internal static class Failures
     {
         ErrorCode.NetworkException => "Check --bootstrap-servers, and that a broker runs there. To start one on this machine: raftlog dev",
         ErrorCode.UnknownTopicOrPartition => "See which topics there are: raftlog topic list",
+        ErrorCode.BrokerNotAvailable => "See which brokers there are: raftlog cluster nodes",
+        ErrorCode.TransactionalIdNotFound => "See which ids there are: raftlog txn list",
         ErrorCode.GroupIdNotFound => "See which groups there are: raftlog group list",
         ErrorCode.TopicAlreadyExists => "Choose another name, or take the topic as it is: raftlog topic create --if-not-exists",
         ErrorCode.InvalidConfig => "See the configs of a topic and their values: raftlog topic config get TOPIC --all",

@@ -26,8 +26,11 @@ internal static class Values
         new(name, aliases) { Description = description, HelpName = valueName, CustomParser = result => ReadAll(name, result, parse), DefaultValueFactory = static _ => [] };
 
     /// <summary>An argument with one name, which is not empty.</summary>
-    internal static Argument<string> Name(string name, string description) =>
-        new(name) { Description = description, Arity = ArgumentArity.ExactlyOne, CustomParser = result => Read(name.ToUpperInvariant(), result, result.Tokens[0], NotEmpty) };
+    internal static Argument<string> Name(string name, string description) => One(name, description, NotEmpty);
+
+    /// <summary>An argument with one value.</summary>
+    internal static Argument<T> One<T>(string name, string description, Func<string, T> parse) =>
+        new(name) { Description = description, Arity = ArgumentArity.ExactlyOne, CustomParser = result => Read(name.ToUpperInvariant(), result, result.Tokens[0], parse) };
 
     /// <summary>An argument with one name or more.</summary>
     internal static Argument<string[]> Names(string name, string description, bool isOptional = false) => List(name, description, NotEmpty, isOptional);

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Tests;
 /// <summary>How a verb differs from what <see cref="EveryVerbTests"/> expect of all. Most need no entry.</summary>
 internal sealed record VerbTraits
 {
-    private static readonly Dictionary<string, VerbTraits> ByVerb = new()
+    private static readonly Dictionary<string, VerbTraits> ByVerb = new(Operating.OperatorScene.Traits)
     {
         ["topic list"] = new() { HidesWhatIsForbidden = true },
         ["version"] = new() { IsLocal = true },

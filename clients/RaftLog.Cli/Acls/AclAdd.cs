@@ -1,0 +1,29 @@
+namespace RaftLog.Cli.Acls;
+
+/// <summary><c>raftlog acl add</c></summary>
+internal sealed class AclAdd : Verb
+{
+    private readonly AclWords _words = new();
+
+    public AclAdd()
+        : base(
+            "add",
+            "Allow users operations on resources, or deny them.\nOptions that take a value may be given several times.",
+            "raftlog acl add --user alice --producer --topic orders",
+            "raftlog acl add --user alice --consumer --topic orders --group billing",
+            "raftlog acl add --user alice --operation read --topic eu. --prefixed")
+    {
+        foreach (var option in _words.All) Add(option);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var rules = _words.RulesOf(run);
+        var admin = (await run.ConnectAsync()).Admin;
+        var what = Wording.Count(rules.Count, "rule");
+        var change = new Change($"add {what}", $"Added {what}.", new Row { { "rules", Cell.Table(rules.Select(AclWords.RowOf)) } }, () => admin.CreateAclsAsync(rules, run.Token));
+
+        // A rule that denies stops running clients at once.
+        await (rules[0].Permission == AclPermission.Deny ? run.ConfirmAndApplyAsync("AclAdd", change) : run.ApplyAsync("AclAdd", change));
+    }
+}

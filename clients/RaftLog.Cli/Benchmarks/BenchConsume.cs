@@ -1,0 +1,29 @@
+namespace RaftLog.Cli.Benchmarks;
+
+/// <summary><c>raftlog bench consume</c></summary>
+internal sealed class BenchConsume : Verb
+{
+    private readonly Argument<string> _topic = Values.Name("topic", "The topic. It is read without a group, so nothing changes.");
+    private readonly Option<int?> _records = Values.Number("--records", "Stop after so many records; by default at the end.", 1, int.MaxValue, "-n");
+
+    public BenchConsume()
+        : base("consume", "Measure how fast one reader gets through a topic.", "raftlog bench consume orders", "raftlog bench consume orders -n 1000000")
+    {
+        Add(_topic, NameKind.Topic);
+        Add(_records);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var (client, limit) = (await run.ConnectAsync(), run.Get(_records));
+        await client.Admin.DescribeTopicAsync(run.Get(_topic), run.Token);
+        await using var reader = Glance.ReaderOf(client, run.Get(_topic));
+        var tally = new Tally(run.Terminal);
+        await foreach (var record in reader.ReadAsync(Position.Earliest, Position.End, run.Token))
+        {
+            if (tally.Count(record.Key.Bytes + record.Value.Bytes, since: null) == limit) break;
+        }
+
+        run.Output.Item("BenchConsume", tally.ToRow());
+    }
+}

@@ -1,0 +1,39 @@
+using System.Threading.Channels;
+
+namespace RaftLog.Cli.Benchmarks;
+
+/// <summary><c>raftlog bench produce</c></summary>
+internal sealed class BenchProduce() : WritingBench(
+    "produce",
+    "Measure how fast one producer writes, and how long each record waits to be acknowledged.",
+    (100_000, null, TimeSpan.FromMilliseconds(5)),
+    "raftlog bench produce",
+    "raftlog bench produce --rate 5000 --size 200 -p 6")
+{
+    protected override string Kind => "BenchProduce";
+
+    protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, Load load)
+    {
+        // Acknowledgements come in order only within a partition. The producer's memory bounds what waits here.
+        var lines = Enumerable.Range(0, load.Partitions).Select(static _ => Channel.CreateUnbounded<(Delivery, long)>(new() { SingleReader = true, SingleWriter = true })).ToList();
+        var tally = new Tally(run.Terminal);
+        await Together.RunAsync([WriteAsync, .. lines.Select(line => (Func<CancellationToken, Task>)(ct => WatchAsync(line.Reader, ct)))], run.Token);
+        return tally.ToRow();
+
+        async Task WriteAsync(CancellationToken ct)
+        {
+            await load.WriteAsync(producer, (partition, delivery, due) => lines[partition].Writer.TryWrite((delivery, due)), ct);
+            lines.ForEach(static line => line.Writer.Complete());
+        }
+
+        async Task WatchAsync(ChannelReader<(Delivery, long)> line, CancellationToken ct)
+        {
+            await foreach (var (delivery, due) in line.ReadAllAsync(ct))
+            {
+                if (delivery.IsCompleted) await delivery;
+                else await delivery.AsTask(ct);
+                tally.Count(load.RecordBytes, due);
+            }
+        }
+    }
+}

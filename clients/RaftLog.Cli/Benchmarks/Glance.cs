@@ -1,0 +1,13 @@
+using System.Buffers.Binary;
+
+namespace RaftLog.Cli.Benchmarks;
+
+/// <summary>Reads of a key or a value only its size, and the time that a <see cref="Load"/> has put there, and copies nothing.</summary>
+internal sealed class Glance : IDeserializer<(int Bytes, long Due)>
+{
+    internal static Reader<(int Bytes, long Due), (int Bytes, long Due)> ReaderOf(RaftLogClient client, string topic) =>
+        client.CreateReader<(int Bytes, long Due), (int Bytes, long Due)>(topic, new() { KeyDeserializer = new Glance(), ValueDeserializer = new Glance() });
+
+    public (int Bytes, long Due) Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
+        (data.Length, BinaryPrimitives.TryReadInt64BigEndian(data, out var due) ? due : 0);
+}

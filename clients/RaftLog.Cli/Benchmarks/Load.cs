@@ -1,0 +1,39 @@
+using System.Buffers.Binary;
+
+namespace RaftLog.Cli.Benchmarks;
+
+/// <summary>The records of a benchmark: random bytes behind the time at which each was due, for the partitions in turn.</summary>
+internal sealed record Load(string Topic, int Partitions, int Records, int RecordBytes, int? PerSecond)
+{
+    /// <summary>Room for the time.</summary>
+    internal const int RecordBytesMin = sizeof(long);
+
+    /// <summary>Writes a record without a time to each partition, so that no measured one waits for a connection or a leader.</summary>
+    internal async Task WarmUpAsync(Producer<byte[]?, byte[]> producer, CancellationToken ct)
+    {
+        for (var partition = 0; partition < Partitions; partition++)
+            await producer.EnqueueAsync(Topic, null, new byte[RecordBytes], new RecordOptions { Partition = partition }, ct);
+        await producer.FlushAsync(ct);
+    }
+
+    /// <summary>Writes the records, and waits until all are acknowledged.</summary>
+    /// <param name="producer">With what.</param>
+    /// <param name="enqueued">Is told each record's partition, its delivery, and when it was due.</param>
+    /// <param name="ct">Ends it.</param>
+    internal async Task WriteAsync(Producer<byte[]?, byte[]> producer, Action<int, Delivery, long>? enqueued, CancellationToken ct)
+    {
+        var value = new byte[RecordBytes];
+        Random.Shared.NextBytes(value);
+        var pace = new Pace(PerSecond);
+        for (var record = 0; record < Records; record++)
+        {
+            ct.ThrowIfCancellationRequested();
+            var (due, partition) = (await pace.DueAsync(record, ct), record % Partitions);
+            BinaryPrimitives.WriteInt64BigEndian(value, due);
+            var delivery = await producer.EnqueueAsync(Topic, null, value, new RecordOptions { Partition = partition }, ct);
+            enqueued?.Invoke(partition, delivery, due);
+        }
+
+        await producer.FlushAsync(ct);
+    }
+}

@@ -1,0 +1,93 @@
+using System.Security.Cryptography;
+using RaftLog.Cli.Topics;
+
+namespace RaftLog.Cli.Benchmarks;
+
+/// <summary>A benchmark that writes. It does so into a topic of its own, which it deletes at the end: random bytes must not reach anybody's consumers.</summary>
+internal abstract class WritingBench : Verb
+{
+    internal const string TopicPrefix = "raftlog-bench-";
+
+    private const int PartitionsDefault = 3;
+    private const int RecordBytesDefault = 1024;
+    private const int RecordBytesMax = 16 << 20;
+
+    /// <summary>Records that still wait when a run is given up are worth nothing.</summary>
+    private static readonly TimeSpan DisposeTimeout = TimeSpan.FromMilliseconds(100);
+
+    private readonly (int Records, int? PerSecond, TimeSpan Linger) _defaults;
+    private readonly Option<int?> _records;
+    private readonly Option<int?> _rate;
+    private readonly Option<long?> _size = Values.Size("--size", "The size of a record's value; 1KiB by default.");
+    private readonly Option<int?> _partitions = Values.Number("--partitions", $"Partitions of the topic; {PartitionsDefault} by default.", 1, 10_000, "-p");
+    private readonly Option<int?> _replicas = Values.Number("--replicas", "Replicas of each; by default as the cluster says.", 1, short.MaxValue, "-r");
+    private readonly Option<KeyValuePair<string, string>[]> _configs = Values.Many("--config", "NAME=VALUE", TopicConfigs.Help, TopicConfigs.Parse, "-c");
+
+    protected WritingBench(string name, string description, (int Records, int? PerSecond, TimeSpan Linger) defaults, params string[] examples)
+        : base(name, $"{description}\nIt writes into a topic of its own, {TopicPrefix}*, and deletes that at the end.", examples)
+    {
+        _defaults = defaults;
+        _records = Values.Number("--records", $"How many; {Wording.Count(defaults.Records, "record")} by default.", 1, int.MaxValue, "-n");
+        _rate = Values.Number("--rate", $"Records per second; by default {(defaults.PerSecond is { } rate ? $"{rate}" : "as many as the cluster takes")}.", 1);
+        foreach (var option in (Option[])[_records, _rate, _size, _partitions, _replicas, _configs]) Add(option);
+    }
+
+    /// <summary>What scripts know the result by.</summary>
+    protected abstract string Kind { get; }
+
+    internal sealed override async Task RunAsync(Invocation run)
+    {
+        var size = run.Get(_size) ?? RecordBytesDefault;
+        if (size is < Load.RecordBytesMin or > RecordBytesMax) throw run.WrongUse($"--size must be from {Load.RecordBytesMin} bytes to {Wording.Bytes(RecordBytesMax)}.");
+        var load = new Load(
+            TopicPrefix + RandomNumberGenerator.GetHexString(8, lowercase: true),
+            run.Get(_partitions) ?? PartitionsDefault,
+            run.Get(_records) ?? _defaults.Records,
+            (int)size,
+            run.Get(_rate) ?? _defaults.PerSecond);
+        var topic = new NewTopic(load.Topic) { Partitions = load.Partitions, ReplicationFactor = (short?)run.Get(_replicas), Config = TopicConfigs.Once(run, run.Get(_configs)) };
+        var client = await run.ConnectAsync();
+        var plan = $"{Wording.Count(load.Records, "record")}, {Wording.Bytes(load.Records * size)} in all, to the new topic {load.Topic}";
+        if (run.IsDryRun)
+        {
+            run.Output.Sentence(Kind, new Row { { "records", load.Records }, { "sizeBytes", Cell.Bytes(load.Records * size) }, { "status", "planned" } }, $"Would write {plan}.");
+            return;
+        }
+
+        var (isCreated, isRefused) = (false, false);
+        try
+        {
+            await client.Admin.CreateTopicAsync(topic, ct: run.Token);
+            isCreated = true;
+            run.Terminal.Note($"Writing {plan}.");
+            await using var producer = client.CreateProducer<byte[]?, byte[]>(new() { Linger = _defaults.Linger, DisposeTimeout = DisposeTimeout });
+            await load.WarmUpAsync(producer, run.Token);
+            run.Output.Item(Kind, await MeasureAsync(run, client, producer, load));
+        }
+        catch (RaftLogException e) when (!isCreated && !e.IsRetriable)
+        {
+            isRefused = true;
+            throw;
+        }
+        finally
+        {
+            if (!isRefused) await DeleteAsync(run, client.Admin, load.Topic);
+        }
+    }
+
+    /// <summary>Writes the load into its topic, which has one record in each partition.</summary>
+    protected abstract Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, Load load);
+
+    /// <summary>Also after Ctrl-C.</summary>
+    private static async Task DeleteAsync(Invocation run, AdminClient admin, string topic)
+    {
+        try
+        {
+            await admin.DeleteTopicAsync(topic, CancellationToken.None);
+        }
+        catch (RaftLogException e)
+        {
+            if (e.ErrorCode != ErrorCode.UnknownTopicOrPartition) run.Terminal.Show($"{Failures.Explain(e).Why} The topic is left: raftlog topic delete {topic}");
+        }
+    }
+}

@@ -1,0 +1,36 @@
+namespace RaftLog.Cli.Clusters;
+
+/// <summary><c>raftlog cluster health</c></summary>
+internal sealed class ClusterHealth : Verb
+{
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until nothing is wrong, as between the restarts of two brokers." };
+
+    public ClusterHealth()
+        : base("health", "Say what is wrong, and what to do; the exit code is 1 if anything is.", "raftlog cluster health", "raftlog cluster health --wait --timeout 10m") =>
+        Add(_wait);
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var admin = (await run.ConnectAsync()).Admin;
+        var diagnosis = new Diagnosis(await ClusterSurvey.TakeAsync(admin, run.Token));
+        try
+        {
+            while (run.Get(_wait) && diagnosis.Findings is [var worst, ..])
+            {
+                run.Terminal.Progress(() => $"Waiting: {worst.Code}");
+                await Task.Delay(LookInterval, run.Token);
+                diagnosis = new Diagnosis(await ClusterSurvey.TakeAsync(admin, run.Token));
+            }
+        }
+        finally
+        {
+            // Who gives up waiting wants to know for what.
+            var lines = diagnosis.Findings.SelectMany(static f => (string[])[$"{(f.IsCritical ? "error" : "warning")}: {f.Problem}", $"  try: {f.Advice}"]);
+            run.Output.Sentence("ClusterHealth", diagnosis.ToRow(), lines.Prepend($"The cluster is {(diagnosis.Health == "critical" ? "in a critical state" : diagnosis.Health)}."));
+        }
+
+        if (diagnosis.Findings.Count > 0) run.ExitCode = ExitCode.Failed;
+    }
+}

@@ -1,0 +1,75 @@
+using RaftLog.Client.Connections;
+
+namespace RaftLog.Cli.Clusters;
+
+/// <summary>How a cluster is shown, by its verbs and in a bundle.</summary>
+internal static class ClusterRows
+{
+    internal static string AddressOf(BrokerDescription broker) => new BrokerAddress(broker.Host, broker.Port).ToString();
+
+    internal static Row Status(ClusterSurvey survey) => new()
+    {
+        { "clusterId", survey.Cluster.ClusterId },
+        { "health", new Diagnosis(survey).Health },
+        { "controller", survey.Quorum?.Leader },
+        { "topics", survey.Topics.Count },
+        { "partitions", survey.Partitions.Count() },
+        { "moving", survey.Moves?.Count },
+        { "brokers", Cell.Table(Nodes(survey)) },
+    };
+
+    internal static IEnumerable<Row> Nodes(ClusterSurvey survey) => survey.Cluster.Brokers.Select(broker =>
+    {
+        var directories = survey.LogDirs.GetValueOrDefault(broker.Id);
+        return new Row
+        {
+            { "id", broker.Id },
+            { "address", AddressOf(broker) },
+            { "state", broker.IsFenced ? "down" : directories is null ? "silent" : "up" },
+            { "votes", survey.Quorum?.Voters.Any(voter => voter.Id == broker.Id) },
+            { "leaders", survey.Partitions.Count(p => p.State.Leader == broker.Id) },
+            { "replicas", survey.Partitions.Count(p => p.State.Replicas.Contains(broker.Id)) },
+            { "sizeBytes", Cell.Bytes(directories?.Sum(static directory => directory.Replicas.Values.Sum(static replica => replica.Bytes))) },
+            { "freeBytes", Cell.Bytes(directories?.Min(static directory => directory.UsableBytes)) },
+            { "rack", broker.Rack, Shown.Wide },
+            { "directories", Cell.List(directories?.Select(static directory => directory.Path) ?? []), Shown.Wide },
+        };
+    });
+
+    internal static Row Raft(QuorumDescription quorum)
+    {
+        var end = quorum.Voters.Select(static voter => voter.LogEndOffset).Append(quorum.HighWatermark).Max();
+        var members = quorum.Voters.Select(voter => RowOf(voter, voter.Id == quorum.Leader ? "leader" : "voter"))
+            .Concat(quorum.Observers.Select(observer => RowOf(observer, "observer")));
+        return new Row { { "leader", quorum.Leader }, { "term", quorum.LeaderEpoch }, { "highWatermark", quorum.HighWatermark }, { "members", Cell.Table(members) } };
+
+        Row RowOf(QuorumMember member, string role) => new()
+        {
+            { "id", member.Id },
+            { "role", role },
+            { "logEndOffset", member.LogEndOffset < 0 ? null : (long?)member.LogEndOffset },
+            { "lag", member.LogEndOffset < 0 ? null : (long?)Math.Max(0, end - member.LogEndOffset) },
+            { "keepsUp", Votes.KeepsUp(quorum, member) },
+            { "directoryId", member.DirectoryId, Shown.Wide },
+        };
+    }
+
+    internal static IEnumerable<Row> Features(IReadOnlyDictionary<string, FeatureDescription> features) =>
+        features.OrderBy(static feature => feature.Key, StringComparer.Ordinal).Select(static feature => new Row
+        {
+            { "name", feature.Key },
+            { "level", feature.Value.Level },
+            { "levelMin", feature.Value.LevelMin },
+            { "levelMax", feature.Value.LevelMax },
+        });
+
+    internal static IEnumerable<Row> Moves(IEnumerable<KeyValuePair<TopicPartition, Reassignment>> moves) =>
+        moves.OrderBy(static move => move.Key.Topic, StringComparer.Ordinal).ThenBy(static move => move.Key.Partition).Select(static move => new Row
+        {
+            { "topic", move.Key.Topic },
+            { "partition", move.Key.Partition },
+            { "replicas", Cell.List(move.Value.Replicas) },
+            { "adding", Cell.List(move.Value.Adding) },
+            { "removing", Cell.List(move.Value.Removing) },
+        });
+}

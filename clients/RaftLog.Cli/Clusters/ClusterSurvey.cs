@@ -1,0 +1,91 @@
+namespace RaftLog.Cli.Clusters;
+
+/// <summary>What a cluster says of itself. It is wanted most when something is broken, so what is not answered soon is left out.</summary>
+/// <param name="Cluster">Its brokers.</param>
+/// <param name="Topics">Those that the user may see.</param>
+/// <param name="Quorum">Null when no leader of the metadata has answered.</param>
+/// <param name="Moves">Likewise.</param>
+/// <param name="LogDirs">Of the brokers that have answered.</param>
+internal sealed record ClusterSurvey(
+    ClusterDescription Cluster,
+    IReadOnlyList<TopicDescription> Topics,
+    QuorumDescription? Quorum,
+    IReadOnlyDictionary<TopicPartition, Reassignment>? Moves,
+    IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> LogDirs)
+{
+    /// <summary>Enough for an election.</summary>
+    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    /// <summary>The brokers that the cluster takes to be alive.</summary>
+    internal IEnumerable<BrokerDescription> Running => Cluster.Brokers.Where(static broker => !broker.IsFenced);
+
+    internal IEnumerable<(TopicPartition Name, PartitionDescription State)> Partitions =>
+        Topics.SelectMany(static topic => topic.Partitions.Select((state, index) => (new TopicPartition(topic.Name, index), state)));
+
+    /// <exception cref="RaftLogException">The user may not describe the cluster.</exception>
+    internal static async Task<ClusterSurvey> TakeAsync(AdminClient admin, CancellationToken ct)
+    {
+        var cluster = await admin.DescribeClusterAsync(ct);
+        var quorum = IfAnsweredAsync(admin.DescribeQuorumAsync, ct);
+        var moves = IfAnsweredAsync(admin.ListReassignmentsAsync, ct);
+        var logDirs = cluster.Brokers.Where(static broker => !broker.IsFenced)
+            .ToDictionary(static broker => broker.Id, broker => IfAnsweredAsync(soon => admin.DescribeLogDirsAsync(broker.Id, soon), ct));
+        await Task.WhenAll([quorum, moves, .. logDirs.Values]);
+        var answered = new Dictionary<int, IReadOnlyList<LogDirDescription>>();
+        foreach (var (broker, asked) in logDirs)
+        {
+            if (await asked is { } directories) answered[broker] = directories;
+        }
+
+        return new ClusterSurvey(cluster, await admin.DescribeTopicsAsync(ct).ToListAsync(ct), await quorum, await moves, answered);
+    }
+
+    /// <summary>Where a partition is, or will be once its move has ended.</summary>
+    internal IReadOnlyList<int> HomeOf(TopicPartition name, PartitionDescription state) =>
+        Moves?.GetValueOrDefault(name) is { } move ? [.. move.Replicas.Except(move.Removing)] : state.Replicas;
+
+    /// <summary>The size of a partition's largest replica; null when no broker has told it.</summary>
+    internal long? BytesOf(TopicPartition name) => LogDirs.Values.SelectMany(static all => all).Max(directory => directory.Replicas.GetValueOrDefault(name)?.Bytes);
+
+    /// <exception cref="CliException">The cluster has no such broker.</exception>
+    internal BrokerDescription BrokerOf(int id) => Cluster.Brokers.FirstOrDefault(broker => broker.Id == id) ?? throw new CliException(
+        ExitCode.NotFound, $"There is no broker {id}.", $"The cluster has {string.Join(", ", Cluster.Brokers.Select(static broker => broker.Id))}.", "raftlog cluster nodes");
+
+    /// <summary>For verbs that change the cluster: they plan with all facts, or not at all.</summary>
+    /// <exception cref="CliException">The metadata has no leader.</exception>
+    internal QuorumDescription RequireLeader() => Quorum is not null && Moves is not null ? Quorum : throw new CliException(
+        ExitCode.Conflict, "Nothing was changed.", $"No leader of the metadata has answered within {Wording.Duration(Patience)}.", "raftlog cluster health");
+
+    /// <summary>Metadata leaves out, without a word, the topics that a user may not describe. The brokers' disks give them away.</summary>
+    /// <exception cref="CliException">There are such topics.</exception>
+    internal void RequireAllTopics()
+    {
+        var hidden = LogDirs.Values.SelectMany(static all => all).SelectMany(static directory => directory.Replicas.Keys).Select(static name => name.Topic)
+            .Except(Topics.Select(static topic => topic.Name)).Count();
+        if (hidden == 0) return;
+        throw new CliException(
+            ExitCode.NotAuthorized,
+            "Nothing was changed.",
+            $"The brokers hold {Wording.Count(hidden, "topic")} that you may not see, or that somebody has just created or deleted.",
+            "Run it as a user who may describe all topics.");
+    }
+
+    private static async Task<T?> IfAnsweredAsync<T>(Func<CancellationToken, Task<T>> ask, CancellationToken ct)
+        where T : class
+    {
+        using var soon = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        soon.CancelAfter(Patience);
+        try
+        {
+            return await ask(soon.Token);
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            return null;
+        }
+        catch (RaftLogException e) when (e.IsRetriable || e.ErrorCode == ErrorCode.BrokerNotAvailable)
+        {
+            return null;
+        }
+    }
+}

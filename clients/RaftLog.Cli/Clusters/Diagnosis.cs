@@ -1,0 +1,71 @@
+namespace RaftLog.Cli.Clusters;
+
+/// <summary>Finds what is wrong in a <see cref="ClusterSurvey"/>.</summary>
+internal sealed class Diagnosis(ClusterSurvey survey)
+{
+    private const int NamesMax = 5;
+    private const int FreePercentMin = 5;
+
+    /// <summary>The worst first.</summary>
+    internal IReadOnlyList<Finding> Findings { get; } =
+        [.. OfBrokers(survey).Concat(OfMetadata(survey)).Concat(OfPartitions(survey)).Concat(OfDisks(survey)).OrderByDescending(static f => f.IsCritical)];
+
+    internal string Health => Findings.Count == 0 ? "healthy" : Findings[0].IsCritical ? "critical" : "degraded";
+
+    internal Row ToRow() => new() { { "health", Health }, { "problems", Cell.Table(Findings.Select(static finding => finding.ToRow())) } };
+
+    private static IEnumerable<Finding> OfBrokers(ClusterSurvey survey)
+    {
+        foreach (var broker in survey.Cluster.Brokers)
+        {
+            if (broker.IsFenced)
+                yield return new(false, "brokerDown", $"Broker {broker.Id} is down.", $"Start it. If it is gone for good: raftlog cluster node drain {broker.Id}");
+            else if (!survey.LogDirs.ContainsKey(broker.Id))
+                yield return new(false, "brokerSilent", $"Broker {broker.Id} does not answer at {ClusterRows.AddressOf(broker)}.", "raftlog debug ping");
+        }
+    }
+
+    private static IEnumerable<Finding> OfMetadata(ClusterSurvey survey)
+    {
+        if (survey.Quorum is not { } quorum)
+        {
+            yield return new(true, "noController", "No leader of the metadata answers: nothing can be changed, and what brokers say may be old.", "Start most of the voters.");
+            yield break;
+        }
+
+        var down = survey.Cluster.Brokers.Except(survey.Running).Select(static broker => broker.Id).ToHashSet();
+        foreach (var voter in quorum.Voters.Where(voter => !Votes.KeepsUp(quorum, voter) && !down.Contains(voter.Id)))
+            yield return new(false, "voterBehind", $"Voter {voter.Id} does not keep up with the metadata.", "raftlog cluster raft");
+    }
+
+    private static IEnumerable<Finding> OfPartitions(ClusterSurvey survey)
+    {
+        var leaderless = survey.Partitions.Where(static p => p.State.Leader < 0).Select(static p => p.Name).ToList();
+        if (leaderless.Count > 0)
+        {
+            yield return new(
+                true, "leaderless", $"Without a leader, and so neither read nor written: {Name(leaderless)}.", $"Start the brokers of the replicas: raftlog topic describe {leaderless[0].Topic}");
+        }
+
+        // A replica that a move is filling takes nothing away from the partition.
+        var lacking = survey.Partitions
+            .Where(p => p.State.Leader >= 0 && p.State.Replicas.Except(p.State.InSyncReplicas).Except(survey.Moves?.GetValueOrDefault(p.Name)?.Adding ?? []).Any())
+            .Select(static p => p.Name).ToList();
+        if (lacking.Count > 0)
+            yield return new(false, "underReplicated", $"With a replica that is away or behind: {Name(lacking)}.", "Stop no other broker until: raftlog cluster health --wait");
+    }
+
+    private static IEnumerable<Finding> OfDisks(ClusterSurvey survey)
+    {
+        foreach (var (broker, directory) in survey.LogDirs.OrderBy(static all => all.Key).SelectMany(static all => all.Value, static (all, one) => (all.Key, one)))
+        {
+            if (directory.IsOffline)
+                yield return new(true, "diskOffline", $"Broker {broker} cannot use {directory.Path}.", "Read the broker's log.");
+            else if (directory is { TotalBytes: { } total, UsableBytes: { } free } && free < total / 100 * FreePercentMin)
+                yield return new(false, "diskNearlyFull", $"Broker {broker} has {Wording.Bytes(free)} of {Wording.Bytes(total)} free.", "Add room, or shorten the retention of large topics.");
+        }
+    }
+
+    private static string Name(List<TopicPartition> partitions) =>
+        string.Join(", ", partitions.Take(NamesMax)) + (partitions.Count > NamesMax ? $" and {Wording.Count(partitions.Count - NamesMax, "more partition")}" : "");
+}

@@ -1,0 +1,51 @@
+namespace RaftLog.Cli.Clusters;
+
+/// <summary><c>raftlog cluster features upgrade</c></summary>
+internal sealed class FeaturesUpgrade : Verb
+{
+    private readonly Argument<(string Name, short? Level)[]> _features = Values.List("feature", "NAME for its highest level, or NAME=LEVEL.", Parse);
+
+    public FeaturesUpgrade()
+        : base(
+            "upgrade",
+            "Raise features, once all brokers run a release that has them.",
+            "raftlog cluster features upgrade group.version",
+            "raftlog cluster features upgrade transaction.version=2 --dry-run") => Add(_features);
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var admin = (await run.ConnectAsync()).Admin;
+        var features = await admin.DescribeFeaturesAsync(run.Token);
+        var levels = new Dictionary<string, short>();
+        foreach (var (name, level) in run.Get(_features))
+        {
+            if (!features.TryGetValue(name, out var feature))
+                throw new CliException(ExitCode.NotFound, $"There is no feature {name}.", $"The cluster has {string.Join(", ", features.Keys.Order())}.", "raftlog cluster features list");
+            if (!levels.TryAdd(name, level ?? Math.Max(feature.Level, feature.LevelMax))) throw run.WrongUse($"{name} is given twice.");
+        }
+
+        // Only the controller knows what all brokers can run.
+        await admin.UpgradeFeaturesAsync(levels, validateOnly: true, run.Token);
+        var raised = levels.Where(level => level.Value > features[level.Key].Level).ToDictionary();
+        if (raised.Count == 0)
+        {
+            run.Output.List("FeatureUpgrade", [], "The cluster is there already.");
+            return;
+        }
+
+        var what = Wording.Count(raised.Count, "feature");
+        var rows = raised.Select(level => new Row { { "name", level.Key }, { "from", features[level.Key].Level }, { "to", level.Value } });
+        await run.ConfirmAndApplyAsync("FeatureUpgrade", new Change(
+            $"raise {what}, after which brokers of older releases may be refused",
+            $"Raised {what}.",
+            new Row { { "features", Cell.Table(rows) } },
+            () => admin.UpgradeFeaturesAsync(raised, ct: run.Token)));
+    }
+
+    private static (string Name, short? Level) Parse(string text) => text.Split('=', 2) switch
+    {
+        [{ Length: > 0 } name] => (name, null),
+        [{ Length: > 0 } name, var level] => (name, (short)Values.ParseNumber(level, 0, short.MaxValue)),
+        _ => throw new FormatException("NAME or NAME=LEVEL"),
+    };
+}

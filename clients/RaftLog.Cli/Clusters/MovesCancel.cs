@@ -1,0 +1,34 @@
+namespace RaftLog.Cli.Clusters;
+
+/// <summary><c>raftlog cluster moves cancel</c></summary>
+internal sealed class MovesCancel : Verb
+{
+    private readonly Argument<string[]> _topics = Values.Names("topic", "Whose moves; by default those of all topics.", isOptional: true);
+
+    public MovesCancel()
+        : base("cancel", "Have partitions that are moving stay where they came from.", "raftlog cluster moves cancel orders") => Add(_topics, NameKind.Topic);
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var (admin, topics) = ((await run.ConnectAsync()).Admin, run.Get(_topics));
+        var moves = (await admin.ListReassignmentsAsync(run.Token)).Where(move => topics.Length == 0 || topics.Contains(move.Key.Topic)).ToList();
+        foreach (var topic in topics) await admin.DescribeTopicAsync(topic, run.Token);
+        if (moves.Count == 0)
+        {
+            run.Output.List("MoveCancel", [], "There is no move to cancel.");
+            return;
+        }
+
+        var what = Wording.Count(moves.Count, "move");
+        await run.ConfirmAndApplyAsync("MoveCancel", new Change(
+            $"cancel {what}, and throw away what was copied",
+            $"Cancelled {what}.",
+            new Row { { "moves", Cell.Table(ClusterRows.Moves(moves)) } },
+            async () =>
+            {
+                // Some may have ended while the question stood.
+                var still = await admin.ListReassignmentsAsync(run.Token);
+                await admin.CancelReassignmentsAsync([.. moves.Select(static move => move.Key).Where(still.ContainsKey)], run.Token);
+            }));
+    }
+}

@@ -1,0 +1,33 @@
+namespace RaftLog.Cli.Clusters;
+
+/// <summary><c>raftlog cluster node drain</c></summary>
+internal sealed class NodeDrain() : NodeVerb(
+    "drain",
+    "Move all replicas and the vote off a broker that is to leave, and wait for that.\nThe broker may be down. One that is only restarted needs no draining.",
+    "raftlog cluster node drain 4")
+{
+    protected override async Task RunAsync(Invocation run, AdminClient admin, ClusterSurvey survey, BrokerDescription broker)
+    {
+        var id = broker.Id;
+        var vote = await Votes.PlanAsync(admin, survey, id, run.Token);
+        survey.RequireAllTopics();
+        var placement = new Placement(survey.Running, survey.Partitions.Select(p => (p.Name, survey.HomeOf(p.Name, p.State))));
+        placement.Empty(id);
+        var relocation = new Relocation(survey, placement.Moves);
+        var leaving = survey.Partitions.Where(p => p.State.Replicas.Contains(id)).Select(static p => p.Name).ToList();
+
+        var moving = relocation.Moves.Count > 0 ? $"move {relocation.Summary}" : leaving.Count > 0 ? "wait for the moves that have begun" : "move nothing";
+        var change = new Change(
+            $"drain broker {id}: {moving}{(vote is null ? "" : $", and {vote.Plan}")}",
+            $"Broker {id} is drained. {(broker.IsFenced ? "Now" : "Stop it, and then")}: raftlog cluster node remove {id}",
+            new Row { { "broker", id }, { "vote", vote?.ToRow() }, { "moves", relocation.Table } },
+            async () =>
+            {
+                await relocation.RunAsync(run, admin, leaving);
+
+                // Hours may have passed, and voters with them.
+                if (vote is not null && Votes.Plan(await ClusterSurvey.TakeAsync(admin, run.Token), id) is { } now) await now.RunAsync(admin, run.Token);
+            });
+        await run.ConfirmAndApplyAsync("NodeDrain", change);
+    }
+}

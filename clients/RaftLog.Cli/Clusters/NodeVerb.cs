@@ -1,0 +1,19 @@
+namespace RaftLog.Cli.Clusters;
+
+/// <summary>A verb that changes what one broker is to its cluster.</summary>
+internal abstract class NodeVerb : Verb
+{
+    private readonly Argument<int> _broker = Values.One("broker", "The broker's number.", static text => (int)Values.ParseNumber(text, 0, int.MaxValue));
+
+    protected NodeVerb(string name, string description, params string[] examples)
+        : base(name, description, examples) => Add(_broker);
+
+    internal sealed override async Task RunAsync(Invocation run)
+    {
+        var admin = (await run.ConnectAsync()).Admin;
+        var survey = await ClusterSurvey.TakeAsync(admin, run.Token);
+        await RunAsync(run, admin, survey, survey.BrokerOf(run.Get(_broker)));
+    }
+
+    protected abstract Task RunAsync(Invocation run, AdminClient admin, ClusterSurvey survey, BrokerDescription broker);
+}

@@ -1,0 +1,135 @@
+namespace RaftLog.Cli.Clusters;
+
+/// <summary>
+/// Plans on which brokers partitions shall be, starting from where they are, so that few replicas are copied. It counts replicas, not bytes: sizes change,
+/// and a plan should not. The first replica of a partition is its preferred leader.
+/// </summary>
+internal sealed class Placement
+{
+    private readonly SortedDictionary<int, string?> _racks = [];
+    private readonly Dictionary<int, int> _load = [];
+    private readonly List<Slot> _slots = [];
+
+    /// <param name="brokers">Those that may get replicas.</param>
+    /// <param name="partitions">Those that may move.</param>
+    internal Placement(IEnumerable<BrokerDescription> brokers, IEnumerable<(TopicPartition Name, IReadOnlyList<int> Replicas)> partitions)
+    {
+        foreach (var broker in brokers) _racks[broker.Id] = broker.Rack;
+        foreach (var topic in partitions.GroupBy(static p => p.Name.Topic))
+        {
+            var topicLoad = new Dictionary<int, int>();
+            _slots.AddRange(topic.Select(p => new Slot(p.Name, p.Replicas, [.. p.Replicas], topicLoad)));
+        }
+
+        foreach (var slot in _slots) slot.Replicas.ForEach(broker => Count(slot, broker, 1));
+    }
+
+    /// <summary>What the plan changes so far.</summary>
+    internal IEnumerable<Move> Moves => _slots.Where(static slot => !slot.Before.SequenceEqual(slot.Replicas)).Select(static slot => new Move(slot.Name, slot.Before, slot.Replicas));
+
+    /// <summary>Gives the replicas of a broker to others.</summary>
+    /// <exception cref="CliException">There are too few of these.</exception>
+    internal void Empty(int broker)
+    {
+        _racks.Remove(broker);
+        foreach (var slot in _slots.Where(slot => slot.Replicas.Contains(broker))) Replace(slot, broker, BestFor(slot, [.. slot.Replicas.Where(b => b != broker)]));
+    }
+
+    /// <summary>Gives each partition so many replicas. Its preferred leader stays.</summary>
+    /// <exception cref="CliException">There are fewer brokers.</exception>
+    internal void Resize(int replicas)
+    {
+        foreach (var slot in _slots)
+        {
+            while (slot.Replicas.Count < replicas)
+            {
+                slot.Replicas.Add(BestFor(slot, slot.Replicas));
+                Count(slot, slot.Replicas[^1], 1);
+            }
+
+            while (slot.Replicas.Count > replicas)
+            {
+                var spare = slot.Replicas.Skip(1).MaxBy(broker => (!_racks.ContainsKey(broker), Neighbours(broker, slot.Replicas), _load[broker]));
+                slot.Replicas.Remove(spare);
+                Count(slot, spare, -1);
+            }
+        }
+    }
+
+    /// <summary>Moves replicas from the fullest brokers to the emptiest, until they differ by one at most, or racks forbid more.</summary>
+    internal void EvenOutReplicas()
+    {
+        // Each step lowers the sum of the loads' squares, so this ends.
+        while (NextStep() is var (slot, from, to)) Replace(slot, from, to);
+    }
+
+    /// <summary>Changes which replica of a partition comes first, so that brokers are to lead about as many. That copies nothing.</summary>
+    internal void EvenOutLeaders()
+    {
+        var led = _racks.Keys.ToDictionary(static broker => broker, broker => _slots.Count(slot => slot.Replicas[0] == broker));
+        for (var hasChanged = true; hasChanged;)
+        {
+            hasChanged = false;
+            foreach (var replicas in _slots.Select(static slot => slot.Replicas).Where(replicas => led.ContainsKey(replicas[0])))
+            {
+                var (busy, idle) = (replicas[0], replicas.Where(led.ContainsKey).MinBy(broker => led[broker]));
+                if (led[busy] - led[idle] < 2) continue;
+                replicas[replicas.IndexOf(idle)] = busy;
+                replicas[0] = idle;
+                (led[busy], led[idle], hasChanged) = (led[busy] - 1, led[idle] + 1, true);
+            }
+        }
+    }
+
+    /// <summary>Of the topic that is most uneven between two brokers: else the many small partitions of one topic would make the numbers even alone.</summary>
+    private (Slot Slot, int From, int To)? NextStep()
+    {
+        var byLoad = _racks.Keys.OrderBy(_load.GetValueOrDefault).ToList();
+        foreach (var from in Enumerable.Reverse(byLoad))
+        {
+            foreach (var to in byLoad.TakeWhile(to => _load.GetValueOrDefault(from) - _load.GetValueOrDefault(to) > 1))
+            {
+                var best = _slots
+                    .Where(slot => slot.Replicas.Contains(from) && !slot.Replicas.Contains(to))
+                    .Where(slot => _racks[from] == _racks[to] || Neighbours(to, slot.Replicas) <= Neighbours(from, slot.Replicas))
+                    .MaxBy(slot => (slot.TopicLoad[from] - slot.TopicLoad.GetValueOrDefault(to), !slot.Before.Contains(from), slot.Replicas[0] != from));
+                if (best is not null) return (best, from, to);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The broker for one more replica: in another rack if that can be, and then the emptiest.</summary>
+    private int BestFor(Slot slot, List<int> others)
+    {
+        var free = _racks.Keys.Except(others).ToList();
+        return free.Count > 0
+            ? free.MinBy(broker => (Neighbours(broker, others), _load.GetValueOrDefault(broker), slot.TopicLoad.GetValueOrDefault(broker)))
+            : throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"Partition {slot.Name} is to have {Wording.Count(others.Count + 1, "replica")}, and no running broker is left for one of them.",
+                $"Start another broker, or keep fewer: raftlog cluster rebalance --topic {slot.Name.Topic} --replicas {Math.Max(1, others.Count)}");
+    }
+
+    /// <summary>How many other replicas stand in a broker's rack.</summary>
+    private int Neighbours(int broker, List<int> replicas) =>
+        _racks.GetValueOrDefault(broker) is { } rack ? replicas.Count(other => other != broker && _racks.GetValueOrDefault(other) == rack) : 0;
+
+    private void Replace(Slot slot, int from, int to)
+    {
+        slot.Replicas[slot.Replicas.IndexOf(from)] = to;
+        Count(slot, from, -1);
+        Count(slot, to, 1);
+    }
+
+    private void Count(Slot slot, int broker, int change)
+    {
+        _load[broker] = _load.GetValueOrDefault(broker) + change;
+        slot.TopicLoad[broker] = slot.TopicLoad.GetValueOrDefault(broker) + change;
+    }
+
+    /// <summary>A partition in the plan. Those of a topic share their count of replicas by broker.</summary>
+    private sealed record Slot(TopicPartition Name, IReadOnlyList<int> Before, List<int> Replicas, Dictionary<int, int> TopicLoad);
+}

@@ -1,0 +1,79 @@
+using System.IO.Compression;
+using System.Text;
+
+namespace RaftLog.Cli.Debugging;
+
+/// <summary>A zip file in the making. A part that cannot be had is noted, and stops no other: bundles are made of clusters that are ill. Any thread.</summary>
+internal sealed class Bundle(CancellationToken ct)
+{
+    private static readonly TimeSpan PartMax = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _gate = new();
+    private readonly SortedDictionary<string, byte[]> _files = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, string> _missing = new(StringComparer.Ordinal);
+
+    /// <summary>Why each part that is not there is not.</summary>
+    internal IReadOnlyDictionary<string, string> Missing => _missing;
+
+    internal IEnumerable<string> Files => _files.Keys;
+
+    /// <summary>Adds a list, as <c>--output json</c> prints one.</summary>
+    internal void Add(string name, string kind, params IEnumerable<Row> rows) => Keep(name, JsonOf(kind, rows));
+
+    /// <inheritdoc cref="Add"/>
+    internal Task AddAsync(string name, string kind, Func<CancellationToken, Task<IEnumerable<Row>>> ask) => TryAsync(name, async soon => JsonOf(kind, await ask(soon)));
+
+    internal Task AddTextAsync(string name, Func<CancellationToken, Task<string>> ask) => TryAsync(name, async soon => Encoding.UTF8.GetBytes(await ask(soon)));
+
+    /// <summary>Writes a new file, which only its owner may read: it names topics, users and addresses.</summary>
+    /// <returns>Its size.</returns>
+    internal long Save(string path)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using var file = new FileStream(path, options);
+        using (var zip = new ZipArchive(file, ZipArchiveMode.Create, leaveOpen: true))
+        {
+            foreach (var (name, bytes) in _files)
+            {
+                using var entry = zip.CreateEntry(name).Open();
+                entry.Write(bytes);
+            }
+        }
+
+        return file.Length;
+    }
+
+    private static byte[] JsonOf(string kind, IEnumerable<Row> rows)
+    {
+        using var bytes = new MemoryStream();
+        using var json = new JsonResult(bytes, isLines: false);
+        json.Begin(kind, isList: true);
+        foreach (var row in rows) json.Add(row);
+        json.End(error: null);
+        return bytes.ToArray();
+    }
+
+    private void Keep(string name, byte[] bytes)
+    {
+        lock (_gate) _files[name] = bytes;
+    }
+
+    private async Task TryAsync(string name, Func<CancellationToken, Task<byte[]>> ask)
+    {
+        using var soon = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        soon.CancelAfter(PartMax);
+        try
+        {
+            Keep(name, await ask(soon.Token));
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            lock (_gate) _missing[name] = $"There was no answer within {Wording.Duration(PartMax)}.";
+        }
+        catch (Exception e) when (Failures.Explain(e) is { } failure)
+        {
+            lock (_gate) _missing[name] = $"{failure.Message} {failure.Why}";
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using System.Net;
+using RaftLog.Cli.Acls;
+using RaftLog.Cli.Clusters;
+using RaftLog.Cli.Quotas;
+using RaftLog.Cli.Transactions;
+
+namespace RaftLog.Cli.Debugging;
+
+/// <summary>What goes into a <see cref="Bundle"/>. Nothing here reads a record, and brokers tell no config that is a secret.</summary>
+internal static class BundleParts
+{
+    private static readonly (string Path, string File)[] Pages = [("metrics", "metrics.txt"), ("readyz?verbose", "readyz.txt"), ("restartz", "restartz.txt")];
+
+    internal static Task AddClusterAsync(Bundle bundle, AdminClient admin, ClusterSurvey survey)
+    {
+        bundle.Add("status.json", "ClusterStatus", ClusterRows.Status(survey));
+        bundle.Add("health.json", "ClusterHealth", new Diagnosis(survey).ToRow());
+        bundle.Add("partitions.json", "PartitionList", survey.Partitions.Select(p => RowOf(survey, p.Name, p.State)));
+        if (survey.Quorum is { } quorum) bundle.Add("raft.json", "ClusterRaft", ClusterRows.Raft(quorum));
+        if (survey.Moves is { } moves) bundle.Add("moves.json", "MoveList", ClusterRows.Moves(moves));
+        return Task.WhenAll(
+        [
+            bundle.AddAsync("features.json", "FeatureList", async ct => ClusterRows.Features(await admin.DescribeFeaturesAsync(ct))),
+            bundle.AddAsync("topic-configs.json", "TopicConfigList", ct => TopicConfigsAsync(admin, survey, ct)),
+            bundle.AddAsync("groups.json", "GroupList", async ct => await admin.ListGroupsAsync(ct).Select(RowOf).ToListAsync(ct)),
+            bundle.AddAsync("transactions.json", "TransactionList", async ct => await admin.ListTransactionsAsync(ct).Select(TxnList.RowOf).ToListAsync(ct)),
+            bundle.AddAsync("quotas.json", "QuotaList", async ct => await admin.ListQuotasAsync(ct).SelectMany(static q => QuotaWords.RowsOf(q.Entity, q.Quotas)).ToListAsync(ct)),
+            bundle.AddAsync("acls.json", "AclList", ct => RulesAsync(admin, ct)),
+            .. survey.LogDirs.Keys.Select(broker =>
+                bundle.AddAsync($"broker-{broker}-configs.json", "BrokerConfigList", async ct => RowsOf(await admin.DescribeBrokerConfigAsync(broker, ct)))),
+        ]);
+    }
+
+    internal static Task AddEndpointAsync(Bundle bundle, AdminEndpoint endpoint)
+    {
+        var folder = string.Concat($"{endpoint.Url.IdnHost}-{endpoint.Url.Port}".Select(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
+        return Task.WhenAll(Pages.Select(page => bundle.AddTextAsync($"{folder}/{page.File}", async ct =>
+        {
+            // A probe that fails says why.
+            var (status, body) = await endpoint.GetAsync(page.Path, ct);
+            return status is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable
+                ? body
+                : throw new CliException(ExitCode.Failed, $"{endpoint.Url} has no {page.Path}.", $"It answers HTTP {(int)status}.", "Check --admin-url.");
+        })));
+    }
+
+    private static async Task<IEnumerable<Row>> TopicConfigsAsync(AdminClient admin, ClusterSurvey survey, CancellationToken ct)
+    {
+        var rows = new List<Row>();
+        foreach (var topic in survey.Topics)
+        {
+            try
+            {
+                var configs = await admin.DescribeTopicConfigAsync(topic.Name, ct);
+                rows.Add(new Row { { "topic", topic.Name }, { "configs", Cell.Table(RowsOf(configs.Where(static config => config.Value.IsOverridden))) } });
+            }
+            catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnknownTopicOrPartition)
+            {
+                // It was deleted a moment ago.
+            }
+        }
+
+        return rows;
+    }
+
+    private static async Task<IEnumerable<Row>> RulesAsync(AdminClient admin, CancellationToken ct)
+    {
+        try
+        {
+            return await admin.ListAclsAsync(ct: ct).Select(AclWords.RowOf).ToListAsync(ct);
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.SecurityDisabled)
+        {
+            return [];
+        }
+    }
+
+    private static IEnumerable<Row> RowsOf(IEnumerable<KeyValuePair<string, ConfigValue>> configs) =>
+        configs.OrderBy(static config => config.Key, StringComparer.Ordinal).Select(static config =>
+            new Row { { "name", config.Key }, { "value", config.Value.IsSensitive ? null : config.Value.Value }, { "source", config.Value.Source.ToString() } });
+
+    private static Row RowOf(GroupListing group) => new() { { "groupId", group.GroupId }, { "state", group.State }, { "type", group.Type } };
+
+    private static Row RowOf(ClusterSurvey survey, TopicPartition name, PartitionDescription state) => new()
+    {
+        { "topic", name.Topic },
+        { "partition", name.Partition },
+        { "leader", state.Leader < 0 ? null : (long?)state.Leader },
+        { "replicas", Cell.List(state.Replicas) },
+        { "inSyncReplicas", Cell.List(state.InSyncReplicas) },
+        { "sizeBytes", Cell.Bytes(survey.BytesOf(name)) },
+    };
+}

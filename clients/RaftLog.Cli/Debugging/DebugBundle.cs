@@ -1,0 +1,55 @@
+using System.Globalization;
+using RaftLog.Cli.Clusters;
+using RaftLog.Server.Observability;
+
+namespace RaftLog.Cli.Debugging;
+
+/// <summary><c>raftlog debug bundle</c></summary>
+internal sealed class DebugBundle : Verb
+{
+    private readonly Option<string?> _file = Values.Text("--file", "FILE", "The zip file, which must not exist; by default raftlog-bundle-TIME.zip.");
+    private readonly Option<Uri[]> _endpoints = Values.Many("--endpoint", "URL", "The admin endpoint of a broker, once for each; by default that of --admin-url.", ParseUrl);
+
+    public DebugBundle()
+        : base(
+            "bundle",
+            "Write the cluster's state, configs, metrics and health into a zip file.\nIt has no records and no secrets, but the names of topics, groups, users and hosts.",
+            "raftlog debug bundle",
+            "raftlog debug bundle --file outage.zip")
+    {
+        Add(_file);
+        Add(_endpoints);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var now = DateTimeOffset.UtcNow;
+        var path = run.Surroundings.FullPath(run.Get(_file) ?? string.Create(CultureInfo.InvariantCulture, $"raftlog-bundle-{now:yyyyMMdd-HHmmss}.zip"));
+        if (Path.Exists(path)) throw new CliException(ExitCode.Conflict, "No bundle was written.", $"{path} exists.", "Name another --file.");
+        if (!Directory.Exists(Path.GetDirectoryName(path))) throw run.WrongUse($"There is no folder {Path.GetDirectoryName(path)}.");
+        var admin = (await run.ConnectAsync()).Admin;
+        var survey = await ClusterSurvey.TakeAsync(admin, run.Token);
+        var row = new Row { { "file", path } };
+        await run.ApplyAsync("DebugBundle", new Change($"write {path}", $"Wrote {path}.", row, async () =>
+        {
+            var bundle = new Bundle(run.Token);
+            var urls = run.Get(_endpoints).Distinct().DefaultIfEmpty(run.Connection.Settings.AdminUrl);
+            await Task.WhenAll([BundleParts.AddClusterAsync(bundle, admin, survey), .. urls.Select(url => AddAsync(run, bundle, url))]);
+
+            var missing = Cell.Table(bundle.Missing.Select(static part => new Row { { "missing", part.Key }, { "why", part.Value } }));
+            bundle.Add("manifest.json", "BundleManifest", new Row { { "taken", now }, { "version", BuildIdentity.Version }, { "files", Cell.List(bundle.Files) }, { "gaps", missing } });
+            row.Add("sizeBytes", Cell.Bytes(bundle.Save(path)));
+            row.Add("gaps", missing);
+        }));
+    }
+
+    private static async Task AddAsync(Invocation run, Bundle bundle, Uri url)
+    {
+        using var endpoint = await run.Connection.OpenAdminAsync(url);
+        await BundleParts.AddEndpointAsync(bundle, endpoint);
+    }
+
+    private static Uri ParseUrl(string text) => Uri.TryCreate(text.TrimEnd('/') + "/", UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" }
+        ? url
+        : throw new FormatException("like http://localhost:9644, without a login");
+}

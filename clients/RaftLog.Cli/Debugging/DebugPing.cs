@@ -1,0 +1,72 @@
+using System.Diagnostics;
+using RaftLog.Cli.Clusters;
+using RaftLog.Client.Connections;
+using RaftLog.Protocol.Messages;
+
+namespace RaftLog.Cli.Debugging;
+
+/// <summary><c>raftlog debug ping</c></summary>
+internal sealed class DebugPing : Verb
+{
+    private const int CountDefault = 5;
+
+    private readonly Option<int?> _count = Values.Number("--count", $"How often each broker is asked; {CountDefault} by default.", 1, 100_000, "-n");
+
+    public DebugPing()
+        : base("ping", "Reach each broker at the address that it gives to clients, and time its answers.", "raftlog debug ping", "raftlog debug ping -n 100") => Add(_count);
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var client = await run.ConnectAsync();
+        var brokers = (await client.Admin.DescribeClusterAsync(run.Token)).Brokers;
+        var echoes = await Task.WhenAll(brokers.Select(broker => PingAsync(client, broker, run.Get(_count) ?? CountDefault, run.Token)));
+        run.Output.List("PingList", echoes.Select(RowOf), "No broker has registered yet.");
+        if (echoes.Where(static echo => echo.Problem is not null).ToList() is not [var first, ..] failed) return;
+        throw new CliException(
+            ExitCode.CannotConnect,
+            $"{failed.Count} of {Wording.Count(brokers.Count, "broker")} cannot be reached.",
+            $"Broker {first.Broker.Id}: {first.Problem}",
+            first.Broker.IsFenced ? "Start it." : "Clients go to the address that a broker advertises, not to --bootstrap-servers: check that it is right from here.");
+    }
+
+    /// <summary>Without the client's further attempts, which would hide what this is to find.</summary>
+    private static async Task<Echo> PingAsync(RaftLogClient client, BrokerDescription broker, int count, CancellationToken ct)
+    {
+        var (address, times) = (new BrokerAddress(broker.Host, broker.Port), new List<TimeSpan>());
+        try
+        {
+            // The first one may have to connect and log in.
+            for (var i = 0; i <= count; i++)
+            {
+                var start = Stopwatch.GetTimestamp();
+                using var answer = await client.Calls.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(address, OfferedVersions.NewRequest(), client.Options.ConnectTimeout, ct);
+                if (i > 0) times.Add(Stopwatch.GetElapsedTime(start));
+            }
+
+            return new Echo(broker, [.. times.Order()], null);
+        }
+        catch (CallFailedException e)
+        {
+            return new Echo(broker, [.. times.Order()], Failures.InFlags(e.Problem.Sentence));
+        }
+    }
+
+    private static Row RowOf(Echo echo)
+    {
+        return new Row
+        {
+            { "id", echo.Broker.Id },
+            { "address", ClusterRows.AddressOf(echo.Broker) },
+            { "answers", echo.Times.Length },
+            { "minMs", At(0) },
+            { "medianMs", At(echo.Times.Length / 2) },
+            { "maxMs", At(echo.Times.Length - 1) },
+            { "problem", echo.Problem },
+        };
+
+        TimeSpan? At(int rank) => echo.Times.Length == 0 ? null : echo.Times[rank];
+    }
+
+    /// <summary>How long a broker took for each answer, the shortest first, and why there are no more.</summary>
+    private sealed record Echo(BrokerDescription Broker, TimeSpan[] Times, string? Problem);
+}

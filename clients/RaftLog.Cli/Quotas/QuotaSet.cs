@@ -1,0 +1,33 @@
+namespace RaftLog.Cli.Quotas;
+
+/// <summary><c>raftlog quota set</c></summary>
+internal sealed class QuotaSet : Verb
+{
+    private readonly Argument<KeyValuePair<string, double>[]> _quotas = Values.List("quota", $"NAME=VALUE, with one of {QuotaWords.Known}.", QuotaWords.ParseQuota);
+    private readonly QuotaWords _words = new();
+
+    public QuotaSet()
+        : base(
+            "set",
+            "Bound what clients take of each broker.",
+            "raftlog quota set --user alice producer_byte_rate=1MiB consumer_byte_rate=2MiB",
+            "raftlog quota set --user alice --default-client-id request_percentage=50")
+    {
+        Add(_quotas);
+        foreach (var option in _words.All) Add(option);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var changes = new Dictionary<string, double?>();
+        foreach (var (name, value) in run.Get(_quotas))
+        {
+            if (!changes.TryAdd(name, value)) throw run.WrongUse($"{name} is given twice.");
+        }
+
+        var entity = _words.EntityOf(run, changes.Keys);
+        var admin = (await run.ConnectAsync()).Admin;
+        var (what, row) = (Wording.Count(changes.Count, "quota"), new Row { { "quotas", Cell.Table(QuotaWords.RowsOf(entity, run.Get(_quotas))) } });
+        await run.ApplyAsync("QuotaSet", new Change($"set {what}", $"Set {what}.", row, () => admin.AlterQuotasAsync(entity, changes, run.Token)));
+    }
+}

@@ -1,0 +1,32 @@
+namespace RaftLog.Cli.Quotas;
+
+/// <summary><c>raftlog quota unset</c></summary>
+internal sealed class QuotaUnset : Verb
+{
+    private readonly Argument<string[]> _names = Values.List("quota", "Which; by default all that are set.", QuotaWords.ParseName, isOptional: true);
+    private readonly QuotaWords _words = new();
+
+    public QuotaUnset()
+        : base("unset", "Remove quotas. Defaults hold in their place.", "raftlog quota unset --user alice producer_byte_rate", "raftlog quota unset --user alice")
+    {
+        Add(_names);
+        foreach (var option in _words.All) Add(option);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var names = run.Get(_names);
+        var entity = _words.EntityOf(run, names);
+        var admin = (await run.ConnectAsync()).Admin;
+        var listing = await admin.ListQuotasAsync(run.Token).FirstOrDefaultAsync(listing => listing.Entity == entity, run.Token);
+        var quotas = listing?.Quotas.Where(quota => names.Length == 0 || names.Contains(quota.Key)).ToList() ?? [];
+        if (quotas.Count == 0) throw new CliException(ExitCode.NotFound, "Nothing was removed.", "No such quota is set for exactly that entity.", "raftlog quota list");
+
+        var what = Wording.Count(quotas.Count, "quota");
+        await run.ApplyAsync("QuotaUnset", new Change(
+            $"remove {what}",
+            $"Removed {what}.",
+            new Row { { "quotas", Cell.Table(QuotaWords.RowsOf(entity, quotas)) } },
+            () => admin.AlterQuotasAsync(entity, quotas.ToDictionary(static quota => quota.Key, static _ => (double?)null), run.Token)));
+    }
+}

@@ -1,0 +1,62 @@
+namespace RaftLog.Cli.Transactions;
+
+/// <summary><c>raftlog txn abort</c></summary>
+internal sealed class TxnAbort : Verb
+{
+    private const string Kind = "TransactionAbort";
+
+    private readonly Argument<string[]> _ids = Values.Names("id", "Transactional ids. Their producers are fenced, and have to be started again.", isOptional: true);
+    private readonly Option<string?> _hangingIn = Values.Text("--hanging-in", "TOPIC", "Abort what is open in this topic and no coordinator is going to end.");
+    private readonly Option<TimeSpan?> _silence = OpenTransaction.SilenceOption();
+
+    public TxnAbort()
+        : base("abort", "Abort open transactions, so that readers go on.", "raftlog txn abort payments", "raftlog txn abort --hanging-in orders")
+    {
+        Add(_ids);
+        Add(_hangingIn, NameKind.Topic);
+        Add(_silence);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var (ids, topic) = (run.Get(_ids), run.Get(_hangingIn));
+        if ((ids.Length == 0) == (topic is null)) throw run.WrongUse("It takes either transactional ids or --hanging-in.");
+        var admin = (await run.ConnectAsync()).Admin;
+        var changes = topic is null ? await FenceAsync(admin, ids, run.Token) : await AbortHangingAsync(admin, topic, run.Get(_silence), run.Token);
+        if (changes.Count == 0) run.Output.List(Kind, [], $"No transaction hangs in topic {topic}. To see what is open: raftlog txn list --topic {topic}");
+        else await run.ConfirmAndApplyAsync(Kind, changes);
+    }
+
+    private static async Task<List<Change>> FenceAsync(AdminClient admin, string[] ids, CancellationToken ct)
+    {
+        var changes = new List<Change>();
+        foreach (var id in ids.Distinct())
+        {
+            var transaction = await admin.DescribeTransactionAsync(id, ct);
+            if (transaction.State != "Ongoing")
+            {
+                var advice = transaction.State.StartsWith("Prepare", StringComparison.Ordinal)
+                    ? "It is decided, and ends when all its partitions can be written: raftlog cluster health"
+                    : "If readers wait all the same: raftlog txn list --topic TOPIC";
+                throw new CliException(ExitCode.Conflict, "Nothing was aborted.", $"The transaction of {id} is not open: its state is {transaction.State}.", advice);
+            }
+
+            changes.Add(new Change(
+                $"abort the transaction of {id}, and fence its producer", $"Fenced the producer of {id}, which aborts its transaction.", TxnDescribe.RowOf(transaction), () => admin.FenceProducerAsync(id, ct)));
+        }
+
+        return changes;
+    }
+
+    private static async Task<List<Change>> AbortHangingAsync(AdminClient admin, string topic, TimeSpan? silence, CancellationToken ct)
+    {
+        return [.. (await OpenTransaction.FindAsync(admin, topic, silence, ct)).Where(static open => open.Hangs).Select(Abort)];
+
+        Change Abort(OpenTransaction open)
+        {
+            var what = $"the transaction of producer {open.Producer.ProducerId} in {open.Partition} from offset {open.Producer.TransactionStartOffset}";
+            var doubt = open.Known is null ? ", which belongs to no transactional id that you may see" : "";
+            return new Change($"abort {what}{doubt}", $"Aborted {what}.", open.ToRow(), () => admin.AbortTransactionAsync(open.Partition, open.Producer, ct));
+        }
+    }
+}

@@ -1,0 +1,33 @@
+namespace RaftLog.Cli.Transactions;
+
+/// <summary><c>raftlog txn list</c></summary>
+internal sealed class TxnList : Verb
+{
+    private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "List what is open in this topic and keeps its readers waiting, and whether it hangs.");
+    private readonly Option<TimeSpan?> _silence = OpenTransaction.SilenceOption();
+
+    public TxnList()
+        : base("list", "List the transactional ids with the state of their last transaction.", "raftlog txn list", "raftlog txn list --topic orders")
+    {
+        Aliases.Add("ls");
+        Add(_topic, NameKind.Topic);
+        Add(_silence);
+    }
+
+    internal static Row RowOf(TransactionListing listing) =>
+        new() { { "transactionalId", listing.TransactionalId }, { "state", listing.State }, { "producerId", listing.ProducerId } };
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var admin = (await run.ConnectAsync()).Admin;
+        if (run.Get(_topic) is { } topic)
+        {
+            var open = await OpenTransaction.FindAsync(admin, topic, run.Get(_silence), run.Token);
+            run.Output.List("OpenTransactionList", open.Select(static one => one.ToRow()), $"No transaction is open in topic {topic}.");
+            return;
+        }
+
+        var listings = await admin.ListTransactionsAsync(run.Token).ToListAsync(run.Token);
+        run.Output.List("TransactionList", listings.Select(RowOf), "There are no transactional ids that you may see.");
+    }
+}

@@ -1,0 +1,15 @@
+namespace RaftLog.Cli.Users;
+
+/// <summary><c>raftlog user list</c></summary>
+internal sealed class UserList : Verb
+{
+    public UserList()
+        : base("list", "List the users whose passwords the cluster keeps.", "raftlog user list") => Aliases.Add("ls");
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var users = await (await run.ConnectAsync()).Admin.ListUsersAsync(run.Token).ToListAsync(run.Token);
+        var rows = users.Select(static user => new Row { { "name", user.Name }, { "mechanisms", Logins.MechanismsOf(user.Iterations.Keys) } });
+        run.Output.List("UserList", rows, "There are no users. To make one: raftlog user add NAME");
+    }
+}

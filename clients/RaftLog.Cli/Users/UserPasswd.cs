@@ -1,0 +1,31 @@
+namespace RaftLog.Cli.Users;
+
+/// <summary><c>raftlog user passwd</c></summary>
+internal sealed class UserPasswd : Verb
+{
+    private readonly Argument<string> _name = Values.Name("name", "The user.");
+    private readonly Option<string?> _passwordFile = Logins.PasswordFile();
+
+    public UserPasswd()
+        : base("passwd", "Change a user's password, for each mechanism that it has one for.", "raftlog user passwd alice")
+    {
+        Add(_name);
+        Add(_passwordFile);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var admin = (await run.ConnectAsync()).Admin;
+        var user = await Logins.GetAsync(admin, run.Get(_name), run.Token);
+        var own = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
+        var row = new Row { { "name", user.Name }, { "mechanisms", Logins.MechanismsOf(user.Iterations.Keys) } };
+        await run.ApplyAsync("UserPasswd", new Change($"change the password of user {user.Name}", $"Changed the password of user {user.Name}.", row, async () =>
+        {
+            var password = await Logins.ReadPasswordAsync(run, _passwordFile, user.Name);
+
+            // Who changes the own password cannot log in at another broker once it has changed for the own mechanism.
+            foreach (var (mechanism, iterations) in user.Iterations.OrderBy(pair => pair.Key == own))
+                await admin.SetUserPasswordAsync(user.Name, password, mechanism, iterations, run.Token);
+        }));
+    }
+}

@@ -1,0 +1,107 @@
+using System.Text;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+/// <summary>Users, their rules and their quotas.</summary>
+public class AccessTests(LiveCluster live)
+{
+    [Fact]
+    public async Task A_user_reads_while_the_rules_of_a_consumer_exist()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var alice = await OperatorScene.AliceAsync(scene);
+        var read = scene.Own("bench consume orders");
+
+        await scene.DoAsync("acl add --user alice --consumer --topic orders --group billing");
+        await alice.DoAsync(read);
+        var rules = await scene.DoAsync("acl list --user alice");
+        await scene.DoAsync("acl remove --user alice --consumer --topic orders --group billing --yes");
+
+        string[] expected = ["User:alice allow read topic orders literal *", "User:alice allow describe topic orders literal *", "User:alice allow read group billing literal *"];
+        Assert.Equal(expected.Select(scene.Own), rules.Rows[1..]);
+        (await alice.RunAsync(read)).Fails(ExitCode.NotAuthorized);
+    }
+
+    [Fact]
+    public async Task A_list_has_what_applies_and_a_removal_takes_only_what_is_named()
+    {
+        var scene = new Scene(live);
+        await scene.DoAsync("acl add --user alice --operation read --topic orders --prefixed");
+        await scene.DoAsync("acl add --user alice --operation DESCRIBE_CONFIGS --topic orders.eu --deny --host 127.0.0.2 --yes");
+
+        Assert.Equal(2, (await scene.DoAsync("acl list --user alice --topic orders.eu -o json")).Items.Length);
+        (await scene.RunAsync("acl remove --user alice --topic orders.eu --yes")).Fails(ExitCode.NotFound);
+        (await scene.RunAsync("acl remove --user alice")).Fails(ExitCode.WrongUse, "--yes");
+        await scene.DoAsync("acl remove --user alice --yes");
+
+        Assert.Equal(scene.Own("User:alice deny describe-configs topic orders.eu literal 127.0.0.2"), (await scene.DoAsync("acl list --user alice")).Rows[1..].Single());
+    }
+
+    [Theory]
+    [InlineData("acl add --topic t --producer", "--user is missing")]
+    [InlineData("acl add --user u --topic t", "--producer, --consumer or an --operation")]
+    [InlineData("acl add --user u --topic t --consumer", "needs a --group")]
+    [InlineData("acl add --user u --topic t --group g --producer", "No operation is named for the group")]
+    [InlineData("acl add --user u --group g --operation write", "A group has no operation write")]
+    [InlineData("acl add --user u --topic t --operation raed", "one of all, read")]
+    [InlineData("acl add --user u --topic t --producer --host 10.0.0.0/8", "an IP address")]
+    [InlineData("acl add --user u --cluster --prefixed --operation alter", "--prefixed needs")]
+    [InlineData("acl remove --yes", "It takes a --user")]
+    [InlineData("quota set producer_byte_rate=1", "It takes one of --user")]
+    [InlineData("quota set --user u producer_byte_rate=fast", "bytes per second")]
+    [InlineData("quota set --user u request_percentage=NaN", "a number above 0")]
+    [InlineData("quota set --user u speed=1", "producer_byte_rate")]
+    [InlineData("quota set --user u connection_creation_rate=1", "a quota of IP addresses")]
+    [InlineData("quota set --user u --default-user request_percentage=1", "does not go with")]
+    [InlineData("quota unset --user u --default-ip", "goes with neither")]
+    public async Task Words_that_make_no_sense_are_refused_before_a_broker_is_asked(string line, string why) =>
+        (await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.WrongUse, why);
+
+    [Fact]
+    public async Task A_password_is_changed_for_both_mechanisms_and_goes_with_its_user()
+    {
+        var scene = new Scene(live);
+        var alice = await OperatorScene.AliceAsync(scene);
+        scene.Shell.Write("new.txt", "größer\r\n", Encoding.Unicode);
+
+        (await scene.RunAsync("user add alice", "other\n")).Fails(ExitCode.Conflict, "user passwd");
+        var changed = await scene.DoAsync("user passwd alice --password-file new.txt -v");
+
+        Assert.DoesNotContain("größer", changed.Out + changed.Error, StringComparison.Ordinal);
+        (await alice.RunAsync("debug api-versions --broker 1")).Fails(ExitCode.NotAuthorized);
+        alice.Variables["RAFTLOG_SASL_PASSWORD"] = "größer";
+        await alice.DoAsync("debug api-versions --broker 1 --sasl-mechanism SCRAM-SHA-256");
+        Assert.Contains(scene.Own("alice SCRAM-SHA-256,SCRAM-SHA-512"), (await scene.DoAsync("user list")).Rows);
+        await scene.DoAsync("user remove alice --yes");
+        (await scene.RunAsync("user passwd alice", "other\n")).Fails(ExitCode.NotFound);
+    }
+
+    [Theory]
+    [InlineData("", false, "It is empty.")]
+    [InlineData("s\0e\0\n", false, "control characters")]
+    [InlineData("one\ntwo\n", true, "differ")]
+    public async Task No_user_is_made_with_a_password_that_nobody_meant(string input, bool isTerminal, string why)
+    {
+        var scene = new Scene(live);
+        scene.Shell.IsTerminal = isTerminal;
+
+        (await scene.RunAsync("user add alice", input)).Fails(ExitCode.WrongUse, why);
+
+        Assert.DoesNotContain(scene.Own("alice"), (await scene.DoAsync("user list")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Quotas_are_set_with_units_and_removed_one_by_one()
+    {
+        var scene = new Scene(live);
+        await scene.DoAsync("quota set --user alice producer_byte_rate=1MiB request_percentage=12.5");
+        await scene.DoAsync("quota set --user alice --default-client-id consumer_byte_rate=2048");
+
+        await scene.DoAsync("quota unset --user alice request_percentage");
+
+        string[] expected = ["USER CLIENT-ID IP QUOTA VALUE", "alice - - producer_byte_rate 1 MiB/s", "alice <default> - consumer_byte_rate 2 KiB/s"];
+        Assert.Equal(expected.Select(scene.Own), (await scene.DoAsync("quota list --user alice")).Rows);
+        Assert.Equal(1 << 20, (await scene.DoAsync("quota list --user alice -o json")).Items[0].GetProperty("value").GetInt32());
+        (await scene.RunAsync("quota unset --user alice request_percentage")).Fails(ExitCode.NotFound);
+    }
+}

@@ -1,0 +1,104 @@
+using RaftLog.Cli.Clusters;
+using RaftLog.Primitives;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+public class PlacementTests
+{
+    [Fact]
+    public void A_new_broker_gets_its_share_of_each_topic_and_no_more_is_copied()
+    {
+        var partitions = Topic("small", 48, [1, 2, 3]).Concat(Topic("large", 4, [1, 2, 3])).ToList();
+        var placement = new Placement(Brokers(4), partitions);
+
+        placement.EvenOutReplicas();
+
+        Assert.Equal(39, placement.Moves.Sum(static move => move.Copies));
+        Assert.Equal(3, placement.Moves.Count(static move => move.Partition.Topic == "large"));
+    }
+
+    [Fact]
+    public void Leaders_are_spread_without_a_copy()
+    {
+        var partitions = Topic("t", 9, [1, 2, 3]).ToList();
+        var placement = new Placement(Brokers(3), partitions);
+
+        placement.EvenOutLeaders();
+
+        Assert.Equal([3, 3, 3], After(placement, partitions).CountBy(static p => p.Replicas[0]).Select(static led => led.Value));
+        Assert.All(placement.Moves, static move => Assert.Equal(0, move.Copies));
+    }
+
+    [Fact]
+    public void A_replica_goes_to_a_rack_that_has_none_before_it_goes_to_an_empty_broker()
+    {
+        BrokerDescription[] brokers = [new() { Id = 1, Rack = "a" }, new() { Id = 2, Rack = "b" }, new() { Id = 3, Rack = "a" }, new() { Id = 4, Rack = "b" }];
+        var placement = new Placement(brokers, Topic("t", 1, [1, 2]).Concat(Topic("other", 5, [4])));
+
+        placement.Empty(2);
+
+        Assert.Equal([1, 4], Assert.Single(placement.Moves).To);
+    }
+
+    [Fact]
+    public void A_broker_is_not_emptied_at_the_price_of_a_replica()
+    {
+        var failure = Assert.Throws<CliException>(() => new Placement(Brokers(3), Topic("t", 1, [1, 2, 3])).Empty(3));
+
+        Assert.Equal(ExitCode.Conflict, failure.ExitCode);
+        Assert.EndsWith("raftlog cluster rebalance --topic t --replicas 2", failure.Advice, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public void Partitions_keep_their_preferred_leader_with_more_replicas_or_fewer(int replicas)
+    {
+        var placement = new Placement(Brokers(4), Topic("t", 4, [2, 1]));
+
+        placement.Resize(replicas);
+
+        Assert.Equal(Enumerable.Repeat((2, replicas), 4), placement.Moves.Select(static move => (move.To[0], move.To.Distinct().Count())));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Any_cluster_keeps_its_replicas_and_racks_and_needs_no_second_plan(bool hasRacks)
+    {
+        for (var seed = 0; seed < 200; seed++)
+        {
+            var random = new Random(seed);
+            List<BrokerDescription> brokers = [.. Brokers(random.Next(1, 8)).Select(broker => broker with { Rack = hasRacks ? $"{random.Next(3)}" : null })];
+            var used = brokers.Take(random.Next(1, brokers.Count + 1)).Select(static broker => broker.Id).ToList();
+            var before = Enumerable.Range(0, random.Next(40))
+                .Select(i => (Name: new TopicPartition($"t{i % 3}", i), Replicas: (IReadOnlyList<int>)[.. used.OrderBy(_ => random.Next()).Take(1 + (i % 3))])).ToList();
+
+            var plan = Balance(before);
+            var after = After(plan, before);
+
+            Assert.All(plan.Moves, move => Assert.True(move.To.Distinct().Count() == move.From.Count && RacksOf(move.To) >= RacksOf(move.From), $"seed {seed}"));
+            var loads = brokers.ConvertAll(broker => after.Count(p => p.Replicas.Contains(broker.Id)));
+            Assert.True(hasRacks || loads.Max() - loads.Min() <= 1, $"seed {seed}");
+            Assert.False(Balance(after).Moves.Any(), $"seed {seed}");
+
+            int RacksOf(IReadOnlyList<int> replicas) => replicas.DistinctBy(id => brokers[id - 1].Rack).Count();
+
+            Placement Balance(List<(TopicPartition, IReadOnlyList<int>)> partitions)
+            {
+                var placement = new Placement(brokers, partitions);
+                placement.EvenOutReplicas();
+                placement.EvenOutLeaders();
+                return placement;
+            }
+        }
+    }
+
+    private static IEnumerable<BrokerDescription> Brokers(int count) => Enumerable.Range(1, count).Select(static id => new BrokerDescription { Id = id });
+
+    private static IEnumerable<(TopicPartition Name, IReadOnlyList<int> Replicas)> Topic(string name, int partitions, IReadOnlyList<int> replicas) =>
+        Enumerable.Range(0, partitions).Select(index => (new TopicPartition(name, index), replicas));
+
+    private static List<(TopicPartition Name, IReadOnlyList<int> Replicas)> After(Placement placement, List<(TopicPartition Name, IReadOnlyList<int> Replicas)> before) =>
+        before.ConvertAll(p => (p.Name, placement.Moves.FirstOrDefault(move => move.Partition == p.Name)?.To ?? p.Replicas));
+}

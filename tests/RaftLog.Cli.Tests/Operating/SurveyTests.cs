@@ -1,0 +1,67 @@
+using RaftLog.Cli.Clusters;
+using RaftLog.Primitives;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+/// <summary>What is concluded from clusters in states that take long to bring about.</summary>
+public class SurveyTests
+{
+    private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(1);
+
+    [Fact]
+    public void The_worst_is_said_first()
+    {
+        var survey = Survey([1, 2, 3], new PartitionDescription { Leader = -1, Replicas = [1] }) with
+        {
+            Quorum = null,
+            LogDirs = new Dictionary<int, IReadOnlyList<LogDirDescription>> { [1] = [new() { TotalBytes = 1000, UsableBytes = 49 }], [2] = [new() { IsOffline = true }] },
+        };
+
+        var diagnosis = new Diagnosis(survey);
+
+        Assert.Equal("critical", diagnosis.Health);
+        Assert.Equal(["noController", "leaderless", "diskOffline", "brokerSilent", "brokerSilent", "diskNearlyFull"], diagnosis.Findings.Select(static f => f.Code));
+    }
+
+    [Fact]
+    public void A_replica_that_a_move_fills_is_no_problem()
+    {
+        var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [2, 1], InSyncReplicas = [1] });
+        var moving = survey with { Moves = new Dictionary<TopicPartition, Reassignment> { [new("t", 0)] = new() { Replicas = [2, 1], Adding = [2], Removing = [1] } } };
+
+        Assert.Equal("underReplicated", Assert.Single(new Diagnosis(survey).Findings).Code);
+        Assert.Equal("healthy", new Diagnosis(moving).Health);
+    }
+
+    [Fact]
+    public void A_vote_is_handed_on_where_that_keeps_their_number_odd()
+    {
+        Assert.True(Votes.Plan(Survey([1, 2, 3]), 3) is { Heir.Id: 4, Voters: 3 });
+        Assert.True(Votes.Plan(Survey([1, 2, 3, 4]), 3) is { Heir: null, Voters: 3 });
+        Assert.Null(Votes.Plan(Survey([1, 2, 3]), 4));
+    }
+
+    [Fact]
+    public void No_vote_is_taken_that_the_majority_needs()
+    {
+        var survey = Survey([1, 2, 3]);
+        var ill = survey with { Quorum = survey.Quorum! with { Voters = [Member(1), Member(2) with { LastCaughtUpAt = Now.AddMinutes(-1) }, Member(3)], Observers = [] } };
+
+        Assert.Contains("2 voters, of which 1 keep up", Assert.Throws<CliException>(() => Votes.Plan(ill, 3)).Why, StringComparison.Ordinal);
+        Assert.Equal("voterBehind", Assert.Single(new Diagnosis(ill).Findings).Code);
+    }
+
+    private static QuorumMember Member(int id) => new() { Id = id, LastHeardAt = Now, LastCaughtUpAt = Now };
+
+    /// <summary>Four brokers that run, and a topic.</summary>
+    private static ClusterSurvey Survey(int[] voters, params PartitionDescription[] partitions)
+    {
+        int[] brokers = [1, 2, 3, 4];
+        return new ClusterSurvey(
+            new ClusterDescription { Brokers = [.. brokers.Select(static id => new BrokerDescription { Id = id })] },
+            [new TopicDescription { Name = "t", Partitions = partitions }],
+            new QuorumDescription { Leader = 1, Voters = [.. voters.Select(Member)], Observers = [.. brokers.Except(voters).Select(Member)] },
+            new Dictionary<TopicPartition, Reassignment>(),
+            brokers.ToDictionary(static id => id, static IReadOnlyList<LogDirDescription> (_) => []));
+    }
+}

@@ -1,0 +1,44 @@
+namespace RaftLog.Cli.Tests.Operating;
+
+public class TransactionTests(LiveCluster live)
+{
+    [Fact]
+    public async Task An_open_transaction_is_found_by_its_topic_and_aborted_by_its_id()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+
+        var open = Assert.Single((await scene.DoAsync("txn list --topic orders -o json")).Items);
+        Assert.Equal((scene.Payments, "Ongoing", 2), (open.GetProperty("transactionalId").GetString(), open.GetProperty("state").GetString(), open.GetProperty("startOffset").GetInt32()));
+        Assert.Empty((await scene.DoAsync("txn abort --hanging-in orders --silent-for 1ms --yes -o json")).Items);
+        Assert.Contains(scene.Own("orders 0"), (await scene.DoAsync("txn describe payments")).Rows);
+
+        await scene.DoAsync("txn abort payments --yes");
+
+        await NothingIsOpenAsync(scene);
+        (await scene.RunAsync("txn abort payments --yes")).Fails(ExitCode.Conflict, "is not open");
+        (await scene.RunAsync("txn abort billing --yes")).Fails(ExitCode.NotFound);
+        (await scene.RunAsync("txn abort --yes")).Fails(ExitCode.WrongUse, "either");
+    }
+
+    /// <summary>To a user who may not see its id, a transaction looks as one does that its coordinator has lost.</summary>
+    [Fact]
+    public async Task One_that_no_coordinator_admits_to_hangs_only_after_a_silence()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+        var alice = await OperatorScene.AliceAsync(scene);
+        await scene.DoAsync("acl add --user alice --operation read --topic orders");
+        await scene.DoAsync("acl add --user alice --operation alter --cluster");
+
+        Assert.Contains(" Unknown ", (await alice.DoAsync(scene.Own("txn list --topic orders"))).Out, StringComparison.Ordinal);
+        Assert.Empty((await alice.DoAsync(scene.Own("txn abort --hanging-in orders --yes -o json"))).Items);
+        var aborted = await alice.UntilAsync(scene.Own("txn abort --hanging-in orders --silent-for 1ms --yes -o json"), static outcome => outcome.Items.Length > 0);
+
+        Assert.Equal("Hanging", Assert.Single(aborted.Expect(ExitCode.Done).Items).GetProperty("state").GetString());
+        await NothingIsOpenAsync(scene);
+    }
+
+    private static Task<Outcome> NothingIsOpenAsync(Scene scene) =>
+        scene.Shell.UntilAsync(scene.Own("txn list --topic orders -o json"), static outcome => outcome.Expect(ExitCode.Done).Items.Length == 0);
+}
