@@ -1,5 +1,5 @@
 using System.Text;
-using RaftLog.Client.Producing;
+using RaftLog.Records;
 
 namespace RaftLog.Client.Tests.Producing;
 

@@ -1,21 +1,22 @@
 using System.Buffers.Binary;
 
-namespace RaftLog.Client.Producing;
+namespace RaftLog.Records;
 
 /// <summary>
 /// The hash that Kafka's Java clients choose partitions with: MurmurHash2 of 32 bits with their seed. Other clients of a topic must find the same
 /// partition for a key, so no bit of it is ours to change.
 /// </summary>
-internal static class Murmur2
+public static class Murmur2
 {
     private const uint Seed = 0x9747b28c;
     private const uint Multiplier = 0x5bd1e995;
     private const int Rotation = 24;
 
     /// <summary>The partition of a key, out of <paramref name="partitions"/>.</summary>
-    internal static int PartitionOf(ReadOnlySpan<byte> key, int partitions) => (int)(Hash(key) & int.MaxValue) % partitions;
+    public static int PartitionOf(ReadOnlySpan<byte> key, int partitions) => (int)(Hash(key) & int.MaxValue) % partitions;
 
-    internal static uint Hash(ReadOnlySpan<byte> data)
+    /// <summary>The hash itself.</summary>
+    public static uint Hash(ReadOnlySpan<byte> data)
     {
         var hash = Seed ^ (uint)data.Length;
         while (data.Length >= sizeof(uint))
