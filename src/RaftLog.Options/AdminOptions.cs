@@ -2,7 +2,7 @@ using System.Net;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The <c>admin</c> section: the HTTP endpoint of metrics and health.</summary>
+/// <summary>The <c>admin</c> section: the HTTP endpoint of metrics, health, the API and the console.</summary>
 public sealed class AdminOptions
 {
     /// <summary>The IP address to listen on, or <c>localhost</c> for both 127.0.0.1 and ::1.</summary>
@@ -11,8 +11,14 @@ public sealed class AdminOptions
     /// <summary>The port, 0 to 65535; 0 picks a free one.</summary>
     public int Port { get; set; } = 9644;
 
-    /// <summary>Lets everybody in who reaches the endpoint, also at an address other than loopback.</summary>
+    /// <summary>Lets everybody read metrics and health who reaches the endpoint, also at an address other than loopback.</summary>
     public bool Insecure { get; set; }
+
+    /// <summary>Lets everybody use the API and the console as <c>User:ANONYMOUS</c> who reaches an endpoint that asks for no login.</summary>
+    public bool Anonymous { get; set; }
+
+    /// <summary>Whether browsers get the web console.</summary>
+    public bool Console { get; set; } = true;
 
     /// <summary>The certificate of the endpoint; plain HTTP without one.</summary>
     public ListenerTlsOptions Tls { get; set; } = new();

@@ -66,8 +66,8 @@ public sealed class BrokerServer : IAsyncDisposable
         if (errors.Count > 0) throw new BrokerStartException(string.Join('\n', errors));
 
         var time = dependencies?.Time ?? TimeProvider.System;
-        var loggers = new RepeatedLines(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, time);
         var metrics = new BrokerMetrics(options.Metrics, Names.ForMetrics(), time);
+        var loggers = new RepeatedLines(new RememberedLines(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History), time);
         var health = new BrokerHealth();
         var listensToPeers = !PeerListener.IsAlone(options) && dependencies?.OpenPeerNetwork is null;
         var assembling = Task.Run(() => new UnboundEndpoints(options, listensToPeers, metrics, health, time, loggers), CancellationToken.None);
@@ -207,7 +207,7 @@ public sealed class BrokerServer : IAsyncDisposable
             metrics.Identity.Joined(member.Metadata.SelfId.Value, member.Metadata.ClusterId, node.Options.Node.Rack);
             metrics.State.ReadFrom(new MetricsSource(node, member));
             health.Watch(node, member);
-            endpoints.Serve(node, member, metrics, loggers);
+            endpoints.Serve(node, member, metrics, health, loggers);
             await member.JoinAsync(endpoints.Advertised, endpoints.Peer, cancellationToken);
             endpoints.Open();
             return member;

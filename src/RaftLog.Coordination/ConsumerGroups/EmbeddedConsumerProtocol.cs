@@ -10,10 +10,10 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// What consumers of the classic protocol say to each other through the coordinator: subscriptions and assignments behind a version. To the
 /// protocol itself these are opaque bytes; a coordinator that assigns, or keeps offsets of what is read, looks into them.
 /// </summary>
-internal static class EmbeddedConsumerProtocol
+public static class EmbeddedConsumerProtocol
 {
     /// <summary>The protocol type of consumers.</summary>
-    internal const string ProtocolType = "consumer";
+    public const string ProtocolType = "consumer";
 
     /// <summary>The topics of all members; null when one of them cannot be read.</summary>
     internal static HashSet<string>? TopicsOf(IEnumerable<ClassicMember> members, string protocol)
@@ -32,7 +32,7 @@ internal static class EmbeddedConsumerProtocol
     internal static ConsumerProtocolSubscription? ReadSubscription(ReadOnlyMemory<byte> metadata) => Read<ConsumerProtocolSubscription>(metadata);
 
     /// <summary>A member's assignment, an empty one of no bytes; null when it cannot be read.</summary>
-    internal static ConsumerProtocolAssignment? ReadAssignment(ReadOnlyMemory<byte> assignment) =>
+    public static ConsumerProtocolAssignment? ReadAssignment(ReadOnlyMemory<byte> assignment) =>
         assignment.IsEmpty ? new ConsumerProtocolAssignment() : Read<ConsumerProtocolAssignment>(assignment);
 
     /// <summary>An assignment in the version a member's own metadata has.</summary>

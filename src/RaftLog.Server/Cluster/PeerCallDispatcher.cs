@@ -19,6 +19,9 @@ internal delegate ValueTask<ReadOnlyMemory<byte>> PeerCall(PeerIdentity from, Re
 /// </remarks>
 internal sealed class PeerCallDispatcher : IPeerCallHandler
 {
+    /// <summary>How every release begins its refusal of a kind that it does not know.</summary>
+    internal const string Unanswered = "This broker does not answer calls of kind";
+
     private readonly Entry?[] _entries = new Entry?[256];
 
     private sealed record Entry(PeerCall Call, bool NeedsController);
@@ -40,7 +43,7 @@ internal sealed class PeerCallDispatcher : IPeerCallHandler
         PeerIdentity from, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         if (Volatile.Read(ref _entries[kind]) is not { } entry)
-            throw new PeerCallException($"This broker does not answer calls of kind {kind} ({(PeerCallKind)kind}).");
+            throw new PeerCallException($"{Unanswered} {kind} ({(PeerCallKind)kind}).");
         var call = entry.NeedsController ? ControllerEnvelope(entry.Call) : entry.Call;
         return call(from, request, cancellationToken);
     }

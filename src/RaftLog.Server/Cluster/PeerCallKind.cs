@@ -70,4 +70,10 @@ internal enum PeerCallKind : byte
 
     /// <summary>To a leader: end transactions in these partitions. From <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/> on.</summary>
     AppendMarkers = 38,
+
+    /// <summary>Handle this Kafka request for a caller of my admin API. Earlier releases refuse it, and the caller is told so.</summary>
+    HandleAsClient = 39,
+
+    /// <summary>Report how you do, for a caller of my admin API. Earlier releases refuse it, and the answer goes without them.</summary>
+    Report = 40,
 }

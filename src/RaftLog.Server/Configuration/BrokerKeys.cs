@@ -136,16 +136,18 @@ internal static class BrokerKeys
             "Who a client with a certificate is, written as Kafka's `ssl.principal.mapping.rules`. Null takes the whole subject: `User:CN=billing,O=Acme`."));
 
     private static SectionKey<BrokerOptions, AdminOptions> Admin() => new("admin", o => o.Admin,
-        "The HTTP endpoint: `/metrics`, `/healthz`, `/readyz`, `/startupz`, `/restartz`.",
+        "The HTTP endpoint: `/metrics`, `/healthz`, `/readyz`, `/startupz`, `/restartz`, the API at `/api/v1`, and the console.",
         new ValueKey<AdminOptions, string>("address", BindAddress, o => o.Address, (o, v) => o.Address = v,
             "The IP address to listen on, or `localhost`. Anything but loopback needs `admin.tls` or `admin.insecure: true`."),
         new ValueKey<AdminOptions, int>("port", Port, o => o.Port, (o, v) => o.Port = v, "The port; 0 picks a free one."),
         new ValueKey<AdminOptions, bool>("insecure", new TrueOrFalse(), o => o.Insecure, (o, v) => o.Insecure = v,
-            "Lets everybody in who reaches the endpoint, also at an address other than loopback."),
+            "Lets everybody read metrics and health who reaches the endpoint, also at an address other than loopback."),
+        new ValueKey<AdminOptions, bool>("anonymous", new TrueOrFalse(), o => o.Anonymous, (o, v) => o.Anonymous = v,
+            "Lets everybody who reaches an endpoint without logins use the API and the console as `User:ANONYMOUS`, records and changes included. Without it that is so only on loopback, and while no listener asks who its clients are."),
+        new ValueKey<AdminOptions, bool>("console", new TrueOrFalse(), o => o.Console, (o, v) => o.Console = v, "Whether browsers get the web console at `/`."),
         Tls<AdminOptions>(o => o.Tls, "The certificate of the endpoint, which speaks HTTPS then. Renewed files are taken up within seconds."),
         new ValueKey<AdminOptions, string?>("tokenFile", new OptionalText(new Text("a file")), o => o.TokenFile, (o, v) => o.TokenFile = v,
-            "A file with a token of at least 16 characters. Who sends it (`Authorization: Bearer`) can read the endpoint. Then nobody gets in without a login, not on loopback either. A changed file counts within seconds."),
-        new NotSupportedKey<AdminOptions>("console", "the web console is not part of this version"),
+            "A file with a token of at least 16 characters. Who sends it (`Authorization: Bearer`) can read metrics and health. Then nobody gets in without a login, not on loopback either. A changed file counts within seconds."),
         new NotSupportedKey<AdminOptions>("auth", "admin.tls and admin.tokenFile say how to log in"));
 
     private static SectionKey<BrokerOptions, NetworkOptions> Network() => new("network", o => o.Network, "Limits on what clients may take.",

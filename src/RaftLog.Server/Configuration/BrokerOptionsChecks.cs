@@ -35,7 +35,11 @@ public static class BrokerOptionsChecks
         LoginChecks.AddWarnings(options, warnings);
         AccessChecks.AddWarnings(options, warnings);
 
-        if (!IsLoopback(options.Admin.Address) && !AdminChecks.WantsLogins(options.Admin))
+        if (options.Admin.Anonymous)
+        {
+            warnings.Add($"admin.anonymous is set: whoever reaches the admin endpoint on {options.Admin.Address} may read and write records as User:ANONYMOUS");
+        }
+        else if (!IsLoopback(options.Admin.Address) && !AdminChecks.WantsLogins(options.Admin))
         {
             warnings.Add($"the admin endpoint on {options.Admin.Address} has no authentication: whoever reaches it may read metrics and health");
         }

@@ -59,7 +59,7 @@ internal sealed class BrokerNode
             Loggers = loggers,
             Checkpoints = storage.Checkpoints,
             Checkpoint = storage.Checkpoint,
-            Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction),
+            Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction, metrics.History, Identity.Node),
             Options = new ReplicationOptions
             {
                 ElectionTimeout = options.Cluster.ElectionTimeout,

@@ -5,6 +5,8 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Replication.Time;
+using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Asking;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Connections;
@@ -34,7 +36,7 @@ internal sealed class Endpoints : IAsyncDisposable
     private readonly TaskCompletionSource<ConnectionServices> _isOpen;
     private readonly IReadOnlyList<IDisposable?> _owned;
     private ConnectionServices? _connections;
-    private IAuthorizer? _authorizer;
+    private ApiServices? _apiServices;
     private GroupCoordinator? _groups;
     private TransactionService? _transactions;
     private DeadlineWheel? _groupDeadlines;
@@ -56,8 +58,11 @@ internal sealed class Endpoints : IAsyncDisposable
 
     internal IPEndPoint Admin { get; }
 
-    /// <summary>Who gets into the admin endpoint; null when that is everybody.</summary>
-    internal AdminAccess? AdminAccess { get; init; }
+    /// <summary>Who gets into the admin endpoint.</summary>
+    internal required AdminAccess AdminAccess { get; init; }
+
+    /// <summary>The admin API.</summary>
+    internal required ApiEndpoint Api { get; init; }
 
     /// <summary>What clients can ask for; after <see cref="Serve"/>.</summary>
     internal IReadOnlyCollection<ApiKey> ApiKeys => _connections is { } open ? [.. open.Apis.All.Select(static api => api.Key)] : [];
@@ -72,7 +77,7 @@ internal sealed class Endpoints : IAsyncDisposable
     /// Creates the handlers for clients and for requests that other brokers forward. Clients still wait, but this broker may be asked as the
     /// controller before it is ready.
     /// </summary>
-    internal void Serve(BrokerNode node, ClusterMember member, BrokerMetrics metrics, ILoggerFactory loggers)
+    internal void Serve(BrokerNode node, ClusterMember member, BrokerMetrics metrics, IBrokerHealth health, ILoggerFactory loggers)
     {
         var groupLogger = loggers.CreateLogger("RaftLog.Server.Groups"); // as scripts and filters know it
         _groupDeadlines = new DeadlineWheel(node.Calendar);
@@ -94,8 +99,13 @@ internal sealed class Endpoints : IAsyncDisposable
         var ends = new PartitionEnds(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, ends.AnswerAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, ends));
-        (var connections, _authorizer) = CreateConnections(node, member, _groups, _transactions, metrics, loggers);
+        var (connections, handlers) = CreateConnections(node, member, _groups, _transactions, metrics, loggers);
         _connections = connections;
+        _apiServices = new ApiServices(
+            handlers,
+            new ClientCalls(handlers, connections.Apis, node.PeerCalls, node.Calls),
+            new BrokerReports(handlers, new LocalReporter(node, member, handlers, ends, metrics, health), node.PeerCalls, node.Calls),
+            ends);
         member.Applying += image =>
         {
             var settings = member.Metadata.Configs.BrokerSettings(image);
@@ -110,7 +120,8 @@ internal sealed class Endpoints : IAsyncDisposable
         var connections = _connections ?? throw new InvalidOperationException("Nobody would answer the clients.");
 
         // Not before the metadata are there: a password of the configuration may have been replaced in them.
-        AdminAccess?.Open(connections.Logins!, _authorizer!); // made with the connections
+        AdminAccess.Open(connections.Logins!, _apiServices!.Handlers.Authorizer); // made with the connections
+        Api.Open(_apiServices);
         _isOpen.TrySetResult(connections);
     }
 
@@ -148,7 +159,7 @@ internal sealed class Endpoints : IAsyncDisposable
         _groupDeadlines?.Dispose();
     }
 
-    private static (ConnectionServices Connections, IAuthorizer Authorizer) CreateConnections(
+    private static (ConnectionServices Connections, HandlerServices Handlers) CreateConnections(
         BrokerNode node, ClusterMember member, GroupCoordinator groups, TransactionService transactions, BrokerMetrics metrics, ILoggerFactory loggers)
     {
         var requests = new RequestMetricsAdapter(metrics);
@@ -198,7 +209,7 @@ internal sealed class Endpoints : IAsyncDisposable
             Logins = new LoginServices(new UserDirectory(() => member.Metadata.Image, node.Administrator), time, logger) { Audit = audit },
             Audit = audit,
         };
-        return (connections, services.Authorizer);
+        return (connections, services);
     }
 
     private static IAuthorizer AuthorizerOf(BrokerNode node, ClusterMetadata cluster, BrokerMetrics metrics, ILoggerFactory loggers)

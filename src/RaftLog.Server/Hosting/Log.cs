@@ -9,6 +9,9 @@ namespace RaftLog.Server.Hosting;
 /// <summary>What the host writes to the log. Event ids 4000-4099.</summary>
 internal static partial class Log
 {
+    /// <summary>The event id of a broker that is fenced, or in use again.</summary>
+    internal const int FenceChangedId = 4014;
+
     [LoggerMessage(4000, LogLevel.Error, "This broker could not open, change or delete its replica of {Topic}-{Partition} as the cluster's metadata ask. The other partitions go on; the next start tries it again")]
     internal static partial void PartitionNotApplied(ILogger logger, string topic, int partition, Exception exception);
 
@@ -42,7 +45,7 @@ internal static partial class Log
     [LoggerMessage(4013, LogLevel.Information, "Broker {NodeId} is a member of the cluster; the id of its data directory is {NodeUuid}")]
     internal static partial void BrokerRegistered(ILogger logger, int nodeId, string nodeUuid);
 
-    [LoggerMessage(4014, LogLevel.Information, "Broker {NodeId} is {What}")]
+    [LoggerMessage(FenceChangedId, LogLevel.Information, "Broker {NodeId} is {What}")]
     internal static partial void FenceChanged(ILogger logger, int nodeId, string what);
 
     [LoggerMessage(4015, LogLevel.Information, "Among the brokers that keep the cluster's metadata, members change: {What}")]

@@ -5,11 +5,15 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>Feeds the metrics of elections, commits and compaction.</summary>
-internal sealed class ReplicationObserver(RaftMetrics metrics, CompactionMetrics compaction) : IReplicationObserver
+/// <summary>Feeds the metrics of elections, commits and compaction, and the history with the elections that this broker wins.</summary>
+internal sealed class ReplicationObserver(RaftMetrics metrics, CompactionMetrics compaction, RecentHistory history, NodeId self) : IReplicationObserver
 {
     /// <inheritdoc/>
-    public void LeaderChanged(RaftGroupId group, NodeId leader, Term term) => metrics.LeaderChanged();
+    public void LeaderChanged(RaftGroupId group, NodeId leader, Term term)
+    {
+        metrics.LeaderChanged();
+        if (leader == self) history.Elected(group, term);
+    }
 
     /// <inheritdoc/>
     public void ElectionEnded(RaftGroupId group, bool isWon) => metrics.ElectionEnded(isWon);

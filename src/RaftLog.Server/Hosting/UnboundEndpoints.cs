@@ -10,6 +10,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
+using RaftLog.Server.AdminApi;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Connections;
@@ -37,7 +38,8 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private readonly ConnectionLimiter _adminConnections;
     private readonly ListenAddress? _peerAddress;
     private IPeerNetwork? _network;
-    private readonly AdminAccess? _access;
+    private readonly AdminAccess _access;
+    private readonly ApiEndpoint _api;
     private ListenOptions? _admin;
     private ListenOptions? _peers;
     private bool _isBound;
@@ -60,15 +62,18 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         _logins = [.. options.Listeners.Select((listener, i) => LoginRules.Of(listener, i, time, logger))];
         foreach (var listener in options.Listeners) _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
         if (options.Admin.Tls.Certificate is not null) _tls.Add(_adminTls = ListenerTls.Open(options.Admin.Tls, AdminChecks.Tls, metrics.Certificates.Expire, time, logger));
-        if (AdminChecks.WantsLogins(options.Admin))
-            _access = new AdminAccess(options.Admin.TokenFile is { } file ? new ScraperToken(file, time, logger) : null, _adminTls, time, logger);
+        _access = new AdminAccess(options.Admin.TokenFile is { } file ? new ScraperToken(file, time, logger) : null, _adminTls, time, logger);
+        _api = new ApiEndpoint(new ApiGate(options, _access), logger);
+        var files = new EmbeddedFiles(options.Admin.Console, EmbeddedFiles.OfAssembly);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "RaftLog" });
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.AddRoutingCore();
         builder.WebHost.UseSocketTransport().ConfigureKestrel(Listen);
         _app = builder.Build();
-        if (_access is not null) _app.Use(next => context => _access.InvokeAsync(context, next));
+        _app.Use(next => context => _api.InvokeAsync(context, next)); // it has a gate of its own
+        if (AdminChecks.WantsLogins(options.Admin)) _app.Use(next => context => _access.InvokeAsync(context, next));
+        _app.Use(next => context => files.InvokeAsync(context, next));
         _app.UseRouting();
         _app.MapAdminEndpoints(metrics, health);
         foreach (var listener in options.Listeners) metrics.Connections.Listening(listener.Name);
@@ -96,7 +101,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
 
         var peer = network is null ? (PeerEndpoint?)null : PeerListener.AdvertisedOf(_options, _peers?.IPEndPoint?.Port ?? PeerListener.PortOf(_options));
         if (_peers is not null) Log.PeerListening(logger, _peers.IPEndPoint!.ToString(), $"{peer!.Value.Host}:{peer.Value.Port}");
-        return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer) { AdminAccess = _access };
+        return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer) { AdminAccess = _access, Api = _api };
     }
 
     /// <inheritdoc/>

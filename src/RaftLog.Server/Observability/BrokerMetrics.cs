@@ -29,6 +29,7 @@ public sealed class BrokerMetrics
         factory.ExemplarBehavior = ExemplarBehavior.NoExemplars();
 
         Identity = new IdentityMetrics(factory, Registry, time ?? TimeProvider.System);
+        History = new RecentHistory(time ?? TimeProvider.System);
         Requests = new RequestMetrics(factory, names);
         Connections = new ConnectionMetrics(factory);
         Certificates = new CertificateMetrics(factory);
@@ -55,6 +56,9 @@ public sealed class BrokerMetrics
 
     /// <summary>Which build this is and which broker of which cluster.</summary>
     public IdentityMetrics Identity { get; }
+
+    /// <summary>What happened lately, for the admin API. It is no series.</summary>
+    internal RecentHistory History { get; }
 
     /// <summary>Kafka requests: how many, how they ended, how long they took and where.</summary>
     public RequestMetrics Requests { get; }

@@ -27,6 +27,12 @@ public sealed class RaftMetrics
         _snapshotsReceived = factory.CreateCounter("raftlog_raft_snapshot_received_total", "Snapshots that took the place of a log on this broker.");
     }
 
+    /// <summary>What was counted of elections so far.</summary>
+    internal (long Won, long Lost, long LeaderChanges) Elections => ((long)_won.Value, (long)_lost.Value, (long)_leaderChanges.Value);
+
+    /// <summary>How many commits were timed, and how long they took together.</summary>
+    internal (long Count, double Seconds) Commits => (_commitLatency.Count, _commitLatency.Sum);
+
     /// <summary>A group learned of another leader than before.</summary>
     public void LeaderChanged() => _leaderChanges.Inc();
 

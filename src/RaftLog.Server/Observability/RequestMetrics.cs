@@ -59,6 +59,9 @@ public sealed class RequestMetrics
     /// <param name="seconds">How much longer than it already had to.</param>
     public void Throttled(string quota, double seconds) => _throttled.WithLabels(quota).Inc(seconds);
 
+    /// <summary>How many requests of an API were answered and how long they took; and the same of their waits.</summary>
+    internal ((long Count, double Seconds) Whole, (long Count, double Seconds) Waiting) TotalsOf(short apiKey) => SeriesOf(apiKey).Totals();
+
     private ApiSeries SeriesOf(short apiKey) => (uint)apiKey < (uint)_apis.Length ? _apis[apiKey] ?? _unknown : _unknown;
 
     private static HistogramConfiguration Buckets(params string[] labels) => new() { Buckets = BrokerMetrics.DurationBuckets, LabelNames = labels };
@@ -91,6 +94,9 @@ public sealed class RequestMetrics
             return isOk ? _ok : _failed;
         }
 
+        /// <summary>Makes no series: who only looks is no caller of the API.</summary>
+        public ((long, double), (long, double)) Totals() => (TotalOf(_duration), TotalOf(_phaseChildren[(int)RequestPhase.Wait]));
+
         public Histogram.Child Duration() => _duration ??= owner._durations.WithLabels(api);
 
         public Histogram.Child Phase(RequestPhase phase) => _phaseChildren[(int)phase] ??= owner._phases.WithLabels(api, PhaseNames[(int)phase]);
@@ -100,6 +106,8 @@ public sealed class RequestMetrics
             var place = code is >= -1 and < ErrorPlaces - 2 ? code + 1 : ErrorPlaces - 1;
             return _errorChildren[place] ??= owner._errors.WithLabels(api, place == ErrorPlaces - 1 ? "other" : owner._names.ErrorName(code));
         }
+
+        private static (long, double) TotalOf(Histogram.Child? series) => series is null ? default : (series.Count, series.Sum);
     }
 }
 

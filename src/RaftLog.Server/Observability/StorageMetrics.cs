@@ -18,6 +18,9 @@ public sealed class StorageMetrics
         _fsyncs = factory.CreateCounter("raftlog_storage_fsyncs_total", "Syncs of files to the disk.");
     }
 
+    /// <summary>How many syncs there were, and how long they took together.</summary>
+    internal (long Count, double Seconds) Syncs => (_fsync.Count, _fsync.Sum);
+
     /// <summary>Entries were handed to the operating system.</summary>
     public void Appended(double seconds) => _append.Observe(seconds);
 

@@ -23,7 +23,11 @@ namespace RaftLog.Server.Security;
 /// <param name="logger">Is told who could not log in.</param>
 internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProvider time, ILogger logger)
 {
-    private const string Listener = "admin";
+    /// <summary>The endpoint's name where a listener's is expected.</summary>
+    internal const string Listener = "admin";
+
+    /// <summary>Has a browser ask for name and password.</summary>
+    internal const string Challenge = "Basic realm=\"RaftLog\", charset=\"UTF-8\"";
 
     private static readonly LoginRules Rules = new([SaslMechanisms.Plain]);
 
@@ -35,8 +39,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     /// <summary>Answers who does not get in, and passes on the others.</summary>
     internal async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
-        var client = new ClientIdentity(Listener, new IPEndPoint(context.Connection.RemoteIpAddress ?? IPAddress.None, context.Connection.RemotePort));
-        var status = await JudgeAsync(context, client);
+        var status = await JudgeAsync(context);
 
         // A probe that shows who it is must not learn less than one that does not: a broker would be ended for it.
         if (status is StatusCodes.Status403Forbidden or StatusCodes.Status503ServiceUnavailable && AdminEndpoints.IsProbe(context.Request)) status = AnswerStranger(context);
@@ -48,9 +51,25 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
 
         context.Response.StatusCode = status;
         context.Response.Headers.CacheControl = "no-store";
-        if (status == StatusCodes.Status401Unauthorized) context.Response.Headers.WWWAuthenticate = "Basic realm=\"RaftLog\", charset=\"UTF-8\"";
+        if (status == StatusCodes.Status401Unauthorized) context.Response.Headers.WWWAuthenticate = Challenge;
         context.Response.ContentType = "text/plain; charset=utf-8";
         await context.Response.WriteAsync(TextOf(status), context.RequestAborted);
+    }
+
+    /// <summary>Finds out who asks, and by what they have shown it. What is wrong is logged, and slowed down.</summary>
+    internal async Task<(ClientIdentity Client, Credential Shown)> IdentifyAsync(HttpContext context)
+    {
+        var client = new ClientIdentity(Listener, new IPEndPoint(context.Connection.RemoteIpAddress ?? IPAddress.None, context.Connection.RemotePort));
+        if (!AuthenticationHeaderValue.TryParse(context.Request.Headers.Authorization, out var shown))
+        {
+            if (tls is not null) client.Principal = tls.PrincipalOf(context.Connection.ClientCertificate);
+            return (client, client.Principal == ClientIdentity.Anonymous ? Credential.None : Credential.Certificate);
+        }
+
+        if (shown.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)) return (client, CheckToken(client, shown.Parameter ?? ""));
+        if (_users is null) return (client, Credential.TooEarly);
+        await LogInAsync(client, shown, context.RequestAborted);
+        return (client, client.Principal == ClientIdentity.Anonymous ? Credential.Wrong : Credential.Password);
     }
 
     private static string TextOf(int status) => status switch
@@ -60,26 +79,28 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         _ => "starting: users can log in once the broker knows them\n",
     };
 
-    private async Task<int> JudgeAsync(HttpContext context, ClientIdentity client)
+    private async Task<int> JudgeAsync(HttpContext context)
     {
         var isReading = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
-        var isHeader = AuthenticationHeaderValue.TryParse(context.Request.Headers.Authorization, out var shown);
-        if (isHeader && shown!.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)) // parsed
+        var (client, shown) = await IdentifyAsync(context);
+        return shown switch
         {
             // Who reads metrics has no name, and so no permission to change anything.
-            if (token?.Is(shown.Parameter ?? "") == true) return isReading ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden;
-            const string Reason = "its token is not that of admin.tokenFile";
-            Connections.Log.LoginFailed(logger, client, "", Listener, Reason);
-            _users?.Logins.Audit?.LoginFailed(client, null, Reason);
-            return StatusCodes.Status401Unauthorized;
-        }
+            Credential.Token => isReading ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden,
+            Credential.Password or Credential.Certificate => Permit(client, isReading ? AclOperation.Describe : AclOperation.Alter),
+            Credential.TooEarly => StatusCodes.Status503ServiceUnavailable,
+            Credential.None when AdminEndpoints.IsProbe(context.Request) => AnswerStranger(context),
+            _ => StatusCodes.Status401Unauthorized,
+        };
+    }
 
-        if (isHeader && _users is null) return StatusCodes.Status503ServiceUnavailable;
-        if (isHeader) await LogInAsync(client, shown!, context.RequestAborted); // parsed
-        else if (tls is not null) client.Principal = tls.PrincipalOf(context.Connection.ClientCertificate);
-        if (client.Principal != ClientIdentity.Anonymous) return Permit(client, isReading ? AclOperation.Describe : AclOperation.Alter);
-        if (isHeader || !AdminEndpoints.IsProbe(context.Request)) return StatusCodes.Status401Unauthorized;
-        return AnswerStranger(context);
+    private Credential CheckToken(ClientIdentity client, string shown)
+    {
+        if (token?.Is(shown) == true) return Credential.Token;
+        const string Reason = "its token is not that of admin.tokenFile";
+        Connections.Log.LoginFailed(logger, client, "", Listener, Reason);
+        _users?.Logins.Audit?.LoginFailed(client, null, Reason);
+        return Credential.Wrong;
     }
 
     private static int AnswerStranger(HttpContext context)

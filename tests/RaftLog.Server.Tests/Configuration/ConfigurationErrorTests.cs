@@ -51,7 +51,7 @@ public class ConfigurationErrorTests
         { "node:\n  <<: { id: 2 }\n  <<: { rack: a }\n", ["broker.yaml:3:3: node.<<: duplicate key; <<: [*one, *other] takes in several sections"] },
 
         // What this version does not have is refused, never ignored.
-        { "admin:\n  console: true", ["broker.yaml:2:3: admin.console: unknown key; the web console is not part of this version"] },
+        { "admin:\n  auth: true", ["broker.yaml:2:3: admin.auth: unknown key; admin.tls and admin.tokenFile say how to log in"] },
         { "quotas: {}", ["broker.yaml:1:1: quotas: unknown key; quotas are not supported by this version"] },
 
         // Between keys.

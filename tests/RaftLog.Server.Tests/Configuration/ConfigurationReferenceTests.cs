@@ -69,7 +69,7 @@ public class ConfigurationReferenceTests
         return true;
     }
 
-    private static void Rewrite(string path, string text)
+    internal static void Rewrite(string path, string text)
     {
         if (Environment.GetEnvironmentVariable("RAFTLOG_REWRITE") == "1") File.WriteAllText(path, text);
     }

@@ -71,6 +71,9 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
     internal void Created(RequestContext context, string topic) =>
         Tell(context, $"topic {topic}", "created", ErrorCode.None);
 
+    /// <summary>Somebody has made a change through the admin API, or tried to. Each is told: a person is behind it.</summary>
+    internal void Changed(RequestContext context, string resource, string change, ErrorCode outcome) => Tell(context, resource, change, outcome);
+
     /// <summary>Notes a request once it is answered, if it is one that changes the cluster.</summary>
     internal void Watch(RequestContext context, IWireMessage request)
     {

@@ -1,0 +1,101 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.WebUtilities;
+using Microsoft.Extensions.Logging;
+using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Security;
+
+namespace RaftLog.Server.AdminApi;
+
+/// <summary>
+/// Serves <c>/api/v1</c>: lets a request in, finds its route, and writes the answer or the problem. It stands before the web server's routing, whose
+/// table is built at every start and cannot tell a slash in a group's name from an encoded one.
+/// </summary>
+/// <param name="gate">Decides who gets in.</param>
+/// <param name="logger">Is told of defects.</param>
+internal sealed class ApiEndpoint(ApiGate gate, ILogger logger)
+{
+    /// <summary>Where the OpenAPI document is served.</summary>
+    internal const string DocumentPath = "/openapi/v1.json";
+
+    private volatile ApiServices? _services;
+
+    /// <summary>Requests are answered from now on.</summary>
+    internal void Open(ApiServices services) => _services = services;
+
+    /// <summary>Answers what is for the API, away from the socket's thread, and passes on the rest.</summary>
+    internal Task InvokeAsync(HttpContext context, RequestDelegate next) =>
+        context.Request.Path.StartsWithSegments("/api", StringComparison.Ordinal) ? Task.Run(() => ServeAsync(context)) : next(context);
+
+    private async Task ServeAsync(HttpContext context)
+    {
+        context.Response.Headers.CacheControl = "no-store";
+        context.Response.Headers.XContentTypeOptions = "nosniff";
+        try
+        {
+            await AnswerAsync(context);
+        }
+        catch (ApiException problem)
+        {
+            await RefuseAsync(context, problem);
+        }
+        catch (Exception) when (context.RequestAborted.IsCancellationRequested)
+        {
+            // Nobody waits for the answer.
+        }
+        catch (Exception e) when (!context.Response.HasStarted)
+        {
+            // The request's one seam.
+            Log.RequestFailed(logger, context.Request.Method, context.Request.Path.ToUriComponent(), e);
+            await RefuseAsync(context, ApiException.Of(ErrorCode.UnknownServerError, "The request failed", "this is a defect of RaftLog, and the broker's log says more."));
+        }
+    }
+
+    private async Task AnswerAsync(HttpContext context)
+    {
+        var services = _services ?? throw ApiException.Of(ErrorCode.BrokerNotAvailable, "This broker is starting", "it answers once it has joined its cluster.");
+        var caller = await gate.AdmitAsync(context, services);
+        var (route, name) = Find(context);
+        var request = new ApiRequest(context, route, name, caller, services);
+        request.CheckQuery();
+        var body = JsonSerializer.SerializeToUtf8Bytes(await route.AnswerAsync(request), route.Answer);
+        if (route.IsTagged)
+        {
+            context.Response.Headers.CacheControl = "private, no-cache";
+            if (HttpAnswer.IsUnchanged(context, SHA256.HashData(body))) return;
+        }
+
+        await HttpAnswer.WriteAsync(context, "application/json; charset=utf-8", body);
+    }
+
+    private static (ApiRoute Route, string Name) Find(HttpContext context)
+    {
+        var target = context.Features.Get<IHttpRequestFeature>()?.RawTarget;
+        var path = target is ['/', ..] ? target.Split('?', 2)[0] : context.Request.Path.ToUriComponent();
+        string[] segments = path.StartsWith(ApiRoutes.Prefix, StringComparison.Ordinal) ? [.. path[ApiRoutes.Prefix.Length..].Split('/').Select(Uri.UnescapeDataString)] : [];
+        var method = HttpMethods.IsHead(context.Request.Method) ? HttpMethods.Get : context.Request.Method;
+        List<string> others = [];
+        foreach (var route in ApiRoutes.All)
+        {
+            if (!route.Matches(segments, out var name)) continue;
+            if (route.Method == method) return (route, name);
+            others.Add(route.Method);
+        }
+
+        if (others.Count == 0) throw ApiException.NotFound(ErrorCode.InvalidRequest, $"There is no route {path}. {DocumentPath} lists those that there are.");
+        context.Response.Headers.Allow = string.Join(", ", others);
+        throw new ApiException(StatusCodes.Status405MethodNotAllowed, ErrorCode.InvalidRequest, $"{path} takes {string.Join(" and ", others)}, not {method}.");
+    }
+
+    private static Task RefuseAsync(HttpContext context, ApiException problem)
+    {
+        context.Response.StatusCode = problem.Status;
+        if (problem.Status == StatusCodes.Status401Unauthorized) context.Response.Headers.WWWAuthenticate = AdminAccess.Challenge;
+        if (problem.Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests) context.Response.Headers.RetryAfter = "1";
+        var answer = new ProblemAnswer("about:blank", ReasonPhrases.GetReasonPhrase(problem.Status), problem.Status, problem.Message, problem.Code.ProtocolName());
+        return HttpAnswer.WriteAsync(context, "application/problem+json", JsonSerializer.SerializeToUtf8Bytes(answer, ApiJson.Default.ProblemAnswer));
+    }
+}

@@ -1,0 +1,86 @@
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using RaftLog.Protocol;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Security;
+
+namespace RaftLog.Server.AdminApi;
+
+/// <summary>
+/// Decides who gets into the API. It shows records and changes the cluster, so what opens the endpoint for metrics does not open it: not the scraper's
+/// token, not <c>admin.insecure</c>, and not loopback while a listener asks who its clients are (ADR 0025).
+/// </summary>
+/// <param name="options">The broker's options.</param>
+/// <param name="access">Says who is asking.</param>
+internal sealed class ApiGate(BrokerOptions options, AdminAccess access)
+{
+    private bool IsOnLoopback => BrokerOptionsChecks.IsLoopback(options.Admin.Address);
+
+    private bool TakesPasswords => IsOnLoopback || options.Admin.Tls.Certificate is not null;
+
+    private bool TakesGuests => options.Admin.Anonymous || (IsOnLoopback && !AdminChecks.WantsLogins(options.Admin) && !options.Listeners.Exists(AsksWho));
+
+    /// <summary>An authority that is believed for metrics alone vouches for no client of Kafka's.</summary>
+    private bool TakesCertificates => options.Listeners.Exists(listener =>
+        listener is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None } tls }
+        && tls.Ca == options.Admin.Tls.Ca && tls.PrincipalRules == options.Admin.Tls.PrincipalRules);
+
+    /// <exception cref="ApiException">The request stays out.</exception>
+    internal async Task<Caller> AdmitAsync(HttpContext context, ApiServices services)
+    {
+        if (IsFromAnotherSite(context.Request)) throw Forbidden("Pages of other sites may not use this API.");
+        if (!TakesPasswords && (!TakesGuests || context.Request.Headers.Authorization.Count > 0))
+        {
+            throw Forbidden(
+                TakesGuests
+                    ? "Passwords are not taken here, because they travel unencrypted. Ask without one, or set admin.tls."
+                    : "admin.insecure opens metrics and health only, and a password would travel unencrypted here. Set admin.tls so that users can log in, "
+                        + "or admin.anonymous: true to let everybody read and write records who reaches this endpoint.");
+        }
+
+        var (client, shown) = await access.IdentifyAsync(context);
+        var caller = new Caller(client, services.Handlers);
+        switch (shown)
+        {
+            case Credential.Token:
+                throw Forbidden("The token of admin.tokenFile reads metrics and health only. Log in as a user.");
+            case Credential.Certificate when !TakesCertificates:
+                throw LogIn("No listener takes this certificate by the same ca and principalRules, so it reads metrics and health only. Log in as a user.");
+            case Credential.None when TakesGuests && !IsOwnName(context.Request.Host.Host):
+                throw Forbidden($"Without a login this API is not served under the name '{context.Request.Host.Host}'. Use localhost or an IP address.");
+            case Credential.None when TakesGuests && caller.May(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName):
+                return caller;
+            case Credential.Certificate or Credential.Password:
+            case Credential.None when !TakesPasswords:
+                caller.Require(ApiKey.DescribeCluster, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName);
+                return caller;
+            default:
+                throw LogIn("Log in with the name and password of a user of the cluster (HTTP Basic).");
+        }
+    }
+
+    private static bool AsksWho(ListenerOptions listener) => listener.Security.WantsLogins() || listener.Tls.ClientAuth == TlsClientAuth.Require;
+
+    /// <summary>Browsers say where a request comes from, the older ones by <c>Origin</c> only. Programs say nothing. A link may lead here.</summary>
+    private static bool IsFromAnotherSite(HttpRequest request)
+    {
+        if (HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Dest"] == "document") return false;
+        if (request.Headers["Sec-Fetch-Site"] is [var site]) return site is not ("same-origin" or "none");
+        return request.Headers.Origin.Count > 0 && !string.Equals(request.Headers.Origin, $"{request.Scheme}://{request.Host}", StringComparison.OrdinalIgnoreCase);
+    }
+
+    /// <summary>
+    /// False for a name whose owner could have it point here, and so make a page of theirs this endpoint's own (DNS rebinding). A name without a dot is
+    /// nobody's on the internet, and is how containers call each other.
+    /// </summary>
+    private bool IsOwnName(string host) =>
+        IPAddress.TryParse(host, out _)
+        || HostAddress.IsLocalhost(host)
+        || host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
+        || (options.Admin.Anonymous && !host.Contains('.', StringComparison.Ordinal))
+        || options.Listeners.Exists(listener => listener.AdvertisedEndpoint(listener.Port).Host.Equals(host, StringComparison.OrdinalIgnoreCase));
+
+    private static ApiException Forbidden(string detail) => new(StatusCodes.Status403Forbidden, ErrorCode.ClusterAuthorizationFailed, detail);
+
+    private static ApiException LogIn(string detail) => new(StatusCodes.Status401Unauthorized, ErrorCode.SaslAuthenticationFailed, detail);
+}

@@ -1,0 +1,34 @@
+using System.Text.Json.Serialization;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Server.AdminApi;
+
+/// <summary>The code that reads and writes the API's JSON, and that between brokers.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true,
+    AllowDuplicateProperties = false)]
+[JsonSerializable(typeof(ProblemAnswer))]
+[JsonSerializable(typeof(Overview))]
+[JsonSerializable(typeof(BrokerList))]
+[JsonSerializable(typeof(DiskList))]
+[JsonSerializable(typeof(ConfigList))]
+[JsonSerializable(typeof(Page<TopicSummary>))]
+[JsonSerializable(typeof(TopicDetail))]
+[JsonSerializable(typeof(TopicCreation))]
+[JsonSerializable(typeof(TopicReceipt))]
+[JsonSerializable(typeof(RecordPage))]
+[JsonSerializable(typeof(NewRecord))]
+[JsonSerializable(typeof(RecordReceipt))]
+[JsonSerializable(typeof(Page<GroupSummary>))]
+[JsonSerializable(typeof(GroupDetail))]
+[JsonSerializable(typeof(OffsetMove))]
+[JsonSerializable(typeof(MoveEffect))]
+[JsonSerializable(typeof(RaftOverview))]
+[JsonSerializable(typeof(Page<ClusterEvent>))]
+[JsonSerializable(typeof(ReportQuestion))]
+[JsonSerializable(typeof(BrokerReport))]
+internal sealed partial class ApiJson : JsonSerializerContext;

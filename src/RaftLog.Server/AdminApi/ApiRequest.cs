@@ -1,0 +1,97 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+
+namespace RaftLog.Server.AdminApi;
+
+/// <summary>A request that was let in and has found its route.</summary>
+/// <param name="http">The request.</param>
+/// <param name="route">Its route.</param>
+/// <param name="name">The name in its path.</param>
+/// <param name="caller">Who asks.</param>
+/// <param name="services">What it is answered from.</param>
+internal sealed class ApiRequest(HttpContext http, ApiRoute route, string name, Caller caller, ApiServices services)
+{
+    private const int BodyBytesMax = 8 << 20;
+
+    /// <summary>The topic, group or broker that the path names.</summary>
+    internal string Name => name;
+
+    internal Caller Caller => caller;
+
+    internal ApiServices Services => services;
+
+    /// <summary>The metadata as they were when the request came.</summary>
+    internal MetadataImage Image { get; } = services.Image;
+
+    /// <summary>Cancelled when the client has left.</summary>
+    internal CancellationToken Aborted => http.RequestAborted;
+
+    /// <summary>Refuses what the route does not know, since a filter that is misspelt would otherwise filter nothing.</summary>
+    /// <exception cref="ApiException">A parameter is unknown, repeated or out of bounds.</exception>
+    internal void CheckQuery()
+    {
+        foreach (var (key, values) in http.Request.Query)
+        {
+            var parameter = route.Parameters.FirstOrDefault(known => known.Name == key) ?? throw ApiException.Invalid(
+                $"There is no parameter '{key}' here. This route takes {(route.Parameters.Count == 0 ? "none" : string.Join(", ", route.Parameters.Select(static known => known.Name)))}.");
+            if (values.Count > 1) throw ApiException.Invalid($"The parameter {key} is given {values.Count} times. It takes one value.");
+            if (values[0] is { Length: > 0 } value) parameter.Check(value);
+        }
+    }
+
+    /// <summary>A parameter's value, or its default. An empty value is none, as forms send them.</summary>
+    internal string? Text(ApiParameter parameter) => http.Request.Query[parameter.Name].ToString() is { Length: > 0 } given ? given : parameter.Default;
+
+    internal long? Integer(ApiParameter parameter) => Text(parameter) is { } text ? long.Parse(text, CultureInfo.InvariantCulture) : null;
+
+    internal bool Flag(ApiParameter parameter) => Text(parameter) == "true";
+
+    internal TEnum? Word<TEnum>(ApiParameter parameter)
+        where TEnum : struct, Enum => Text(parameter) is { } text ? Enum.Parse<TEnum>(text, ignoreCase: true) : null;
+
+    /// <summary>Finds a topic. The permission comes first, so that nobody learns whether a topic exists that is not theirs.</summary>
+    /// <exception cref="ApiException">The caller may not, or there is none.</exception>
+    internal TopicImage Topic(string topicName, ApiKey api, AclOperation operation)
+    {
+        caller.Require(api, operation, AclResource.Topic, topicName);
+        return Image.TryGetTopic(topicName, out var topic) ? topic : throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{topicName}'.");
+    }
+
+    /// <exception cref="ApiException">The topic has no such partition.</exception>
+    internal static int PartitionOf(TopicImage topic, int partition) => (uint)partition < (uint)topic.Partitions.Length
+        ? partition
+        : throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' has no partition {partition}. Its last is {topic.Partitions.Length - 1}.");
+
+    /// <summary>Has the answer say that something exists now, at a path below the API's prefix.</summary>
+    internal void Created(string path) => (http.Response.StatusCode, http.Response.Headers.Location) = (StatusCodes.Status201Created, ApiRoutes.Prefix + path);
+
+    /// <exception cref="ApiException">The body is not JSON, or not of this shape.</exception>
+    internal async Task<TBody> ReadBodyAsync<TBody>(JsonTypeInfo<TBody> shape)
+    {
+        // A page of another site cannot send this type without asking first, and is never told that it may.
+        if (!http.Request.HasJsonContentType())
+            throw new ApiException(StatusCodes.Status415UnsupportedMediaType, ErrorCode.InvalidRequest, "The body has to be JSON, with Content-Type: application/json.");
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = BodyBytesMax;
+        try
+        {
+            var body = await JsonSerializer.DeserializeAsync(http.Request.Body, shape, Aborted) ?? throw new JsonException();
+            await Task.Yield(); // the last bytes may have come on a socket's thread
+            return body;
+        }
+        catch (JsonException e)
+        {
+            var fields = shape.Properties.Select(static field => field.IsRequired ? $"{field.Name} (required)" : field.Name);
+            throw ApiException.Invalid(
+                $"The body is wrong at {e.Path ?? "$"}, line {(e.LineNumber ?? 0) + 1}. It is a JSON object in UTF-8 with {string.Join(", ", fields)}; {ApiEndpoint.DocumentPath} has the types.");
+        }
+        catch (BadHttpRequestException e)
+        {
+            throw new ApiException(e.StatusCode, ErrorCode.InvalidRequest, e.Message);
+        }
+    }
+}

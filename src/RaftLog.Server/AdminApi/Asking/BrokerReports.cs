@@ -1,0 +1,60 @@
+using System.Text.Json;
+using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Handlers;
+
+namespace RaftLog.Server.AdminApi.Asking;
+
+/// <summary>Asks every broker at once for what Kafka's protocol has no words for. Who does not answer in time is named, and not waited for.</summary>
+internal sealed class BrokerReports
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    private readonly HandlerServices _services;
+    private readonly LocalReporter _reporter;
+    private readonly PeerQuestion _question;
+
+    internal BrokerReports(HandlerServices services, LocalReporter reporter, IPeerCalls peers, PeerCallDispatcher calls)
+    {
+        (_services, _reporter) = (services, reporter);
+        _question = new PeerQuestion(PeerCallKind.Report, AnswerAsync, services.Cluster.SelfId, peers, services.Time);
+        _question.Register(calls);
+    }
+
+    /// <returns>The reports by ascending broker, and who gave none.</returns>
+    internal async Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(ApiRequest request, ReportQuestion question)
+    {
+        var client = request.Caller.Client;
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(question with { Principal = client.Principal, Address = client.Address.Address.ToString() }, ApiJson.Default.ReportQuestion);
+        var answers = await Task.WhenAll(request.Image.Brokers.Values.Select(broker => AskAsync(broker, bytes, request.Aborted)));
+        return ([.. answers.OfType<BrokerReport>()], [.. answers.OfType<Gap>()]);
+    }
+
+    /// <returns>A report or a gap.</returns>
+    private async Task<object> AskAsync(BrokerImage broker, byte[] question, CancellationToken cancellationToken)
+    {
+        // One that hangs would cost every request its whole patience, for as long as it hangs.
+        if (broker.IsFenced && broker.Id != _services.Cluster.SelfId) return new Gap(broker.Id.Value, $"Broker {broker.Id} is down.");
+        try
+        {
+            var answer = await _question.AskAsync(broker.Id, question, Patience, cancellationToken);
+            return JsonSerializer.Deserialize(answer.Span, ApiJson.Default.BrokerReport) ?? throw new JsonException();
+        }
+        catch (ApiException e)
+        {
+            return new Gap(broker.Id.Value, e.Message);
+        }
+        catch (JsonException)
+        {
+            return new Gap(broker.Id.Value, $"Broker {broker.Id} answers in a way that this release cannot read. Ask that broker.");
+        }
+    }
+
+    private async Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> call)
+    {
+        var question = JsonSerializer.Deserialize(call.Span, ApiJson.Default.ReportQuestion) ?? throw new InvalidDataException("A question that is null.");
+        return JsonSerializer.SerializeToUtf8Bytes(await _reporter.ReportAsync(question), ApiJson.Default.BrokerReport);
+    }
+}

@@ -1,0 +1,71 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Handlers;
+
+namespace RaftLog.Server.AdminApi.Asking;
+
+/// <summary>Finds the leaders of partitions, and asks them for offsets.</summary>
+internal static class Leaders
+{
+    /// <summary>What ListOffsets takes in place of a time.</summary>
+    internal const long Latest = -1, Earliest = -2;
+
+    /// <summary>The broker to go to; none when the last that is known is fenced.</summary>
+    internal static NodeId Of(ApiRequest request, RaftGroupId group)
+    {
+        var leader = Leadership.Of(request.Services.Handlers, request.Image, group).Leader;
+        return request.Image.TryGetBroker(leader, out var broker) && !broker.IsFenced ? leader : NodeId.None;
+    }
+
+    /// <exception cref="ApiException">There is none.</exception>
+    internal static NodeId Require(ApiRequest request, TopicImage topic, int partition) =>
+        Of(request, topic.GroupOf(partition)) is { IsNone: false } leader ? leader : throw NoLeader($"{topic.Name}/{partition}");
+
+    /// <summary>For each partition the first offset at or after a time, -1 when there is none; with one request to each leader.</summary>
+    /// <returns>The offsets by partition, and why others lack.</returns>
+    internal static async Task<(Dictionary<int, long> Offsets, List<(Gap Gap, ApiException Problem)> Failures)> ListOffsetsAsync(
+        ApiRequest request, TopicImage topic, IEnumerable<int> partitions, long timestamp, bool onlyStable = false)
+    {
+        Dictionary<int, long> offsets = [];
+        List<(Gap, ApiException)> failures = [];
+        var calls = partitions.GroupBy(partition => Of(request, topic.GroupOf(partition))).Select(led => (Leader: led.Key, Rows: AskAsync(led.Key, [.. led]))).ToList();
+        foreach (var (leader, rows) in calls)
+        {
+            try
+            {
+                foreach (var row in await rows)
+                {
+                    if (row.ErrorCode == ErrorCode.None) offsets[row.PartitionIndex] = row.Offset;
+                    else Fail(leader, ApiException.Of(row.ErrorCode, $"The offsets of {topic.Name}/{row.PartitionIndex} are not known"));
+                }
+            }
+            catch (ApiException e)
+            {
+                Fail(leader, e);
+            }
+        }
+
+        return (offsets, failures);
+
+        void Fail(NodeId leader, ApiException problem) => failures.Add((new Gap(leader.IsNone ? null : leader.Value, problem.Message), problem));
+
+        async Task<IEnumerable<ListOffsetsResponse.ListOffsetsPartitionResponse>> AskAsync(NodeId leader, List<int> led)
+        {
+            if (leader.IsNone) throw NoLeader(Hosting.ReplicaCensus.Some(led.ConvertAll(partition => $"{topic.Name}/{partition}")));
+            var question = new ListOffsetsRequest
+            {
+                ReplicaId = -1,
+                IsolationLevel = (sbyte)(onlyStable ? 1 : 0),
+                Topics = [new() { Name = topic.Name, Partitions = [.. led.Select(partition => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition, Timestamp = timestamp })] }],
+            };
+            var answer = await request.Services.Calls.AskAsync<ListOffsetsResponse>(request, leader, question, version: 7);
+            return answer.Topics.SelectMany(static each => each.Partitions);
+        }
+    }
+
+    private static ApiException NoLeader(string partitions) =>
+        ApiException.Of(ErrorCode.LeaderNotAvailable, $"There is no leader for {partitions}", "an election takes a moment, and a majority of the replicas.");
+}

@@ -1,0 +1,10 @@
+using Microsoft.Extensions.Logging;
+
+namespace RaftLog.Server.AdminApi;
+
+/// <summary>What the API logs. Event ids from 5300.</summary>
+internal static partial class Log
+{
+    [LoggerMessage(5300, LogLevel.Error, "{Method} {Path} failed at the admin endpoint. This is a defect of RaftLog: please report it")]
+    internal static partial void RequestFailed(ILogger logger, string method, string path, Exception exception);
+}

@@ -1,0 +1,33 @@
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary><c>brokers</c> and <c>disks</c>.</summary>
+internal static class BrokerResource
+{
+    internal static async Task<BrokerList> ListAsync(ApiRequest request)
+    {
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Vitals: true));
+        var partitions = Standing.Of(request, request.Image.TopicsByName.Values);
+        List<BrokerSummary> brokers = [];
+        foreach (var (id, broker) in request.Image.Brokers)
+        {
+            var vitals = reports.Find(report => report.Broker == id)?.Vitals;
+            var presence = vitals is null ? Presence.Silent : Presence.Up;
+            brokers.Add(new BrokerSummary(
+                id, broker.IsFenced ? Presence.Down : presence, broker.Id == request.Services.Handlers.Cluster.Controller, broker.Rack,
+                [.. broker.Endpoints.Select(static each => new AdvertisedListener(each.Listener, each.Host, each.Port, each.SecurityProtocol))],
+                partitions.Count(each => each.Leader == id), partitions.Count(each => each.View.Replicas.Contains(id)),
+                vitals?.Version, vitals?.Traffic.StartedAt, vitals?.Disk.LogBytes, vitals?.Checks ?? [], vitals?.Followers ?? []));
+        }
+
+        return new BrokerList(brokers, missing);
+    }
+
+    internal static async Task<DiskList> ListDisksAsync(ApiRequest request)
+    {
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Vitals: true));
+        return new DiskList([.. reports.Select(static report => report.Vitals?.Disk).OfType<DiskUse>()], missing);
+    }
+}

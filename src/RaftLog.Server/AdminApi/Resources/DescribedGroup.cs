@@ -1,0 +1,72 @@
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary>A consumer group of either protocol, as its coordinator describes it to the caller.</summary>
+internal sealed record DescribedGroup(NodeId Coordinator, string Type, string State, string Assignor, List<GroupMember> Members)
+{
+    /// <summary>Its committed offsets, of the topics that the caller may describe.</summary>
+    internal Dictionary<TopicPartition, long> Offsets { get; } = [];
+
+    /// <summary>The group that the request's path names.</summary>
+    /// <exception cref="ApiException">The caller may not, there is none, or its coordinator does not answer.</exception>
+    internal static async Task<DescribedGroup> FindAsync(ApiRequest request)
+    {
+        request.Caller.Require(ApiKey.DescribeGroups, AclOperation.Describe, AclResource.Group, request.Name);
+        if (!request.Services.Handlers.Groups.TryLocate(request.Name, out var partition)) throw NotFound(request);
+        var coordinator = Leaders.Of(request, partition);
+        if (coordinator.IsNone) throw Failed(request, ErrorCode.CoordinatorNotAvailable);
+        var group = await DescribeClassicAsync(request, coordinator) ?? await DescribeConsumerAsync(request, coordinator) ?? throw NotFound(request);
+
+        var question = new OffsetFetchRequest { GroupId = request.Name, Topics = null };
+        var answer = await request.Services.Calls.AskAsync<OffsetFetchResponse>(request, coordinator, question, version: 7);
+        if (answer.ErrorCode != ErrorCode.None) throw Failed(request, answer.ErrorCode);
+        foreach (var topic in answer.Topics)
+        {
+            foreach (var row in topic.Partitions.Where(static row => row.CommittedOffset >= 0)) group.Offsets[new TopicPartition(topic.Name, row.PartitionIndex)] = row.CommittedOffset;
+        }
+
+        return group;
+    }
+
+    private static async Task<DescribedGroup?> DescribeClassicAsync(ApiRequest request, NodeId coordinator)
+    {
+        var answer = await request.Services.Calls.AskAsync<DescribeGroupsResponse>(request, coordinator, new DescribeGroupsRequest { Groups = [request.Name] }, version: 6);
+        var group = answer.Groups[0];
+        if (!IsThere(request, group.ErrorCode)) return null;
+        return new DescribedGroup(coordinator, "classic", group.GroupState, group.ProtocolData, group.Members.ConvertAll(member =>
+        {
+            // Others than consumers, such as the workers of Kafka Connect, assign something else.
+            var assignment = group.ProtocolType == EmbeddedConsumerProtocol.ProtocolType ? EmbeddedConsumerProtocol.ReadAssignment(member.MemberAssignment) : null;
+            return new GroupMember(
+                member.MemberId, member.GroupInstanceId, member.ClientId, member.ClientHost,
+                assignment?.AssignedPartitions.ConvertAll(static topic => new AssignedTopic(topic.Topic, topic.Partitions)) ?? []);
+        }));
+    }
+
+    private static async Task<DescribedGroup?> DescribeConsumerAsync(ApiRequest request, NodeId coordinator)
+    {
+        var question = new ConsumerGroupDescribeRequest { GroupIds = [request.Name] };
+        var group = (await request.Services.Calls.AskAsync<ConsumerGroupDescribeResponse>(request, coordinator, question, version: 1)).Groups[0];
+        if (!IsThere(request, group.ErrorCode)) return null;
+        return new DescribedGroup(coordinator, "consumer", group.GroupState, group.AssignorName, group.Members.ConvertAll(static member => new GroupMember(
+            member.MemberId, member.InstanceId, member.ClientId, member.ClientHost,
+            member.Assignment.TopicPartitions.ConvertAll(static topic => new AssignedTopic(topic.TopicName, topic.Partitions)))));
+    }
+
+    private static bool IsThere(ApiRequest request, ErrorCode error) => error switch
+    {
+        ErrorCode.None => true,
+        ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId or ErrorCode.UnsupportedVersion => false,
+        _ => throw Failed(request, error),
+    };
+
+    private static ApiException NotFound(ApiRequest request) => ApiException.NotFound(ErrorCode.GroupIdNotFound, $"There is no group '{request.Name}'.");
+
+    private static ApiException Failed(ApiRequest request, ErrorCode error) => ApiException.Of(error, $"Group '{request.Name}' cannot be described");
+}

@@ -1,0 +1,23 @@
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Observability;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary><c>events</c>: the recent history of all brokers as one.</summary>
+internal static class EventResource
+{
+    private static readonly ApiParameter Search = Paging.Search with { Description = "Only events whose message has this in it, in any case." };
+    private static readonly ApiParameter Kind = ApiParameter.OneOf<HappeningKind>("kind", "Only events of this kind.");
+    private static readonly ApiParameter Level = ApiParameter.OneOf<Severity>("level", "Only events of this level, or a higher one.");
+
+    internal static ApiParameter[] Parameters => [Search, Kind, Level, Paging.Size, Paging.Token];
+
+    internal static async Task<Page<ClusterEvent>> ListAsync(ApiRequest request)
+    {
+        var question = new EventQuestion(request.Text(Search), request.Word<HappeningKind>(Kind), request.Word<Severity>(Level) ?? Severity.Info, Paging.Of(request, "-time"));
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Events: question));
+        var shares = reports.Select(static report => report.Events).OfType<Page<ClusterEvent>>().ToList();
+        return question.Paging.PageOf(shares.SelectMany(static share => share.Items), EventQuestion.PlaceOf, shares.Sum(static share => share.Total), missing);
+    }
+}

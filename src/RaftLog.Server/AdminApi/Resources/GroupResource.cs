@@ -1,0 +1,58 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary><c>groups</c>.</summary>
+internal static class GroupResource
+{
+    private static readonly TimeSpan EndsPatience = TimeSpan.FromSeconds(2);
+    private static readonly ApiParameter Sort = Paging.SortBy("lag", "members");
+    private static readonly ApiParameter State = new("state", "Only groups in this state, by Kafka's name for it, in any case.");
+    private static readonly ApiParameter Topic = new("topic", "Only groups that have committed offsets for this topic.");
+
+    internal static ApiParameter[] Parameters => [Paging.Search, State, Topic, Sort, Paging.Size, Paging.Token];
+
+    internal static async Task<Page<GroupSummary>> ListAsync(ApiRequest request)
+    {
+        var question = new GroupQuestion(request.Text(Paging.Search), request.Text(State), request.Text(Topic), Paging.Of(request, request.Text(Sort)!)); // it has a default
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Groups: question));
+        var shares = reports.Select(static report => report.Groups).OfType<GroupShare>().ToList();
+        if (request.Image.TryGetTopic(TopicNames.ConsumerOffsets, out var offsets) && offsets.Partitions.Length - shares.Sum(static share => share.Coordinated) is > 0 and var lacking)
+            missing.Add(new Gap(null, $"Groups may be missing: no coordinator answers for {lacking} of the {offsets.Partitions.Length} partitions of {offsets.Name}."));
+
+        // While a coordinator changes, two brokers may report a group.
+        var groups = shares.SelectMany(static share => share.Items).DistinctBy(static group => group.Id);
+        return question.Paging.PageOf(groups, question.PlaceOf, shares.Sum(static share => share.Total), missing);
+    }
+
+    internal static async Task<GroupDetail> GetAsync(ApiRequest request)
+    {
+        var group = await DescribedGroup.FindAsync(request);
+        var readers = new Dictionary<TopicPartition, string>();
+        foreach (var member in group.Members)
+        {
+            foreach (var (topic, partitions) in member.Assignment.Where(assigned => request.Caller.Sees(assigned.Topic)))
+            {
+                foreach (var partition in partitions) readers[new TopicPartition(topic, partition)] = member.Id;
+            }
+        }
+
+        var names = group.Offsets.Keys.Union(readers.Keys).OrderBy(static name => name.Topic, StringComparer.Ordinal).ThenBy(static name => name.Partition).ToList();
+        using var patience = new CancellationTokenSource(EndsPatience, request.Services.Handlers.Time);
+        var ends = await request.Services.Ends.FindAsync(names, patience.Token);
+        var positions = names.ConvertAll(name =>
+        {
+            long? committed = group.Offsets.TryGetValue(name, out var offset) ? offset : null;
+            long? end = ends.TryGetValue(name, out var known) ? known : null;
+            return new GroupPosition(name.Topic, name.Partition, committed, end, Figures.Lag(committed, end), readers.GetValueOrDefault(name));
+        });
+        List<string> unknown = [.. positions.Where(static each => each.EndOffset is null).Select(static each => $"{each.Topic}/{each.Partition}")];
+        return new GroupDetail(
+            request.Name, group.Type, group.State, group.Coordinator.Value, group.Assignor.Length == 0 ? null : group.Assignor,
+            Figures.Sum(positions.Where(static each => each.CommittedOffset is not null).Select(static each => each.Lag)), group.Members, positions,
+            unknown.Count == 0 ? [] : [new Gap(null, $"No leader has told the end of {Hosting.ReplicaCensus.Some(unknown)}.")]);
+    }
+}

@@ -1,0 +1,80 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary>
+/// Moves a consumer group's offsets in one topic. A dry run does all but the commit, and takes the same permissions. Nothing is committed unless the
+/// new offset of every partition is known.
+/// </summary>
+internal static class OffsetMover
+{
+    internal static async Task<MoveEffect> MoveAsync(ApiRequest request, OffsetMove move)
+    {
+        request.Caller.Require(ApiKey.OffsetCommit, AclOperation.Read, AclResource.Group, request.Name);
+        var topic = request.Topic(move.Topic, ApiKey.OffsetCommit, AclOperation.Read);
+        Check(move);
+        List<int> partitions = [.. (move.Partitions ?? Enumerable.Range(0, topic.Partitions.Length)).Distinct().Order().Select(partition => ApiRequest.PartitionOf(topic, partition))];
+        var group = await DescribedGroup.FindAsync(request);
+        var effects = await PlanAsync(request, move, group, topic, partitions);
+        var obstacle = group.Members.Count == 0
+            ? null
+            : $"Group '{request.Name}' has {(group.Members.Count == 1 ? "a member" : $"{group.Members.Count} members")}, which would commit over the move. Stop its consumers first.";
+        if (move.DryRun) return new MoveEffect(IsApplied: false, obstacle, effects);
+        if (obstacle is not null) throw new ApiException(Microsoft.AspNetCore.Http.StatusCodes.Status409Conflict, ErrorCode.NonEmptyGroup, obstacle);
+
+        var rows = effects.ConvertAll(static effect => new OffsetCommitRequest.Partition { PartitionIndex = effect.Partition, CommittedOffset = effect.After.Value });
+        var commit = new OffsetCommitRequest { GroupId = request.Name, Topics = [new() { Name = topic.Name, Partitions = rows }] };
+        var change = $"offsets of {topic.Name}: {string.Join(", ", effects.Select(static effect => $"{effect.Partition} from {effect.Before?.Value ?? -1} to {effect.After.Value}"))}";
+        var answer = await request.Services.Calls.ChangeAsync<OffsetCommitResponse>(request.Caller, group.Coordinator, commit, version: 8, ($"group {request.Name}", change), ErrorOf);
+        return ErrorOf(answer) is not ErrorCode.None and var error ? throw ApiException.Of(error, "The offsets cannot be moved") : new MoveEffect(IsApplied: true, null, effects);
+    }
+
+    private static void Check(OffsetMove move)
+    {
+        if (!Enum.IsDefined(move.To)) throw ApiException.Invalid("The field to takes one of start, end, time, offset and shift.");
+        if (move.Partitions is []) throw ApiException.Invalid("The list of partitions is empty. Leave it out to move all.");
+        if ((move.To is MoveTarget.Start or MoveTarget.End) != (move.Value is null)) throw ApiException.Invalid("A move to time, offset or shift takes a value; one to start or end takes none.");
+        if (move is { To: MoveTarget.Time or MoveTarget.Offset, Value.Value: < 0 }) throw ApiException.Invalid("A time or an offset cannot be negative.");
+    }
+
+    private static async Task<List<MovedOffset>> PlanAsync(ApiRequest request, OffsetMove move, DescribedGroup group, TopicImage topic, List<int> partitions)
+    {
+        var value = move.Value?.Value ?? 0;
+        var starts = await OffsetsAtAsync(Leaders.Earliest);
+        var timed = move.To == MoveTarget.Time ? await OffsetsAtAsync(value) : [];
+        var ends = await OffsetsAtAsync(Leaders.Latest);
+        return partitions.ConvertAll(partition =>
+        {
+            var (start, end) = (starts[partition], Math.Max(starts[partition], ends[partition]));
+            long? before = group.Offsets.TryGetValue(new TopicPartition(topic.Name, partition), out var committed) ? committed : null;
+            var wanted = move.To switch
+            {
+                MoveTarget.Start => start,
+                MoveTarget.End => end,
+                MoveTarget.Time => timed[partition] < 0 ? end : timed[partition],
+                MoveTarget.Offset => value,
+                _ => (Int128)value + (before ?? throw ApiException.Invalid(
+                    $"Group '{request.Name}' has no offset in {topic.Name}/{partition} to shift. Name the other partitions, or move to an offset.")),
+            };
+            var after = (long)Int128.Clamp(wanted, start, end);
+
+            // What retention has taken is neither skipped nor read again.
+            var distance = after - Math.Clamp(before ?? after, start, end);
+            return new MovedOffset(partition, before, after, start, end, Figures.Lag(before, end), end - after, Math.Max(0, distance), Math.Max(0, -distance));
+        });
+
+        async Task<Dictionary<int, long>> OffsetsAtAsync(long timestamp)
+        {
+            var (offsets, failures) = await Leaders.ListOffsetsAsync(request, topic, partitions, timestamp);
+            return failures.Count == 0 ? offsets : throw failures[0].Problem;
+        }
+    }
+
+    private static ErrorCode ErrorOf(OffsetCommitResponse response) =>
+        response.Topics.SelectMany(static topic => topic.Partitions).Select(static row => row.ErrorCode).FirstOrDefault(static error => error != ErrorCode.None);
+}

@@ -1,0 +1,32 @@
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Observability;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary><c>overview</c>. Its sentences name partitions of any topic, as DescribeLogDirs does for whoever may describe the cluster.</summary>
+internal static class OverviewResource
+{
+    internal static async Task<Overview> GetAsync(ApiRequest request)
+    {
+        var (image, cluster) = (request.Image, request.Services.Handlers.Cluster);
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Vitals: true));
+        List<BrokerVitals> vitals = [.. reports.Select(static report => report.Vitals).OfType<BrokerVitals>()];
+        var partitions = Standing.Of(request, image.TopicsByName.Values).ToLookup(static standing => standing.Condition);
+        var controller = cluster.Controller;
+        var problems = Diagnosis.Of(image, controller, partitions, vitals, missing);
+        var topics = image.TopicsByName.Values.Where(topic => !topic.IsInternal && request.Caller.Sees(topic.Name)).ToList();
+        var counts = new ClusterCounts(
+            image.Brokers.Count, image.Brokers.Values.Count(static broker => !broker.IsFenced), topics.Count, topics.Sum(static topic => topic.Partitions.Length),
+            partitions[PartitionCondition.Leaderless].Count(), partitions[PartitionCondition.UnderReplicated].Count());
+        var health = problems switch
+        {
+            [] => ClusterHealth.Healthy,
+            [{ Severity: Severity.Error }, ..] => ClusterHealth.Critical,
+            _ => ClusterHealth.Degraded,
+        };
+        return new Overview(
+            cluster.ClusterId, BuildIdentity.Version, cluster.SelfId.Value, controller.IsNone ? null : controller.Value, request.Caller.Client.Principal, health, problems,
+            counts, vitals.ConvertAll(static each => each.Traffic), missing);
+    }
+}

@@ -1,0 +1,94 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary>Walks through one partition in either direction, a fetch at a time.</summary>
+/// <param name="request">Who asks.</param>
+/// <param name="query">What is wanted.</param>
+/// <param name="topic">The topic.</param>
+/// <param name="partition">The partition.</param>
+/// <param name="log">Its first offset, and the exclusive end of what may be read.</param>
+/// <param name="position">See <see cref="Position"/>.</param>
+internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicImage topic, int partition, (long Start, long End) log, long position)
+{
+    private readonly Queue<StoredRecord> _found = [];
+
+    /// <summary>Between what was looked at and what was not.</summary>
+    private long _edge = Math.Clamp(position, log.Start, Math.Max(log.Start, log.End));
+
+    private long _frontier = query.IsNewestFirst ? long.MaxValue : long.MinValue;
+
+    /// <summary>How many offsets the next step back covers.</summary>
+    private long _stride = query.Limit;
+
+    internal int Partition => partition;
+
+    /// <summary>Where to go on later: the next offset, or the one after it when going back.</summary>
+    internal long Position => _found.TryPeek(out var next) ? next.Offset.Value + (query.IsNewestFirst ? 1 : 0) : _edge;
+
+    /// <summary>The timestamp of the next record, or else of the last that was looked at.</summary>
+    internal long Timestamp => _found.TryPeek(out var next) ? next.Timestamp.Value : _frontier;
+
+    internal bool HasRecord => _found.Count > 0;
+
+    internal bool IsDone => !HasRecord && (query.IsNewestFirst ? _edge <= log.Start : _edge >= log.End);
+
+    internal long ScannedRecords { get; private set; }
+
+    internal long ScannedBytes { get; private set; }
+
+    internal StoredRecord Take() => _found.Dequeue();
+
+    /// <summary>Looks at the next records, and always gets further.</summary>
+    /// <exception cref="ApiException">They cannot be read now.</exception>
+    internal async Task AdvanceAsync(int fetchBytes)
+    {
+        var window = query.IsNewestFirst ? await StepBackAsync(fetchBytes) : await FetchAsync(_edge, log.End, fetchBytes);
+        foreach (var record in query.IsNewestFirst ? window.Found.Reverse() : window.Found) _found.Enqueue(record);
+        _edge = query.IsNewestFirst ? window.Start : window.End;
+        _frontier = window.Frontier ?? _frontier;
+        ScannedRecords += window.Records;
+    }
+
+    /// <summary>A log is read forwards only, so a step back is a guess at how many offsets fit into one fetch. A stride of one always does.</summary>
+    private async Task<RecordWindow> StepBackAsync(int fetchBytes)
+    {
+        while (true)
+        {
+            var from = Math.Max(log.Start, _edge - _stride);
+            var window = await FetchAsync(from, _edge, fetchBytes);
+            if (window.End < _edge)
+            {
+                _stride = Math.Max(1, (window.End - from) / 2);
+                continue;
+            }
+
+            if (window.Bytes < fetchBytes / 4 && window.Found.Count < query.Limit) _stride = Math.Min(_stride, long.MaxValue / 4) * 3;
+            return window;
+        }
+    }
+
+    private async Task<RecordWindow> FetchAsync(long from, long end, int fetchBytes)
+    {
+        var question = new FetchRequest
+        {
+            IsolationLevel = (sbyte)(query.OnlyStable ? 1 : 0),
+            MaxBytes = fetchBytes,
+            Topics = [new() { Topic = topic.Name, Partitions = [new() { Partition = partition, FetchOffset = from, PartitionMaxBytes = fetchBytes }] }],
+        };
+        var answer = await request.Services.Calls.AskAsync<FetchResponse>(request, Leaders.Require(request, topic, partition), question, version: 12);
+        var what = $"{topic.Name}/{partition} cannot be read at offset {from}";
+        if (answer.ErrorCode != ErrorCode.None) throw ApiException.Of(answer.ErrorCode, what);
+        var fetched = answer.Responses[0].Partitions[0];
+        if (fetched.ErrorCode != ErrorCode.None) throw ApiException.Of(fetched.ErrorCode, what);
+
+        var window = new RecordWindow(query, partition, from, end);
+        window.Scan(fetched, log.Start, request.Services.Handlers.DecompressedBytesMax);
+        ScannedBytes += window.Bytes;
+        return window.End > from ? window : throw ApiException.Of(ErrorCode.OffsetNotAvailable, what, "its leader is new, or the quota for fetches is used up. Try again.");
+    }
+}

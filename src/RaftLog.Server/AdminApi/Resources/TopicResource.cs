@@ -1,0 +1,83 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Security;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary><c>topics</c>.</summary>
+internal static class TopicResource
+{
+    private static readonly ConfigDefinition CleanupPolicy = TopicConfigs.Registry.Find(TopicConfigs.CleanupPolicy)!; // its own constant
+    private static readonly ApiParameter Sort = Paging.SortBy("partitions", "bytes", "records");
+    private static readonly ApiParameter Internal = ApiParameter.Flag("internal", "Also the topics that brokers keep for themselves.");
+
+    internal static ApiParameter[] Parameters => [Paging.Search, Internal, Sort, Paging.Size, Paging.Token];
+
+    internal static async Task<Page<TopicSummary>> ListAsync(ApiRequest request)
+    {
+        var paging = Paging.Of(request, request.Text(Sort)!); // it has a default
+        var (search, withInternal) = (request.Text(Paging.Search), request.Flag(Internal));
+        var topics = request.Image.TopicsByName.Values
+            .Where(topic => (withInternal || !topic.IsInternal) && Paging.Finds(search, topic.Name) && request.Caller.Sees(topic.Name))
+            .ToList();
+        var total = topics.Count;
+
+        // Where the metadata decide the order, brokers are asked about the topics of this page only.
+        if (paging.Key is Paging.ByName or "partitions") topics = paging.Cut(topics, topic => PlaceOf(paging, topic.Name, topic.Partitions.Length, null, null));
+        var (details, missing) = await DescribeAsync(request, topics);
+        return paging.PageOf(details.Select(static each => each.Summary), each => PlaceOf(paging, each.Name, each.Partitions, each.Bytes, each.Records), total, missing);
+    }
+
+    internal static async Task<TopicDetail> GetAsync(ApiRequest request) =>
+        (await DescribeAsync(request, [request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe)])).Details[0];
+
+    internal static async Task<TopicReceipt> CreateAsync(ApiRequest request, TopicCreation topic)
+    {
+        if (!request.Caller.May(AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName))
+            request.Caller.Require(ApiKey.CreateTopics, AclOperation.Create, AclResource.Topic, topic.Name);
+        var row = new CreateTopicsRequest.CreatableTopic { Name = topic.Name, NumPartitions = topic.Partitions ?? -1, ReplicationFactor = topic.ReplicationFactor ?? -1 };
+        row.Configs.AddRange(topic.Configs?.Select(static config => new CreateTopicsRequest.CreatableTopicConfig { Name = config.Key, Value = config.Value }) ?? []);
+        var question = new CreateTopicsRequest { Topics = [row], TimeoutMs = ClientCalls.ChangeTimeoutMs, ValidateOnly = topic.DryRun };
+
+        // The handler takes it to the controller.
+        var (calls, self) = (request.Services.Calls, request.Services.Handlers.Cluster.SelfId);
+        var answer = topic.DryRun
+            ? await calls.AskAsync<CreateTopicsResponse>(request, self, question, version: 7)
+            : await calls.ChangeAsync<CreateTopicsResponse>(
+                request.Caller, self, question, version: 7, ($"topic {topic.Name}", "created"), static response => response.Topics[0].ErrorCode);
+        var result = answer.Topics[0];
+        if (result.ErrorCode != ErrorCode.None) throw ApiException.Of(result.ErrorCode, "The topic cannot be created", result.ErrorMessage);
+        if (!topic.DryRun) request.Created($"topics/{topic.Name}");
+        return new TopicReceipt(
+            topic.Name, result.NumPartitions < 0 ? null : result.NumPartitions, result.ReplicationFactor < 0 ? null : result.ReplicationFactor, !topic.DryRun);
+    }
+
+    private static Paging.Place PlaceOf(Paging paging, string name, int partitions, long? bytes, long? records) =>
+        new(paging.Key switch { "partitions" => partitions, "bytes" => bytes ?? -1, "records" => records ?? -1, _ => 0 }, name);
+
+    private static async Task<(List<TopicDetail> Details, List<Gap> Missing)> DescribeAsync(ApiRequest request, List<TopicImage> topics)
+    {
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Topics: topics.ConvertAll(static topic => topic.Id)));
+        var survey = new PartitionSurvey(request.Image, reports);
+        return (topics.ConvertAll(Describe), missing);
+
+        TopicDetail Describe(TopicImage topic)
+        {
+            var partitions = Standing.Of(request, [topic]).ConvertAll(survey.Describe);
+            var summary = new TopicSummary(
+                topic.Name, topic.IsInternal, partitions.Count, topic.ReplicationFactor, CleanupPolicyOf(request, topic),
+                Figures.Sum(partitions.Select(static each => each.Bytes)), Figures.Sum(partitions.Select(static each => each.EndOffset?.Value - each.StartOffset?.Value)),
+                partitions.Count(static each => each.State == PartitionCondition.Leaderless), partitions.Count(static each => each.State == PartitionCondition.UnderReplicated));
+            return new TopicDetail(topic.Id.ToKafkaString(), summary, partitions, missing);
+        }
+    }
+
+    private static string? CleanupPolicyOf(ApiRequest request, TopicImage topic) => request.Caller.May(AclOperation.DescribeConfigs, AclResource.Topic, topic.Name)
+        ? request.Services.Handlers.Cluster.Configs.TopicConfig(request.Image, topic, CleanupPolicy).Value
+        : null;
+}

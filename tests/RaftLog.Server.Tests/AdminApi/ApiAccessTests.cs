@@ -1,0 +1,222 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Observability;
+using RaftLog.Server.Security;
+using RaftLog.Server.Tests.Cluster;
+using RaftLog.Server.Tests.Clusters;
+using RaftLog.Server.Tests.Configuration;
+using RaftLog.Server.Tests.Handlers.Admin;
+using RaftLog.Server.Tests.Security.Access;
+
+namespace RaftLog.Server.Tests.AdminApi;
+
+/// <summary>Who gets into the API, and what they may do there.</summary>
+public sealed class ApiAccessTests : IDisposable
+{
+    private const string Password = "the-same-for-all";
+
+    private readonly TlsFolder _folder = new();
+    private readonly TestAuthority _authority = new("ours");
+    private readonly RecordedLog _log = new();
+
+    public void Dispose()
+    {
+        _folder.Dispose();
+        _authority.Dispose();
+        _log.Dispose();
+    }
+
+    [Fact]
+    public async Task Pages_of_other_sites_get_nothing_from_an_open_endpoint()
+    {
+        await using var broker = await StartAsync(static _ => { });
+        using var api = new ApiClient(broker);
+        const string Topic = """{"name":"t"}""";
+
+        (await api.SendAsync("topics", alter: static r => r.Headers.Host = "rebound.example:9644")).AssertProblem(403, "not served under the name 'rebound.example'");
+        (await api.SendAsync("topics", alter: static r => r.Headers.Host = "localhost.rebound.example")).AssertProblem(403, "not served under the name");
+        (await api.SendAsync("topics", alter: static r => r.Headers.Add("Sec-Fetch-Site", "cross-site"))).AssertProblem(403, "other sites");
+        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Sec-Fetch-Site", "same-site"))).AssertProblem(403, "other sites");
+        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Origin", "http://127.0.0.1:1"))).AssertProblem(403, "other sites");
+        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Origin", "null"))).AssertProblem(403, "other sites");
+        (await api.SendAsync("topics", Topic, static r => r.Content!.Headers.ContentType = new("text/plain"))).AssertProblem(415, "application/json");
+
+        foreach (var host in (string[])["localhost:1", "[::1]:9644", "raftlog.localhost"])
+            Assert.Equal(0, (await api.SendAsync("topics", alter: r => r.Headers.Host = host)).As<Page<TopicSummary>>().Total);
+        Assert.Equal(HttpStatusCode.Created, (await api.SendAsync("topics", Topic, r => r.Headers.Add("Origin", $"http://127.0.0.1:{broker.AdminEndpoint.Port}"))).Status);
+    }
+
+    [Fact]
+    public async Task Where_a_listener_wants_a_login_every_route_does()
+    {
+        await using var broker = await StartAsync(WithLogins);
+        using var api = new ApiClient(broker);
+
+        foreach (var route in ApiRoutes.All)
+        {
+            var reply = await api.SendAsync(route.Path, route.Body is null ? null : "{}");
+            reply.AssertProblem(401, "Log in");
+            Assert.StartsWith("Basic", reply.Headers["WWW-Authenticate"], StringComparison.Ordinal);
+        }
+
+        Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("/metrics")).Status);
+        (await api.As("admin", "wrong").SendAsync("overview")).AssertProblem(401, "Log in");
+        Assert.Equal("User:admin", (await api.As("admin", Password).GetAsync<Overview>("overview")).User);
+    }
+
+    [Fact]
+    public async Task A_scrapers_token_reads_metrics_only()
+    {
+        const string Token = "0123456789abcdef";
+        await using var broker = await StartAsync(options => options.Admin.TokenFile = Write("token", Token));
+        using var api = new ApiClient(broker);
+        (await api.SendAsync("topics")).AssertProblem(401, "Log in");
+
+        api.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", Token);
+
+        (await api.SendAsync("topics")).AssertProblem(403, "metrics and health only");
+        Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("/metrics")).Status);
+    }
+
+    [Theory]
+    [InlineData(false, HttpStatusCode.Unauthorized)]
+    [InlineData(true, HttpStatusCode.OK)]
+    public async Task A_certificate_counts_only_where_a_listener_would_take_it(bool isTakenByListener, HttpStatusCode expected)
+    {
+        await using var broker = await StartAsync(options =>
+        {
+            options.Admin.Tls = _folder.WriteForClients("broker", _authority);
+            (options.Admin.Tls.ClientAuth, options.Admin.Tls.Ca) = (TlsClientAuth.Require, Write("ca", _authority.Pem));
+            if (isTakenByListener) options.Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.Tls, Tls = options.Admin.Tls }];
+            else WithLogins(options);
+        });
+        var (certificate, key) = _authority.Issue("prometheus");
+        using var own = X509Certificate2.CreateFromPem(certificate, key);
+        using var handler = new SocketsHttpHandler { UseProxy = false };
+        handler.SslOptions.RemoteCertificateValidationCallback = static (_, shown, _, _) => shown?.Subject == "CN=broker";
+        handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true);
+        using var api = new ApiClient(broker, handler);
+
+        Assert.Equal(expected, (await api.SendAsync("topics")).Status);
+    }
+
+    /// <summary>The gate is asked directly, so that no test listens beyond loopback.</summary>
+    [Theory]
+    [InlineData("address: 0.0.0.0, insecure: true", "10.0.0.1", "admin.insecure opens metrics and health only")]
+    [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "10.0.0.1", null)]
+    [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "raftlog", null)]
+    [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "rebound.example", "Without a login this API is not served")]
+    [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "10.0.0.1", "Passwords are not taken here", "Basic YTpi")]
+    public async Task Beyond_loopback_strangers_get_in_only_when_that_is_said(string admin, string host, string? refusal, string? login = null)
+    {
+        var configuration = Load.All($"admin: {{ {admin} }}", []);
+        Assert.Empty(configuration.Lines());
+        await using var broker = await TestBroker.StartAsync();
+        var gate = new ApiGate(configuration.Options, new AdminAccess(null, null, TimeProvider.System, NullLogger.Instance));
+        var context = new DefaultHttpContext { Request = { Method = "GET", Host = new HostString(host), Headers = { Authorization = login } } };
+
+        var problem = await Record.ExceptionAsync(() => gate.AdmitAsync(context, new ApiServices(broker.Handlers, null!, null!, null!))); // the gate asks no broker
+
+        Assert.Equal(refusal, problem?.Message[..(refusal?.Length ?? 0)]);
+    }
+
+    [Fact]
+    public void Strangers_and_a_login_contradict_each_other() =>
+        Assert.Contains("admin.anonymous: has no effect", Assert.Single(Load.All("admin: { tokenFile: f, anonymous: true }", []).Lines()), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_user_sees_and_does_what_the_rules_allow()
+    {
+        await using var broker = await StartAsync(static options =>
+        {
+            WithLogins(options);
+            options.Security.Authorizer = AuthorizerKind.Acl;
+            options.Groups["offsets.topic.num.partitions"] = "1";
+        });
+        using var kafka = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        await kafka.LogInAsync("admin", Password);
+        await kafka.AskAsync(ApiKey.AlterUserScramCredentials, new AlterUserScramCredentialsRequest { Upsertions = [AdminRequests.Upsertion("anna", 1, Password)] }, 0);
+        using var admin = new ApiClient(broker).As("admin", Password);
+        using var anna = new ApiClient(broker).As("anna", Password);
+        await admin.CreateAsync("hers");
+        await admin.CreateAsync("secret");
+        var commit = new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "hers", Partitions = [new()] }, new() { Name = "secret", Partitions = [new()] }] };
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            await kafka.AskAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { CoordinatorKeys = ["g"] }, 4);
+            return Answers.ErrorsIn(await kafka.AskAsync(ApiKey.OffsetCommit, commit, 8)).Length == 0;
+        });
+
+        (await anna.SendAsync("topics")).AssertProblem(403, "Describe on the cluster, which User:anna lacks");
+        await AllowAsync(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName);
+        await AllowAsync(AclOperation.Describe, AclResource.Topic, "hers");
+
+        var seen = Assert.Single((await anna.GetAsync<Page<TopicSummary>>("topics?internal=true")).Items);
+        Assert.Equal(("hers", null), (seen.Name, seen.CleanupPolicy));
+        Assert.Equal("hers", Assert.Single((await anna.GetAsync<RaftOverview>("raft")).Items).Topic);
+        Assert.True(Assert.Single((await anna.GetAsync<Page<GroupSummary>>("groups")).Items) is { Id: "g", Members: null, Topics: [], Lag: null });
+        Assert.DoesNotContain((await anna.GetAsync<Page<ClusterEvent>>("events?limit=1000")).Items, static each => each.Kind is HappeningKind.Audit or HappeningKind.Topic);
+        foreach (var topic in (string[])["secret", "absent"]) (await anna.SendAsync($"topics/{topic}")).AssertProblem(403, $"Describe on topic '{topic}'");
+        (await anna.SendAsync("topics/hers/configs")).AssertProblem(403, "DescribeConfigs on topic 'hers'");
+        (await anna.SendAsync("brokers/1/configs")).AssertProblem(403, "DescribeConfigs on the cluster");
+        (await anna.SendAsync("topics/hers/records")).AssertProblem(403, "Read on topic 'hers'");
+        (await anna.SendAsync("topics/hers/records", "{}")).AssertProblem(403, "Write on topic 'hers'");
+        (await anna.SendAsync("topics", """{"name":"new"}""")).AssertProblem(403, "Create on topic 'new'");
+        (await anna.SendAsync("groups/g")).AssertProblem(403, "Describe on group 'g'");
+        (await anna.SendAsync("groups/g/offsets", """{"topic":"hers","to":"end","dryRun":true}""")).AssertProblem(403, "Read on group 'g'");
+        Assert.True(_log.Says("Fetch topic hers (lacks Read): TopicAuthorizationFailed"));
+
+        await AllowAsync(AclOperation.Write, AclResource.Topic, "hers");
+        await AllowAsync(AclOperation.Describe, AclResource.Group, "g");
+        await anna.PostAsync<RecordReceipt>("topics/hers/records", """{"value":{"text":"private"}}""");
+
+        Assert.Equal(new GroupPosition("hers", 0, 0, 1, 1, null), Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Positions));
+        Assert.Equal(["hers"], Assert.Single((await anna.GetAsync<Page<GroupSummary>>("groups")).Items).Topics);
+        Assert.Contains(_log.Lines, static line => line.Contains("User:anna", StringComparison.Ordinal) && line.Contains("Produce topic hers (a record for partition 0): None", StringComparison.Ordinal));
+        Assert.False(_log.Says("private"));
+
+        async Task AllowAsync(AclOperation operation, AclResource resource, string name)
+        {
+            var rule = new CreateAclsRequest.AclCreation
+            {
+                Principal = "User:anna",
+                Host = "127.0.0.1",
+                Operation = (sbyte)operation,
+                ResourceType = (sbyte)resource,
+                ResourceName = name,
+                ResourcePatternType = (sbyte)AclPattern.Literal,
+                PermissionType = (sbyte)AclPermission.Allow,
+            };
+            Assert.Empty(Answers.ErrorsIn(await kafka.AskAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)));
+        }
+    }
+
+    private static void WithLogins(BrokerOptions options)
+    {
+        options.Security.Administrator = new() { Name = "admin", Password = Password };
+        options.Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.SaslPlaintext, Sasl = new() { Mechanisms = [ListenerSaslMechanism.Plain] } }];
+    }
+
+    private Task<BrokerServer> StartAsync(Action<BrokerOptions> alter)
+    {
+        var options = new BrokerOptions { Node = { DataDir = NodeOptions.InMemoryDataDir }, Listeners = [new ListenerOptions { Port = 0 }], Admin = { Port = 0 } };
+        alter(options);
+        return BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = _log }, TestContext.Current.CancellationToken);
+    }
+
+    private string Write(string name, string text)
+    {
+        var path = Path.Combine(_folder.Path, name);
+        File.WriteAllText(path, text);
+        return path;
+    }
+}

@@ -1,0 +1,141 @@
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Records;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Server.Tests.AdminApi;
+
+/// <summary>Consumer groups, their lag, and moves of their offsets.</summary>
+[Collection(SharedCluster.Name)]
+public sealed class GroupRoutesTests(SharedCluster cluster)
+{
+    private static readonly long Epoch = DateTimeOffset.UtcNow.AddMinutes(-30).ToUnixTimeMilliseconds();
+
+    [Fact]
+    public async Task Groups_of_all_coordinators_are_one_list()
+    {
+        await FillAsync("listed");
+        for (var i = 0; i < 7; i++) await cluster.CommitAsync($"lister-{i}", "listed", i, 10);
+
+        List<GroupSummary> groups = [];
+        string? token = null;
+        foreach (var api in cluster.All)
+        {
+            var page = await api.UntilAsync<Page<GroupSummary>>($"groups?topic=listed&sort=lag&limit=3&pageToken={token}", static p => p.Items.All(static g => g.Lag is not null));
+            Assert.Equal(7, page.Total);
+            groups.AddRange(page.Items);
+            token = page.NextPageToken;
+        }
+
+        Assert.Null(token);
+        Assert.Equal(Enumerable.Range(0, 7).Reverse().Select(static i => ($"lister-{i}", (long?)10 - i)), groups.Select(static group => (group.Id, group.Lag)));
+        Assert.Equal("lister-3", Assert.Single((await cluster.Api.GetAsync<Page<GroupSummary>>("groups?search=LISTER-3&state=empty")).Items).Id);
+        Assert.Equal(0, (await cluster.Api.GetAsync<Page<GroupSummary>>("groups?search=lister&state=Stable")).Total);
+    }
+
+    [Theory]
+    [InlineData("a/b")]
+    [InlineData("a%2Fb")]
+    [InlineData("<b>grüße?#& +")]
+    public async Task A_group_may_have_any_name(string name)
+    {
+        await cluster.CreateAsync("named");
+        await cluster.CommitAsync(name, "named", 0);
+
+        Assert.Equal(name, (await cluster.Api.GetAsync<GroupDetail>($"groups/{Uri.EscapeDataString(name)}")).Id);
+    }
+
+    [Fact]
+    public async Task A_group_with_a_member_shows_who_reads_what_and_is_not_moved()
+    {
+        await FillAsync("joined");
+        await cluster.CommitAsync("joiner", "joined", 4);
+        var join = new ConsumerGroupHeartbeatRequest { GroupId = "joiner", MemberId = "m", RebalanceTimeoutMs = 60_000, SubscribedTopicNames = ["joined"], TopicPartitions = [] };
+        Assert.Equal(ErrorCode.None, await cluster.Kafka.ErrorAsync<ConsumerGroupHeartbeatResponse>(join, 1));
+
+        foreach (var api in cluster.All)
+        {
+            var group = await api.GetAsync<GroupDetail>("groups/joiner");
+            Assert.Equal(("consumer", 6, "raw"), (group.Type, group.Lag, Assert.Single(group.Members).ClientId));
+            Assert.Equal([new GroupPosition("joined", 0, 4, 10, 6, "m"), new GroupPosition("joined", 1, null, 10, null, "m")], group.Positions);
+        }
+
+        var preview = await cluster.Api.PostAsync<MoveEffect>("groups/joiner/offsets", """{"topic":"joined","to":"end","dryRun":true}""");
+        Assert.Contains("has a member", preview.Obstacle, StringComparison.Ordinal);
+        (await cluster.Api.SettledAsync("groups/joiner/offsets", """{"topic":"joined","to":"end"}""")).AssertProblem(409, "Stop its consumers first.");
+    }
+
+    [Fact]
+    public async Task The_assignment_of_a_classic_member_is_read()
+    {
+        await FillAsync("classic");
+        await cluster.CommitAsync("classic", "classic", 1);
+        var join = new JoinGroupRequest { GroupId = "classic", SessionTimeoutMs = 120_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range" }] };
+        var joined = await cluster.Kafka.AskAsync<JoinGroupResponse>(join, 3);
+
+        // Version 0; one topic, its name; one partition, 1; no user data.
+        byte[] assignment = [0, 0, 0, 0, 0, 1, 0, 7, .. "classic"u8, 0, 0, 0, 1, 0, 0, 0, 1, 255, 255, 255, 255];
+        var sync = new SyncGroupRequest { GroupId = "classic", GenerationId = joined.GenerationId, MemberId = joined.MemberId, Assignments = [new() { MemberId = joined.MemberId, Assignment = assignment }] };
+        Assert.Equal(ErrorCode.None, await cluster.Kafka.ErrorAsync<SyncGroupResponse>(sync, 3));
+
+        var group = await cluster.Api.GetAsync<GroupDetail>("groups/classic");
+
+        Assert.Equal(("classic", "Stable", "range"), (group.Type, group.State, group.Assignor));
+        Assert.Equal([null, joined.MemberId], group.Positions.Select(static position => position.Member));
+    }
+
+    [Theory]
+    [InlineData("start", null, 0)]
+    [InlineData("end", null, 10)]
+    [InlineData("time", 7L, 7)]
+    [InlineData("time", 99L, 10)]
+    [InlineData("offset", 2L, 2)]
+    [InlineData("shift", -1L, 3)]
+    [InlineData("shift", long.MaxValue, 10)]
+    public async Task A_dry_run_says_what_the_move_then_does(string to, long? value, long after)
+    {
+        var name = $"moved-{to}{value}";
+        await FillAsync(name);
+        await cluster.CommitAsync(name, name, 4, 5);
+        var move = $$"""{"topic":"{{name}}","partitions":[0],"to":"{{to}}","value":{{(value is null ? "null" : $"\"{value + (to == "time" ? Epoch : 0)}\"")}}""";
+        var expected = new MovedOffset(0, 4, after, 0, 10, 6, 10 - after, Math.Max(0, after - 4), Math.Max(0, 4 - after));
+
+        var preview = await cluster.All[1].PostAsync<MoveEffect>($"groups/{name}/offsets", move + ""","dryRun":true}""");
+        Assert.Equal((false, null, expected), (preview.IsApplied, preview.Obstacle, Assert.Single(preview.Partitions)));
+        Assert.Equal([4, 5], await OffsetsAsync());
+
+        var done = await cluster.All[1].PostAsync<MoveEffect>($"groups/{name}/offsets", move + "}");
+        Assert.Equal((true, expected), (done.IsApplied, Assert.Single(done.Partitions)));
+        Assert.Equal([after, 5], await OffsetsAsync());
+        Assert.True(cluster.Kafka.Nodes.Log.Says($"OffsetCommit group {name} (offsets of {name}: 0 from 4 to {after}): None"));
+
+        async Task<IEnumerable<long?>> OffsetsAsync() => (await cluster.Api.GetAsync<GroupDetail>($"groups/{name}")).Positions.Select(static each => each.CommittedOffset?.Value);
+    }
+
+    [Theory]
+    [InlineData(""" "to":"sideways" """, 400, "wrong at $.to")]
+    [InlineData(""" "to":"offset" """, 400, "takes a value")]
+    [InlineData(""" "to":"end","value":1 """, 400, "takes none")]
+    [InlineData(""" "to":"time","value":-2 """, 400, "cannot be negative")]
+    [InlineData(""" "to":"end","partitions":[] """, 400, "Leave it out to move all.")]
+    [InlineData(""" "to":"end","partitions":[2] """, 404, "has no partition 2")]
+    [InlineData(""" "to":"shift","value":1 """, 400, "has no offset in unmoved/1 to shift")]
+    public async Task A_move_that_is_wrong_moves_nothing(string fields, int status, string said)
+    {
+        await FillAsync("unmoved");
+        await cluster.CommitAsync("unmoved", "unmoved", 4);
+
+        (await cluster.Api.SettledAsync("groups/unmoved/offsets", $$"""{"topic":"unmoved",{{fields}}}""")).AssertProblem(status, said);
+
+        Assert.Equal(4, Assert.Single((await cluster.Api.GetAsync<GroupDetail>("groups/unmoved")).Positions).CommittedOffset?.Value);
+    }
+
+    /// <summary>Two partitions of ten records, a millisecond apart.</summary>
+    private async Task FillAsync(string topic)
+    {
+        await cluster.CreateAsync(topic, partitions: 2);
+        var builder = new RecordBatchBuilder();
+        for (var i = 0; i < 10; i++) builder.Append(Epoch + i, null, new byte[1]);
+        for (var partition = 0; partition < 2; partition++) await cluster.ProduceAsync(topic, partition, builder.ToArray());
+    }
+}

@@ -1,0 +1,90 @@
+using Microsoft.Extensions.Time.Testing;
+using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
+using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Observability;
+using RaftLog.Server.Tests.Clusters;
+
+namespace RaftLog.Server.Tests.AdminApi;
+
+/// <summary>Brokers that are gone, hang, or do not know the API.</summary>
+public sealed class LostBrokerTests
+{
+    [Fact]
+    public async Task Answers_go_without_a_lost_broker_and_say_so()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        using var api = new ApiClient(cluster[1]);
+        await api.CreateAsync("safe", partitions: 3, replicas: 3);
+        await using var kafka = new Transactions.TransactionCluster(cluster);
+        await kafka.CreateAsync("lost", 3);
+        await api.GetAsync<RecordPage>("topics/lost/records");
+        await api.UntilAsync<TopicDetail>("topics/safe", static topic => topic.Partitions.Any(static partition => partition.Leader == 3));
+
+        await cluster.KillAsync(3);
+
+        var overview = await api.UntilAsync<Overview>(
+            "overview", static o => o.Problems.Select(static p => p.Code).SequenceEqual(["leaderless", "brokerDown", "underReplicated"]) && o.Counts is { Leaderless: 1, BrokersUp: 2 }, isWhole: false);
+        Assert.Equal(ClusterHealth.Critical, overview.Health);
+        Assert.Equal("1 partition has no leader, and cannot be written or read: lost/0.", overview.Problems[0].Message);
+        Assert.Contains(new Gap(3, "Broker 3 is down."), overview.Missing);
+
+        var topics = await api.UntilAsync<Page<TopicSummary>>("topics", static page => page.Items[1] is { UnderReplicated: 3, Records: 0 }, isWhole: false);
+        Assert.Equal(("lost", null, 1), (topics.Items[0].Name, topics.Items[0].Bytes, topics.Items[0].Leaderless));
+        var replica = (await api.SettledAsync("topics/safe")).As<TopicDetail>().Partitions[0].Replicas.Single(static each => each.Broker == 3);
+        Assert.Equal((ReplicaCondition.Offline, null), (replica.State, replica.EndOffset));
+        (await api.SendAsync("topics/lost/records")).AssertProblem(503, "There is no leader for lost/0");
+        (await api.SendAsync("topics/lost/records", "{}")).AssertProblem(503, "There is no leader for lost/0");
+        await api.UntilAsync<Page<ClusterEvent>>(
+            "events?limit=1000",
+            static page => page.Items.Any(static e => e is { Kind: HappeningKind.Election, Topic: "safe" }) && page.Items.Any(static e => e.Message.StartsWith("Broker 3 is fenced", StringComparison.Ordinal)),
+            isWhole: false);
+    }
+
+    [Fact]
+    public async Task A_broker_that_hangs_is_given_up()
+    {
+        var time = new FakeTimeProvider();
+        var calls = new PeerCallDispatcher();
+        calls.Register(PeerCallKind.Report, static (_, _, _) => new(new TaskCompletionSource<ReadOnlyMemory<byte>>().Task));
+
+        var asking = AskAsync(calls, time);
+        time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal("Broker 2 does not answer: nothing came within 2 s.", (await Assert.ThrowsAsync<ApiException>(() => asking)).Message);
+    }
+
+    [Fact]
+    public async Task A_broker_of_the_release_before_is_named_as_such()
+    {
+        var problem = await Assert.ThrowsAsync<ApiException>(() => AskAsync(new PeerCallDispatcher(), new FakeTimeProvider()));
+
+        Assert.Equal((503, "Broker 2 does not answer: it is starting, or runs a release without this API."), (problem.Status, problem.Message));
+    }
+
+    [Fact]
+    public void A_storm_of_elections_pushes_out_only_elections()
+    {
+        var history = new RecentHistory(new FakeTimeProvider());
+        history.Add(new Happening(HappeningKind.Storage, Microsoft.Extensions.Logging.LogLevel.Error) { Text = "why" });
+
+        for (var term = 2; term < 1000; term++) history.Elected(new RaftGroupId(Guid.Empty, 0), new Term(term));
+
+        var kept = history.List();
+        Assert.Equal((RecentHistory.PerKindMax + 1, 999), (kept.Count, kept.Max(static each => each.Election?.Term.Value)));
+        Assert.Contains(kept, static each => each.Text == "why");
+    }
+
+    private static Task<ReadOnlyMemory<byte>> AskAsync(PeerCallDispatcher other, TimeProvider time) =>
+        new PeerQuestion(PeerCallKind.Report, static _ => throw new InvalidOperationException("Another broker is asked."), new NodeId(1), new OnePeer(other), time)
+            .AskAsync(new NodeId(2), default, TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
+
+    private sealed class OnePeer(PeerCallDispatcher calls) : IPeerCalls
+    {
+        public async Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
+            await calls.HandleAsync(new PeerIdentity(new NodeId(1), Guid.Empty, Guid.Empty, null), kind, request, cancellationToken);
+    }
+}

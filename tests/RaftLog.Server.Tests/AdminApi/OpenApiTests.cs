@@ -1,0 +1,33 @@
+using System.Text.RegularExpressions;
+using RaftLog.Server.AdminApi;
+using RaftLog.Server.Tests.Configuration;
+
+namespace RaftLog.Server.Tests.AdminApi;
+
+/// <summary>The OpenAPI document is made from the table of routes; RAFTLOG_REWRITE=1 rewrites it where it differs.</summary>
+[Collection(SharedCluster.Name)]
+public sealed partial class OpenApiTests(SharedCluster cluster)
+{
+    private static readonly string Root = ConfigurationReferenceTests.RepositoryRoot();
+
+    [Fact]
+    public async Task The_document_that_is_served_is_that_of_the_routes()
+    {
+        var expected = new OpenApiDocument().Write();
+
+        ConfigurationReferenceTests.Rewrite(Path.Combine(Root, "src", "RaftLog.Server", "AdminApi", "openapi.json"), expected);
+
+        Assert.True(expected == (await cluster.Api.SendAsync(ApiEndpoint.DocumentPath)).Text, "Run this test with RAFTLOG_REWRITE=1, and build again.");
+    }
+
+    [Fact]
+    public void The_manual_lists_the_same_routes()
+    {
+        var listed = RouteRow().Matches(File.ReadAllText(Path.Combine(Root, "docs", "admin-api.md"))).Select(static row => row.Groups[1].Value);
+
+        Assert.Equal(ApiRoutes.All.Select(static route => $"{route.Method} {route.Path}"), listed);
+    }
+
+    [GeneratedRegex(@"^\| `((?:GET|POST) \S+)`", RegexOptions.Multiline)]
+    private static partial Regex RouteRow();
+}

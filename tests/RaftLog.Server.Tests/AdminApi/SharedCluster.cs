@@ -1,0 +1,66 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Tests.Clusters;
+using RaftLog.Server.Tests.Transactions;
+
+namespace RaftLog.Server.Tests.AdminApi;
+
+/// <summary>Three brokers that nothing happens to. Tests share them, each with topics and groups of its own.</summary>
+public sealed class SharedCluster : IAsyncLifetime
+{
+    internal const string Name = "a cluster for the admin API";
+
+    private readonly List<ApiClient> _clients = [];
+
+    internal TransactionCluster Kafka { get; } = new(new TestCluster(3)
+    {
+        IsSteady = true,
+        Sessions = new() { Timeout = TimeSpan.FromMinutes(1), BeatInterval = TimeSpan.FromMilliseconds(100) },
+    });
+
+    /// <summary>Each broker's API.</summary>
+    internal IReadOnlyList<ApiClient> All => _clients;
+
+    internal ApiClient Api => _clients[0];
+
+    public async ValueTask InitializeAsync()
+    {
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(id => Kafka.Nodes.StartAsync(id, static options =>
+        {
+            options.Groups[BrokerConfigs.OffsetsTopicNumPartitions] = "3";
+            options.Groups["group.initial.rebalance.delay.ms"] = "0";
+            options.Transactions[BrokerConfigs.TransactionStateLogNumPartitions] = "1";
+            options.Transactions[BrokerConfigs.TransactionMaxTimeoutMs] = $"{TransactionRequests.LongMs}";
+        })));
+        _clients.AddRange(Kafka.Nodes.Brokers.Select(static broker => new ApiClient(broker)));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _clients.ForEach(static client => client.Dispose());
+        await Kafka.DisposeAsync();
+    }
+
+    /// <summary>Creates a topic that every broker knows.</summary>
+    internal async Task CreateAsync(string topic, int partitions = 1, int replicas = 1)
+    {
+        await Api.CreateAsync(topic, partitions, replicas);
+        await TestCluster.EventuallyAsync(() => Kafka.Nodes.Brokers.All(broker => broker.Member.Metadata.Image.TopicsByName.ContainsKey(topic)));
+    }
+
+    internal async Task ProduceAsync(string topic, int partition, byte[] batch) =>
+        Assert.Equal(ErrorCode.None, await Kafka.ErrorAsync<ProduceResponse>(Batches.Produce(topic, partition, batch), 9));
+
+    /// <summary>Has a group exist with these offsets, from partition 0 on.</summary>
+    internal async Task CommitAsync(string group, string topic, params long[] offsets)
+    {
+        await Kafka.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = [group] }, 4);
+        var rows = offsets.Select(static (offset, partition) => new OffsetCommitRequest.Partition { PartitionIndex = partition, CommittedOffset = offset });
+        var commit = new OffsetCommitRequest { GroupId = group, Topics = [new() { Name = topic, Partitions = [.. rows] }] };
+        Assert.Equal(ErrorCode.None, await Kafka.ErrorAsync<OffsetCommitResponse>(commit, 8));
+    }
+}
+
+[CollectionDefinition(SharedCluster.Name)]
+public sealed class SharedClusterTests : ICollectionFixture<SharedCluster>;
