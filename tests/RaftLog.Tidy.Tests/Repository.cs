@@ -5,7 +5,7 @@ namespace RaftLog.Tidy.Tests;
 /// <summary>The working tree these tests were built from.</summary>
 internal static class Repository
 {
-    private static readonly string[] NotOurs = ["bin", "obj", "node_modules", ".git", "artifacts", "data", "TestResults", "BenchmarkDotNet.Artifacts"];
+    private static readonly string[] NotOurs = ["bin", "obj", "node_modules", "dist", ".git", "artifacts", "data", "TestResults", "BenchmarkDotNet.Artifacts"];
 
     internal static string Root { get; } = FindRoot();
 

@@ -1,0 +1,49 @@
+const patienceMs = 20_000;
+
+/** Why a request failed, in the broker's words if it has answered. */
+export class Problem extends Error {
+    /** @param status That of HTTP; 0 without an answer. */
+    constructor(
+        readonly status: number,
+        detail: string,
+    ) {
+        super(detail);
+    }
+
+    get isPassing(): boolean {
+        return this.status === 0 || this.status === 429 || this.status >= 500;
+    }
+}
+
+export function get<T>(path: string, signal: AbortSignal): Promise<T> {
+    return send(path, { signal: AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]) }, 'The broker does not answer.');
+}
+
+export function post<T>(path: string, body: unknown): Promise<T> {
+    const request = {
+        method: 'POST',
+        headers: { 'Content-Type': 'application/json' },
+        body: JSON.stringify(body),
+        signal: AbortSignal.timeout(2 * patienceMs),
+    };
+    return send(path, request, 'The broker did not answer. It may have done this all the same, so look before you try again.');
+}
+
+/** Rejects with a {@link Problem}, and with nothing else. */
+async function send<T>(path: string, request: RequestInit, silence: string): Promise<T> {
+    // Not against the document's address: that may have a user and a password in it, which fetch refuses.
+    const response = await fetch(new URL(`api/v1/${path}`, location.origin + location.pathname), request).catch(() => {
+        throw new Problem(0, silence);
+    });
+    const body = await response.json().catch(() => undefined);
+    if (!response.ok) throw new Problem(response.status, body?.detail ?? body?.title ?? wordsFor(response.status));
+    if (body === undefined) throw new Problem(0, silence);
+    return body;
+}
+
+/** For what does not come from the API itself, but from the guard of the admin endpoint or from a proxy. */
+function wordsFor(status: number): string {
+    if (status === 401) return 'Load this page again to log in.';
+    if (status === 403) return 'Looking takes the permission Describe on the cluster, and changing something takes Alter.';
+    return `The answer was HTTP status ${status}.`;
+}

@@ -1,0 +1,211 @@
+/** The answers of `api/v1`, as far as the console reads them. What the broker does not know is null. */
+
+/** An offset, an index or a record's timestamp: 64 bits, which JavaScript's numbers cannot hold. */
+export type Long = string;
+
+/** An answer that is gathered from several brokers, and says what it lacks. */
+export interface Gathered {
+    missing: { broker: number | null; reason: string }[];
+}
+
+export interface Items<T> extends Gathered {
+    items: T[];
+}
+
+export interface Paged<T> extends Items<T> {
+    total?: number;
+    nextPageToken: string | null;
+}
+
+export interface Overview extends Gathered {
+    clusterId: string | null;
+    version: string;
+    broker: number;
+    controller: number | null;
+    user: string;
+    health: 'healthy' | 'degraded' | 'critical';
+    problems: { severity: 'warning' | 'error'; message: string; advice: string | null }[];
+    counts: { brokers: number; brokersUp: number; topics: number; partitions: number; leaderless: number; underReplicated: number };
+    traffic: Traffic[];
+}
+
+/** Counters since the start of one broker. */
+export interface Traffic {
+    broker: number;
+    startedAt: number;
+    time: number;
+    bytesIn: number;
+    bytesOut: number;
+    recordsIn: number;
+    produce: Timing;
+    fsync: Timing;
+}
+
+export interface Timing {
+    count: number;
+    seconds: number;
+}
+
+export interface Broker {
+    id: number;
+    state: 'up' | 'silent' | 'down';
+    isController: boolean;
+    rack: string | null;
+    listeners: { name: string; host: string; port: number; security: string }[];
+    leaders: number;
+    replicas: number;
+    version: string | null;
+    startedAt: number | null;
+    logBytes: number | null;
+    checks: { name: string; isPassed: boolean; detail: string }[];
+    followers: { broker: number; lagEntries: number }[];
+}
+
+export interface Disk {
+    broker: number;
+    path: string;
+    totalBytes: number | null;
+    freeBytes: number | null;
+    reserveBytes: number;
+    logBytes: number;
+    isFull: boolean;
+    largest: { topic: string; partition: number; bytes: number }[];
+}
+
+export interface TopicSummary {
+    name: string;
+    isInternal: boolean;
+    partitions: number;
+    replicationFactor: number;
+    cleanupPolicy: string | null;
+    bytes: number | null;
+    records: number | null;
+    leaderless: number;
+    underReplicated: number;
+}
+
+export interface Topic extends Gathered {
+    summary: TopicSummary;
+    partitions: Partition[];
+}
+
+export interface Partition {
+    topic: string;
+    partition: number;
+    state: 'healthy' | 'underReplicated' | 'leaderless';
+    leader: number | null;
+    term: number | null;
+    startOffset: Long | null;
+    endOffset: Long | null;
+    bytes: number | null;
+    lag: number | null;
+    isMoving: boolean;
+    replicas: Replica[];
+}
+
+export interface Replica {
+    broker: number;
+    role: 'leader' | 'follower' | 'learner' | 'witness';
+    state: 'inSync' | 'behind' | 'offline' | 'refilling' | 'diskFull' | 'failed' | 'damaged';
+    lag: number | null;
+}
+
+export interface Config {
+    name: string;
+    value: string | null;
+    source: 'topic' | 'broker' | 'cluster' | 'file' | 'default';
+    isSensitive: boolean;
+    documentation: string | null;
+}
+
+export interface Bytes {
+    base64: string;
+    size: number;
+    isTruncated: boolean;
+}
+
+export interface LogRecord {
+    partition: number;
+    offset: Long;
+    timestamp: Long;
+    key: Bytes | null;
+    value: Bytes | null;
+    headers: { key: Bytes; value: Bytes | null }[];
+    headerCount: number;
+}
+
+export interface Records extends Paged<LogRecord> {
+    scannedRecords: number;
+    scannedBytes: number;
+}
+
+export interface Produced {
+    partition: number;
+    offset: Long;
+}
+
+export interface GroupSummary {
+    id: string;
+    type: string;
+    state: string;
+    coordinator: number | null;
+    members: number | null;
+    topics: string[];
+    lag: number | null;
+}
+
+export interface Group extends Gathered, Omit<GroupSummary, 'members' | 'topics'> {
+    assignor: string | null;
+    members: Member[];
+    positions: Position[];
+}
+
+export interface Member {
+    id: string;
+    clientId: string;
+    host: string;
+    assignment: { topic: string; partitions: number[] }[];
+}
+
+export interface Position {
+    topic: string;
+    partition: number;
+    committedOffset: Long | null;
+    endOffset: Long | null;
+    lag: number | null;
+    member: string | null;
+}
+
+export interface OffsetMove {
+    obstacle: string | null;
+    partitions: {
+        partition: number;
+        before: Long | null;
+        after: Long;
+        lagBefore: number | null;
+        lagAfter: number;
+        skipped: number;
+        repeated: number;
+    }[];
+}
+
+export interface Raft extends Paged<Partition> {
+    metadata: {
+        leader: number | null;
+        term: number;
+        commitIndex: Long | null;
+        members: { broker: number; role: string; term: number | null; lastIndex: Long | null; lag: number | null }[];
+    };
+    elections: { broker: number; won: number; lost: number; leaderChanges: number }[];
+}
+
+export interface ClusterEvent {
+    id: string;
+    time: number;
+    broker: number;
+    level: 'info' | 'warning' | 'error';
+    kind: string;
+    message: string;
+    topic: string | null;
+    group: string | null;
+}

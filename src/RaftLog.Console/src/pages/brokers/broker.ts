@@ -1,0 +1,78 @@
+import { html, nothing } from 'lit';
+import { customElement, property } from 'lit/decorators.js';
+import type { Cluster } from '../../api/cluster';
+import { Poll } from '../../api/poll';
+import type { Broker, Items } from '../../api/shapes';
+import { answer } from '../../parts/answer';
+import { card, empty, figures, status, tag } from '../../parts/blocks';
+import { heading, Page, tabs } from '../../parts/page';
+import { table, type Table } from '../../parts/table';
+import { visible } from '../../text/decode';
+import { bytes, count, unknown, words } from '../../text/format';
+import '../configs';
+import { trafficCharts } from '../traffic';
+import { addressOf, brokerStatus, uptimeOf } from './list';
+
+const checks: Table<Broker['checks'][number]> = {
+    label: 'Checks',
+    key: (check) => check.name,
+    columns: [
+        { title: 'Check', cell: (check) => words(check.name) },
+        { title: 'Result', cell: (check) => (check.isPassed ? status('good', 'Passed') : status('bad', 'Failed')) },
+        { title: 'Detail', cell: (check) => visible(check.detail), look: 'prose' },
+    ],
+    empty: html`<p class="empty">The broker does not answer.</p>`,
+};
+
+const listeners: Table<Broker['listeners'][number]> = {
+    label: 'Listeners',
+    key: (listener) => listener.name,
+    columns: [
+        { title: 'Name', cell: (listener) => visible(listener.name) },
+        {
+            title: 'Address',
+            cell: (listener) => html`<code>${addressOf(listener)}</code>`,
+        },
+        { title: 'Security', cell: (listener) => listener.security },
+    ],
+};
+
+@customElement('rl-broker')
+export class BrokerPage extends Page {
+    @property() name = '';
+    @property() tab = '';
+    @property({ attribute: false }) cluster!: Cluster;
+
+    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers');
+
+    protected override render() {
+        const broker = this.#brokers.value?.items.find(({ id }) => String(id) === this.name);
+        const beside = broker && [brokerStatus(broker), broker.isController ? tag('Controller', 'accent') : nothing];
+        return [
+            heading(`Broker ${this.name}`, { up: 'Brokers', beside }),
+            answer(this.#brokers, () => (broker ? this.content(broker) : empty('Not found', 'The cluster has no such broker.'))),
+        ];
+    }
+
+    private content(broker: Broker) {
+        return [
+            figures(
+                ['Leads', count(broker.leaders), 'partitions'],
+                ['Replicas', count(broker.replicas)],
+                ['Logs', bytes(broker.logBytes)],
+                ['Up for', uptimeOf(broker)],
+                ['Version', broker.version ?? unknown],
+                ['Rack', visible(broker.rack ?? unknown)],
+            ),
+            tabs(['brokers', this.name], this.tab, ['State', 'Configs']),
+            this.tab === 'configs'
+                ? html`<rl-configs owner="brokers/${broker.id}"></rl-configs>`
+                : html`
+                      ${broker.state === 'up' ? trafficCharts(this.cluster.traffic.of(broker.id)) : nothing}
+                      <div class="columns">
+                          ${card('Readiness', table(checks, broker.checks))} ${card('Listeners', table(listeners, broker.listeners))}
+                      </div>
+                  `,
+        ];
+    }
+}

@@ -1,0 +1,76 @@
+import { html, nothing } from 'lit';
+import { customElement, property } from 'lit/decorators.js';
+import type { Cluster } from '../../api/cluster';
+import type { TrafficHistory } from '../../api/history';
+import { Poll } from '../../api/poll';
+import type { Broker, Items } from '../../api/shapes';
+import { answer, caveats } from '../../parts/answer';
+import { link, meter, status, tag } from '../../parts/blocks';
+import { heading, Page } from '../../parts/page';
+import { numbers, pagedTable, type Table } from '../../parts/table';
+import { visible } from '../../text/decode';
+import { bytes, count, duration, largest, unknown } from '../../text/format';
+
+@customElement('rl-brokers')
+export class BrokersPage extends Page {
+    @property({ attribute: false }) cluster!: Cluster;
+
+    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers');
+
+    protected override render() {
+        return html`
+            ${heading('Brokers')} ${caveats(this.#brokers)}
+            <div class="card">${answer(this.#brokers, ({ items }) => pagedTable(brokerTable(items, this.cluster.traffic), items))}</div>
+        `;
+    }
+}
+
+export function brokerTable(brokers: readonly Broker[], traffic: TrafficHistory): Table<Broker> {
+    const most = largest(brokers, (broker) => broker.leaders);
+    const rate = (title: string, name: 'bytesIn' | 'bytesOut') => {
+        const of = (broker: Broker) => (broker.state === 'up' ? (traffic.of(broker.id).valuesOf(name).at(-1) ?? null) : null);
+        return numbers(title, of, {
+            sort: name,
+            look: 'minor',
+            cell: (broker) => (of(broker) === null ? unknown : `${bytes(of(broker))}/s`),
+        });
+    };
+    const nameOf = ({ id, isController }: Broker) => html`
+        <span class="beside">${link(`Broker ${id}`, ['brokers', String(id)])}${isController ? tag('Controller', 'accent') : nothing}</span>
+    `;
+    return {
+        label: 'Brokers',
+        key: (broker) => broker.id,
+        sort: 'id',
+        columns: [
+            { title: 'Broker', cell: nameOf, sort: 'id', order: (broker) => broker.id },
+            { title: 'State', cell: brokerStatus },
+            {
+                title: 'Address',
+                cell: ({ listeners: [first] }) => (first ? html`<code>${addressOf(first)}</code>` : unknown),
+                look: 'minor',
+            },
+            { title: 'Rack', cell: ({ rack }) => visible(rack ?? unknown), look: 'minor' },
+            { title: 'Version', cell: ({ version }) => version ?? unknown, look: 'minor' },
+            { title: 'Up for', cell: uptimeOf, look: 'number minor' },
+            rate('In', 'bytesIn'),
+            rate('Out', 'bytesOut'),
+            numbers('Logs', (broker) => broker.logBytes, { sort: 'bytes', look: 'minor', cell: (broker) => bytes(broker.logBytes) }),
+            numbers('Replicas', (broker) => broker.replicas, { sort: 'replicas', look: 'minor' }),
+            numbers('Leads', (broker) => broker.leaders, { sort: 'leaders', cell: ({ leaders }) => meter(count(leaders), leaders, most) }),
+        ],
+    };
+}
+
+export function brokerStatus({ state, checks }: Broker) {
+    if (state !== 'up') return state === 'down' ? status('bad', 'Down') : status('warn', 'No answer');
+    return checks.every((check) => check.isPassed) ? status('good', 'Up') : status('warn', 'Not ready');
+}
+
+export function uptimeOf({ startedAt }: Broker): string {
+    return startedAt === null ? unknown : duration(1000 * Math.max(1, Math.round((Date.now() - startedAt) / 1000)));
+}
+
+export function addressOf({ host, port }: Broker['listeners'][number]): string {
+    return `${visible(host.includes(':') ? `[${host}]` : host)}:${port}`;
+}

@@ -1,0 +1,71 @@
+import { html } from 'lit';
+import { customElement } from 'lit/decorators.js';
+import { Poll } from '../api/poll';
+import type { Disk, Items } from '../api/shapes';
+import { answer, caveats } from '../parts/answer';
+import { card, link, meter, status } from '../parts/blocks';
+import { heading, Page } from '../parts/page';
+import { table } from '../parts/table';
+import { visible } from '../text/decode';
+import { bytes, largest } from '../text/format';
+
+@customElement('rl-disks')
+export class DisksPage extends Page {
+    readonly #disks = new Poll<Items<Disk>>(this, () => 'disks', { pauseMs: 5000 });
+
+    protected override render() {
+        return [
+            heading('Disks'),
+            caveats(this.#disks),
+            answer(this.#disks, ({ items }) => html`<div class="columns narrow">${items.map(diskCard)}</div>`),
+        ];
+    }
+}
+
+function diskCard(disk: Disk) {
+    const most = largest(disk.largest, (one) => one.bytes);
+    const partitions = table(
+        {
+            label: `Largest partitions of broker ${disk.broker}`,
+            key: (one) => `${one.topic}/${one.partition}`,
+            columns: [
+                {
+                    title: 'Largest partitions',
+                    cell: (one) => link(`${one.topic}/${one.partition}`, ['topics', one.topic, 'partitions']),
+                    look: 'fill',
+                },
+                { title: 'Size', cell: (one) => meter(bytes(one.bytes), one.bytes, most), look: 'number' },
+            ],
+        },
+        disk.largest,
+    );
+    return card(
+        `Broker ${disk.broker}`,
+        [usage(disk), partitions],
+        disk.isFull ? status('bad', 'Full: produces are refused') : status('good', 'Has room'),
+    );
+}
+
+function usage({ path, totalBytes, freeBytes, logBytes, reserveBytes, isFull }: Disk) {
+    if (totalBytes === null || freeBytes === null)
+        return html`<p class="usage quiet">${bytes(logBytes)} of logs in memory, which end with the broker.</p>`;
+    const others = Math.max(0, totalBytes - freeBytes - logBytes);
+    const share = (part: number, tone: string) => html`<i class=${tone} .style=${`width: ${(100 * part) / totalBytes}%`}></i>`;
+    return html`
+        <div class="usage">
+            <p class="legend">
+                <span>
+                    <strong class=${isFull ? 'bad' : ''}>${bytes(freeBytes)}</strong>
+                    <span class="quiet">free of ${bytes(totalBytes)}</span>
+                </span>
+            </p>
+            <div class="shares">${share(logBytes, 'accent')}${share(others, 'quiet')}</div>
+            <p class="legend">
+                <span class="state accent"><span>Logs ${bytes(logBytes)}</span></span>
+                <span class="state quiet"><span>Other files ${bytes(others)}</span></span>
+            </p>
+            <p class="quiet">Produces are refused below ${bytes(reserveBytes)} free.</p>
+            <code class="quiet">${visible(path)}</code>
+        </div>
+    `;
+}

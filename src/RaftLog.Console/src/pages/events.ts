@@ -1,0 +1,83 @@
+import { html, nothing } from 'lit';
+import { customElement } from 'lit/decorators.js';
+import type { ClusterEvent } from '../api/shapes';
+import { caveats } from '../parts/answer';
+import { choice, empty, filterBox, link, status, type Options } from '../parts/blocks';
+import { Listing } from '../parts/listing';
+import { heading, Page } from '../parts/page';
+import type { Table } from '../parts/table';
+import { parameter } from '../shell/route';
+import { visible } from '../text/decode';
+import { ago, timeOfDay, timestamp, words } from '../text/format';
+
+const tones = { info: 'quiet', warning: 'warn', error: 'bad' } as const;
+const kinds: Options = [
+    ['', 'All'],
+    ...['election', 'cluster', 'topic', 'group', 'storage', 'audit', 'other'].map((kind) => [kind, words(kind)] as const),
+];
+const levels: Options = [
+    ['', 'All'],
+    ['warning', 'Warnings and errors'],
+    ['error', 'Errors'],
+];
+
+const events: Table<ClusterEvent> = {
+    label: 'Events',
+    key: (event) => event.id,
+    columns: [
+        {
+            title: 'Time',
+            cell: when,
+            look: 'quiet',
+        },
+        { title: 'Level', cell: ({ level }) => status(tones[level], words(level)) },
+        { title: 'Kind', cell: ({ kind }) => words(kind), look: 'minor' },
+        { title: 'What happened', cell: ({ message }) => visible(message), look: 'prose' },
+        { title: 'About', cell: about, look: 'minor name' },
+        { title: 'Seen by', cell: ({ broker }) => link(`Broker ${broker}`, ['brokers', String(broker)]), look: 'minor' },
+    ],
+    empty: empty('Nothing of this kind has happened', 'Each broker remembers its latest events until it is stopped.'),
+};
+
+@customElement('rl-events')
+export class EventsPage extends Page {
+    readonly #events = new Listing<ClusterEvent>(
+        this,
+        () => 'events',
+        () => ({ kind: parameter('kind'), level: parameter('level') }),
+    );
+
+    protected override render() {
+        return html`
+            ${heading('Events')}
+            <div class="toolbar">${filterBox('Search events')} ${choice('Kind', 'kind', kinds)} ${choice('Level', 'level', levels)}</div>
+            ${caveats(this.#events)} ${this.#events.show('event', events)}
+        `;
+    }
+}
+
+/** A few events for a card of another page. */
+export function timeline(items: readonly ClusterEvent[], none = 'Nothing has happened since the brokers were started.') {
+    if (items.length === 0) return html`<p class="empty">${none}</p>`;
+    return html`
+        <ol class="timeline">
+            ${items.map(
+                ({ level, message, time }) => html`
+                    <li>
+                        <span class="state ${tones[level]}"><span class="unseen">${level}</span></span>
+                        <span class="clip" title=${visible(message)}>${visible(message)}</span>
+                        <time class="quiet" title=${timestamp(time)}>${ago(time)}</time>
+                    </li>
+                `,
+            )}
+        </ol>
+    `;
+}
+
+function when({ time }: ClusterEvent) {
+    return html`<span title=${ago(time)}><span class="minor">${timestamp(time).slice(0, 11)}</span>${timeOfDay(time)}</span>`;
+}
+
+function about({ topic, group }: ClusterEvent) {
+    return group ? link(group, ['groups', group]) : topic ? link(topic, ['topics', topic, 'partitions']) : nothing;
+}

@@ -1,0 +1,106 @@
+import { html, nothing } from 'lit';
+import { customElement, property, state } from 'lit/decorators.js';
+import { History } from '../../api/history';
+import { Poll } from '../../api/poll';
+import type { Group, Member, Position } from '../../api/shapes';
+import { answer, caveats } from '../../parts/answer';
+import { card, clipped, figures, link, meter, notice } from '../../parts/blocks';
+import '../../parts/chart';
+import { heading, Page } from '../../parts/page';
+import { numbers, pagedTable, type Table } from '../../parts/table';
+import { visible } from '../../text/decode';
+import { compact, count, largest, unknown } from '../../text/format';
+import { groupStatus } from './list';
+import { MoveOffsetsDialog } from './move';
+
+const members: Table<Member> = {
+    label: 'Members',
+    prefix: 'members-',
+    key: (member) => member.id,
+    columns: [
+        { title: 'Client', cell: (member) => clipped(member.clientId), look: 'name' },
+        {
+            title: 'Host',
+            cell: (member) => html`<code>${member.host.replace(/^\//, '')}</code>`,
+            look: 'minor',
+        },
+        { title: 'Member', cell: (member) => clipped(member.id), look: 'fill quiet minor' },
+        {
+            title: 'Reads',
+            cell: ({ assignment }) =>
+                visible(assignment.map((one) => `${one.topic}/${one.partitions.join(', ')}`).join(' · ')) || 'Nothing',
+            look: 'prose',
+        },
+    ],
+    empty: html`<p class="empty">No consumer is in this group now.</p>`,
+};
+
+@customElement('rl-group')
+export class GroupPage extends Page {
+    @property() name = '';
+    @state() private receipt = '';
+
+    readonly #lags = new History<'lag'>();
+    readonly #group = new Poll<Group>(this, () => `groups/${encodeURIComponent(this.name)}`, {
+        answered: ({ lag }) => this.#lags.add({ lag }),
+    });
+
+    protected override render() {
+        const group = this.#group.value;
+        const actions = group?.positions.length ? html`<button @click=${() => this.move(group)}>Move offsets</button>` : nothing;
+        return [
+            heading(this.name, { up: 'Groups', beside: group && groupStatus(group.state), actions }),
+            caveats(this.#group),
+            this.receipt ? notice('good', this.receipt) : nothing,
+            answer(this.#group, (value) => this.content(value)),
+        ];
+    }
+
+    private content(group: Group) {
+        const lines = [{ name: 'records', values: this.#lags.valuesOf('lag') }];
+        return [
+            figures(
+                ['Lag', count(group.lag), 'records'],
+                ['Members', count(group.members.length)],
+                ['Protocol', group.type],
+                ['Assignor', visible(group.assignor || unknown)],
+                ['Coordinator', group.coordinator === null ? unknown : `Broker ${group.coordinator}`],
+            ),
+            card(
+                'Lag',
+                html`<rl-chart label="Lag" steps="whole" .times=${this.#lags.times} .lines=${lines} .format=${compact}></rl-chart>`,
+                'since this page was opened',
+            ),
+            card('Offsets', pagedTable(positions(group), group.positions)),
+            card('Members', pagedTable(members, group.members)),
+        ];
+    }
+
+    private async move(group: Group): Promise<void> {
+        const dialog = new MoveOffsetsDialog(group.id, [...new Set(group.positions.map((position) => position.topic))]);
+        await dialog.show();
+        this.receipt = dialog.receipt;
+        await this.#group.refresh();
+    }
+}
+
+function positions(group: Group): Table<Position> {
+    const most = largest(group.positions, (position) => position.lag);
+    const clients = new Map(group.members.map((member) => [member.id, member.clientId]));
+    const nameOf = ({ topic, partition }: Position) => `${topic}/${partition}`;
+    const nextRecords = (one: Position) =>
+        link(nameOf(one), ['topics', one.topic], { partition: one.partition, from: 'offset', at: one.committedOffset });
+    return {
+        label: 'Offsets',
+        key: nameOf,
+        sort: 'name',
+        columns: [
+            { title: 'Partition', cell: nextRecords, sort: 'name', order: nameOf, look: 'fill' },
+            { title: 'Read by', cell: ({ member }) => clipped(clients.get(member ?? '') ?? unknown), look: 'name minor quiet' },
+            { title: 'Committed', cell: (one) => one.committedOffset ?? unknown, look: 'number' },
+            { title: 'End', cell: (one) => one.endOffset ?? unknown, look: 'number minor' },
+            numbers('Lag', (one) => one.lag, { sort: 'lag', cell: ({ lag }) => meter(count(lag), lag, most, 'second') }),
+        ],
+        empty: html`<p class="empty">This group has committed no offsets.</p>`,
+    };
+}

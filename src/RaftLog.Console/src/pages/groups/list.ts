@@ -1,0 +1,61 @@
+import { html, nothing } from 'lit';
+import { customElement, property } from 'lit/decorators.js';
+import type { GroupSummary } from '../../api/shapes';
+import { caveats } from '../../parts/answer';
+import { choice, clipped, empty, filterBox, link, meter, status, type Options } from '../../parts/blocks';
+import { Listing } from '../../parts/listing';
+import { heading, Page } from '../../parts/page';
+import { numbers, type Table } from '../../parts/table';
+import { parameter } from '../../shell/route';
+import { count, largest, words } from '../../text/format';
+
+const states: Options = [
+    ['', 'All'],
+    ...['Stable', 'Empty', 'PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling'].map(
+        (state) => [state, words(state)] as const,
+    ),
+];
+
+@customElement('rl-groups')
+export class GroupsPage extends Page {
+    /** With it, this is the part of a topic's page that has the groups which read it. */
+    @property() topic = '';
+
+    readonly #groups = new Listing<GroupSummary>(
+        this,
+        () => 'groups',
+        () => ({ topic: this.topic, state: parameter('state') }),
+    );
+
+    protected override render() {
+        const groups = groupTable(this.#groups.value?.items ?? [], this.topic);
+        return html`
+            ${this.topic ? nothing : heading('Groups')}
+            <div class="toolbar">${filterBox('Search groups')} ${choice('State', 'state', states)}</div>
+            ${caveats(this.#groups)}
+            ${this.#groups.show('group', parameter('state') ? { ...groups, empty: empty('No group is in this state') } : groups)}
+        `;
+    }
+}
+
+export function groupTable(groups: readonly GroupSummary[], topic = ''): Table<GroupSummary> {
+    const most = largest(groups, (group) => group.lag);
+    const command = `raftlog consume ${topic || 'greetings'} --group readers`;
+    return {
+        label: 'Groups',
+        key: (group) => group.id,
+        sort: 'name',
+        columns: [
+            { title: 'Group', cell: ({ id }) => link(id, ['groups', id]), sort: 'name', look: 'fill' },
+            { title: 'State', cell: ({ state }) => groupStatus(state) },
+            { title: 'Topics', cell: ({ topics }) => clipped(topics.join(', ')), look: 'minor name quiet' },
+            numbers('Members', (group) => group.members, { sort: 'members', look: 'minor' }),
+            numbers('Lag', (group) => group.lag, { sort: 'lag', cell: ({ lag }) => meter(count(lag), lag, most, 'second') }),
+        ],
+        empty: empty(topic ? 'No group reads this topic' : 'No groups yet', 'A group remembers how far its consumers have read.', command),
+    };
+}
+
+export function groupStatus(state: string) {
+    return status(state === 'Stable' ? 'good' : state === 'Empty' ? 'quiet' : 'warn', words(state));
+}

@@ -1,0 +1,140 @@
+import { html, nothing } from 'lit';
+import { customElement, state } from 'lit/decorators.js';
+import { post, Problem } from '../../api/client';
+import type { OffsetMove } from '../../api/shapes';
+import { notice, options, type Options } from '../../parts/blocks';
+import { field, FormDialog } from '../../parts/dialog';
+import { table, type Table } from '../../parts/table';
+import { visible } from '../../text/decode';
+import { count, plural, sum, unknown } from '../../text/format';
+
+const targets: Options = [
+    ['start', 'The start'],
+    ['end', 'The end'],
+    ['time', 'A time'],
+    ['offset', 'An offset'],
+    ['shift', 'Back or forth by'],
+];
+
+const changes: Table<OffsetMove['partitions'][number]> = {
+    label: 'What would change',
+    key: (one) => one.partition,
+    columns: [
+        { title: 'Partition', cell: (one) => one.partition },
+        { title: 'Offset', cell: (one) => change(one.before ?? unknown, one.after), look: 'number' },
+        { title: 'Lag', cell: (one) => change(count(one.lagBefore), count(one.lagAfter)), look: 'number' },
+    ],
+};
+
+/** Moves a group's offsets in one topic. Nothing can be moved that the broker has not tried in a dry run, and the user seen. */
+@customElement('rl-move-offsets')
+export class MoveOffsetsDialog extends FormDialog {
+    /** What was done, once it has been. */
+    receipt = '';
+
+    protected override readonly verb = 'Move';
+
+    @state() private to = 'start';
+    @state() private preview?: { request: object; move: OffsetMove };
+    #previews = 0;
+
+    constructor(
+        private readonly group: string,
+        private readonly topics: readonly string[],
+    ) {
+        super();
+    }
+
+    protected override get heading(): string {
+        return `Move the offsets of ${this.group}`;
+    }
+
+    protected override get isReady(): boolean {
+        return this.preview?.move.obstacle === null;
+    }
+
+    protected override firstUpdated(): void {
+        super.firstUpdated();
+        this.addEventListener('input', () => this.rehearse());
+        void this.rehearse();
+    }
+
+    protected override fields() {
+        const move = this.preview?.move;
+        return html`
+            <div class="fields">
+                ${field('Topic', html`<select name="topic">${options(this.topics.map((topic) => [topic, topic]))}</select>`)}
+                ${field('Partitions', html`<input name="partitions" placeholder="All, or such as 0, 2" />`)}
+            </div>
+            <div class="fields">
+                ${field('To', html`<select name="to">${options(targets)}</select>`)}
+                ${this.valueField()}
+            </div>
+            <p role="status">${move ? effectOf(move) : nothing}</p>
+            ${move ? html`<div class="card preview">${table(changes, move.partitions)}</div>` : nothing}
+            ${move?.obstacle ? notice('warn', visible(move.obstacle)) : nothing}
+        `;
+    }
+
+    protected override async submit(): Promise<void> {
+        this.receipt = `The offsets are moved. ${effectOf(await this.send({ ...this.preview?.request }))}`;
+    }
+
+    private valueField() {
+        if (this.to === 'time') return field('Time', html`<input name="value" type="datetime-local" step="1" />`);
+        if (this.to === 'offset') return field('Offset', html`<input name="value" inputmode="numeric" />`);
+        return this.to === 'shift' ? field('Records', html`<input name="value" placeholder="-100" />`) : html`<span></span>`;
+    }
+
+    /** Of several previews under way only the last one counts. */
+    private async rehearse(): Promise<void> {
+        const turn = ++this.#previews;
+        this.to = this.entered('to');
+        this.preview = undefined;
+        this.failure = '';
+        await this.updateComplete;
+        try {
+            const request = this.request();
+            const move = request && (await this.send({ ...request, dryRun: true }));
+            if (move && turn === this.#previews) this.preview = { request, move };
+        } catch (error) {
+            if (!(error instanceof Problem)) throw error;
+            if (turn === this.#previews) this.failure = error.message;
+        }
+    }
+
+    /** Undefined while the user has more to say. */
+    private request(): object | undefined {
+        const typed = this.entered('value').replace(/[\s,]/g, '');
+        const needsValue = this.to !== 'start' && this.to !== 'end';
+        if (needsValue && /^[-+]?$/.test(typed)) return undefined;
+        const partitions = this.entered('partitions')
+            .split(/[\s,]+/)
+            .filter(Boolean);
+        const wrong = partitions.find((partition) => !/^\d+$/.test(partition));
+        if (wrong) throw new Problem(400, `'${wrong}' is not the number of a partition. Write them as 0, 2, or none for all.`);
+        return {
+            topic: this.entered('topic'),
+            partitions: partitions.length > 0 ? partitions.map(Number) : undefined,
+            to: this.to,
+            value: !needsValue ? undefined : this.to === 'time' ? Date.parse(typed) : typed,
+        };
+    }
+
+    private send(request: object): Promise<OffsetMove> {
+        return post(`groups/${encodeURIComponent(this.group)}/offsets`, request);
+    }
+}
+
+function change(before: string, after: string) {
+    return html`<span class="quiet">${before} →</span> ${after}`;
+}
+
+function effectOf({ partitions }: OffsetMove): string {
+    const [skipped, repeated] = [sum(partitions, (one) => one.skipped), sum(partitions, (one) => one.repeated)];
+    const effects = [
+        skipped && `${plural(skipped, 'record')} will be skipped`,
+        repeated && `${plural(repeated, 'record')} will be read again`,
+    ];
+    return `${effects.filter(Boolean).join(', and ') || 'No record is skipped or read again'}.`;
+}

@@ -1,0 +1,121 @@
+import { html, nothing } from 'lit';
+import { customElement, property } from 'lit/decorators.js';
+import type { Cluster } from '../api/cluster';
+import { Poll } from '../api/poll';
+import type { Broker, ClusterEvent, GroupSummary, Items, Overview, Paged, TopicSummary } from '../api/shapes';
+import { answer, caveats } from '../parts/answer';
+import { card, figures } from '../parts/blocks';
+import { icon } from '../parts/icons';
+import { heading, Page } from '../parts/page';
+import { table } from '../parts/table';
+import { href } from '../shell/route';
+import { visible } from '../text/decode';
+import { count, plural } from '../text/format';
+import { brokerTable } from './brokers/list';
+import { timeline } from './events';
+import { groupTable } from './groups/list';
+import { noTopics, topicTable } from './topics/list';
+import { trafficCharts } from './traffic';
+
+const verdicts = { healthy: ['good', 'healthy'], degraded: ['warn', 'degraded'], critical: ['bad', 'in a critical state'] };
+
+/** For answers that take a look at every topic or group. */
+const seldom = { pauseMs: 15_000 };
+
+@customElement('rl-overview')
+export class OverviewPage extends Page {
+    @property({ attribute: false }) cluster!: Cluster;
+
+    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { pauseMs: 5000 });
+    readonly #events = new Poll<Paged<ClusterEvent>>(this, () => 'events?limit=4', { pauseMs: 5000 });
+    readonly #topics = new Poll<Paged<TopicSummary>>(this, () => 'topics?sort=-bytes&limit=5', seldom);
+    readonly #groups = new Poll<Paged<GroupSummary>>(this, () => 'groups?sort=-lag&limit=5', seldom);
+    #seen?: string;
+
+    /** A new topic or a broker that goes is shown at once in what is asked for seldom. */
+    protected override willUpdate(): void {
+        const { counts, traffic } = this.cluster.overview.value ?? {};
+        const seen = counts && JSON.stringify([counts, traffic?.some((one) => one.recordsIn > 0)]);
+        if (this.#seen && seen !== this.#seen) for (const poll of [this.#brokers, this.#topics, this.#groups]) void poll.refresh();
+        this.#seen = seen;
+    }
+
+    protected override render() {
+        const { overview, traffic } = this.cluster;
+        const id = overview.value?.clusterId;
+        return [
+            heading('Overview', {
+                actions: id ? html`<span class="quiet minor">Cluster <code>${id}</code></span>` : nothing,
+            }),
+            answer(overview, (value) => [
+                health(value, overview.problem === undefined),
+                caveats(overview, this.#topics, this.#groups),
+                value.counts.topics === 0 ? html`<div class="card">${noTopics()}</div>` : nothing,
+                this.figures(value),
+                trafficCharts(traffic.cluster),
+                this.lists(value),
+            ]),
+        ];
+    }
+
+    private figures({ counts }: Overview) {
+        const trouble = (partitions: number, tone: string) =>
+            partitions > 0 ? html`<a class=${tone} href=${href(['raft'], { troubled: 1 })}>${count(partitions)}</a>` : '0';
+        return figures(
+            ['Brokers up', count(counts.brokersUp), `of ${count(counts.brokers)}`],
+            ['Topics', count(counts.topics)],
+            ['Groups', count(this.#groups.value?.total)],
+            ['Partitions', count(counts.partitions)],
+            ['Under-replicated', trouble(counts.underReplicated, 'warn')],
+            ['Without a leader', trouble(counts.leaderless, 'bad')],
+        );
+    }
+
+    private lists({ counts }: Overview) {
+        const all = (section: string) => html`<a href=${href([section])}>All ${section}</a>`;
+        const topics = answer(this.#topics, ({ items }) => table(brief(topicTable(items), 'Topic', 'Records', 'Size'), items));
+        const groups = answer(this.#groups, ({ items }) => table(brief(groupTable(items), 'Group', 'State', 'Lag'), items));
+        const brokers = answer(this.#brokers, ({ items }) =>
+            table(brief(brokerTable(items, this.cluster.traffic), 'Broker', 'State', 'In', 'Leads'), items),
+        );
+        const events = answer(this.#events, ({ items }) => timeline(items));
+        const row = (...cards: unknown[]) => html`<div class="columns">${cards}</div>`;
+        return [
+            counts.topics === 0
+                ? nothing
+                : row(card('Largest topics', topics, all('topics')), card('Groups furthest behind', groups, all('groups'))),
+            row(card('Brokers', brokers, all('brokers')), card('Lately', events, all('events'))),
+        ];
+    }
+}
+
+/** A list's table with a few of its columns, in the order that the rows have. */
+function brief<T extends { columns: readonly { title: string }[] }>(whole: T, ...titles: string[]): T {
+    return { ...whole, sort: undefined, columns: whole.columns.filter((column) => titles.includes(column.title)) };
+}
+
+function health({ health, problems, counts, controller }: Overview, isCurrent: boolean) {
+    const [tone, title] = verdicts[health];
+    const brokers =
+        counts.brokers === 1
+            ? 'The broker is up'
+            : `All ${plural(counts.brokers, 'broker')} are up, broker ${controller} is the controller`;
+    return html`
+        <section class="card health ${isCurrent ? tone : 'quiet'}">
+            <span class="badge">${icon(health === 'healthy' && isCurrent ? 'check' : 'alert')}</span>
+            <div>
+                <h2 aria-live="polite">The cluster ${isCurrent ? 'is' : 'was'} ${title}</h2>
+                ${
+                    problems.length === 0 && isCurrent
+                        ? html`<p class="quiet">${brokers}, and every partition has a leader and its replicas in sync.</p>`
+                        : nothing
+                }
+                <ul>
+                    ${problems.map(
+                        ({ message, advice }) => html`<li>${visible(message)} <span class="quiet">${visible(advice ?? '')}</span></li>`,
+                    )}
+                </ul>
+            </div>
+        </section>
+    `;
+}

@@ -1,0 +1,122 @@
+import { html, nothing } from 'lit';
+import { customElement } from 'lit/decorators.js';
+import { Poll } from '../api/poll';
+import type { Broker, ClusterEvent, Items, Paged, Partition, Raft } from '../api/shapes';
+import { answer, caveats } from '../parts/answer';
+import { card, empty, filterBox, link, status, tag, toggle } from '../parts/blocks';
+import { Listing } from '../parts/listing';
+import { heading, Page } from '../parts/page';
+import { numbers, table, type Table } from '../parts/table';
+import { href, parameter } from '../shell/route';
+import { count, unknown, words } from '../text/format';
+import { timeline } from './events';
+import { raftColumns, replicaLegend } from './partitions';
+
+const brokerLink = (id: number) => link(`Broker ${id}`, ['brokers', String(id)]);
+
+@customElement('rl-raft')
+export class RaftPage extends Page {
+    readonly #raft = new Listing<Partition, Raft>(
+        this,
+        () => 'raft',
+        () => ({ sort: parameter('sort') || '-term', troubled: parameter('troubled') && 'true' }),
+    );
+    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers');
+    readonly #elections = new Poll<Paged<ClusterEvent>>(this, () => 'events?kind=election&limit=4');
+
+    protected override render() {
+        const metadata = this.#raft.value?.metadata;
+        const progress = metadata && `Term ${count(metadata.term)} · committed up to ${metadata.commitIndex ?? unknown}`;
+        const latest = answer(this.#elections, ({ items }) => timeline(items, 'No leader has changed since the brokers were started.'));
+        return html`
+            ${heading('Raft')} ${caveats(this.#raft, this.#brokers)}
+            <div class="columns">
+                ${card('Metadata group', answer(this.#raft, members), progress)}
+                ${card('Who follows how far behind', answer(this.#brokers, followers), 'entries that a follower lacks')}
+            </div>
+            <div class="columns">
+                ${card('Elections', answer(this.#raft, elections), "since each broker's start")}
+                ${card('Latest elections', latest, html`<a href=${href(['events'], { kind: 'election' })}>All elections</a>`)}
+            </div>
+            <div class="toolbar">
+                ${filterBox('Search partitions')} ${toggle('Only those in trouble', 'troubled')}
+                <div class="actions minor">${replicaLegend()}</div>
+            </div>
+            ${this.#raft.show('partition', partitions())}
+        `;
+    }
+}
+
+function partitions(): Table<Partition> {
+    const nameOf = (one: Partition) => `${one.topic}/${one.partition}`;
+    return {
+        label: 'Partitions',
+        key: nameOf,
+        sort: '-term',
+        columns: [
+            { title: 'Partition', cell: (one) => link(nameOf(one), ['topics', one.topic, 'partitions']), sort: 'name', look: 'fill' },
+            ...raftColumns,
+        ],
+        empty: parameter('troubled')
+            ? empty('No partition is in trouble')
+            : empty('No partitions yet', 'Each partition of a topic is a Raft group of its own.'),
+    };
+}
+
+function members({ metadata }: Raft) {
+    type Member = (typeof metadata.members)[number];
+    const role = (one: Member) => html`
+        <span class="beside">
+            ${one.role === 'leader' ? tag('Leader', 'accent') : words(one.role)}${one.term === null ? status('bad', 'No answer') : nothing}
+        </span>
+    `;
+    return table<Member>(
+        {
+            label: 'Members of the metadata group',
+            key: (one) => one.broker,
+            columns: [
+                { title: 'Member', cell: (one) => brokerLink(one.broker) },
+                { title: 'Role', cell: role },
+                numbers('Term', (one) => one.term),
+                { title: 'Last index', cell: (one) => one.lastIndex ?? unknown, look: 'number minor' },
+                numbers('Behind', (one) => one.lag),
+            ],
+        },
+        metadata.members,
+    );
+}
+
+function followers({ items }: Items<Broker>) {
+    if (items.length < 2) return html`<p class="empty">A broker that is alone has no followers.</p>`;
+    const lagOf = (follower: Broker, leader: Broker) => {
+        const lag = leader.followers.find((one) => one.broker === follower.id)?.lagEntries;
+        return html`<span class=${lag ? '' : 'quiet'}>${lag === undefined ? unknown : count(lag)}</span>`;
+    };
+    return table(
+        {
+            label: 'Entries that followers lack',
+            key: (one) => one.id,
+            columns: [
+                { title: 'Follower', cell: (one) => brokerLink(one.id) },
+                ...items.map((leader) => ({ title: `Leader ${leader.id}`, cell: (one: Broker) => lagOf(one, leader), look: 'number' })),
+            ],
+        },
+        items,
+    );
+}
+
+function elections(raft: Raft) {
+    return table<Raft['elections'][number]>(
+        {
+            label: 'Elections',
+            key: (one) => one.broker,
+            columns: [
+                { title: 'Candidate', cell: (one) => brokerLink(one.broker) },
+                numbers('Won', (one) => one.won),
+                numbers('Lost', (one) => one.lost),
+                numbers('New leaders seen', (one) => one.leaderChanges),
+            ],
+        },
+        raft.elections,
+    );
+}

@@ -1,0 +1,166 @@
+import { html, nothing } from 'lit';
+import { customElement, property, state } from 'lit/decorators.js';
+import type { LogRecord, Records } from '../../api/shapes';
+import { caveats } from '../../parts/answer';
+import { choice, empty, status, valueOf, type Options } from '../../parts/blocks';
+import { icon } from '../../parts/icons';
+import { Listing } from '../../parts/listing';
+import { Page } from '../../parts/page';
+import type { Table } from '../../parts/table';
+import { parameter, refine, type Query } from '../../shell/route';
+import { bytes, localTime, plural, timestamp } from '../../text/format';
+import { glimpse } from './payload';
+import { idOf } from './record';
+
+const starts: Options = [
+    ['', 'Newest first'],
+    ['oldest', 'Oldest first'],
+    ['time', 'From a time'],
+    ['offset', 'From an offset'],
+];
+
+/** Of each key, value and header, for the list. A record that is opened is loaded in full. */
+const glimpseBytes = 1024;
+
+/** What belongs to one page of records. */
+const turned = { page: null, open: null };
+
+/** A topic's records. The newest ones are followed live, but for while the user searches, pages or reads one. */
+@customElement('rl-records')
+export class RecordBrowser extends Page {
+    @property() topic = '';
+    @property({ type: Number }) partitions = 0;
+
+    @state() private isAimedAt = false;
+
+    readonly #records = new Listing<LogRecord, Records>(this, () => `topics/${encodeURIComponent(this.topic)}/records`, seek, {
+        repeats: () => this.isLive,
+    });
+
+    /** Rows of a busy topic would move away under the pointer or the keyboard's focus. */
+    private get isLive(): boolean {
+        const isHeld = this.isAimedAt && this.#records.value?.nextPageToken != null;
+        return !isHeld && !['q', 'from', 'page', 'open'].some(parameter);
+    }
+
+    protected override firstUpdated(): void {
+        const look = () => (this.isAimedAt = this.querySelector('tbody:hover, tbody :focus-visible') !== null);
+        for (const type of ['pointerover', 'pointerleave', 'focusin', 'focusout']) this.addEventListener(type, look);
+    }
+
+    protected override render() {
+        const { value, problem } = this.#records;
+        const searched = `Searched ${plural(value?.scannedRecords ?? 0, 'record')}, ${bytes(value?.scannedBytes)}`;
+        return html`
+            <div class="toolbar">
+                <input
+                    type="search"
+                    aria-label="Search keys, values and headers"
+                    placeholder="Search keys, values and headers"
+                    spellcheck="false"
+                    .value=${parameter('q')}
+                    @change=${(event: Event) => refine({ ...turned, q: valueOf(event) })}
+                    @input=${(event: Event) => valueOf(event) || refine({ ...turned, q: null })}
+                />
+                ${choice('Partition', 'partition', this.partitionOptions(), turned)}
+                ${choice('Show', 'from', starts, { ...turned, at: null })} ${startBox()}
+                <div class="actions">
+                    ${this.isLive && !problem ? status('accent', 'Live') : html`<button @click=${() => this.#records.refresh()}>Refresh</button>`}
+                </div>
+            </div>
+            ${caveats(this.#records)}
+            ${this.#records.show('record', this.table(searched), parameter('q') ? searched : plural(value?.items.length ?? 0, 'record'))}
+        `;
+    }
+
+    /** An offset means something in one partition only, which is the first until another is chosen. */
+    private partitionOptions(): Options {
+        const each = Array.from({ length: this.partitions }, (_, i) => [String(i), String(i)] as const);
+        return parameter('from') === 'offset' ? each : [['', 'All'], ...each];
+    }
+
+    private table(searched: string): Table<LogRecord> {
+        return {
+            label: 'Records',
+            key: idOf,
+            columns: [
+                { title: 'Offset', cell: opener },
+                { title: 'Partition', cell: (record) => record.partition, look: 'number minor' },
+                { title: 'Time', cell: (record) => timestamp(Number(record.timestamp)), look: 'quiet minor' },
+                { title: 'Key', cell: (record) => glimpse(record.key), look: 'name minor' },
+                { title: 'Value', cell: (record) => glimpse(record.value), look: 'fill most' },
+                { title: 'Size', cell: (record) => bytes(record.value?.size), look: 'number quiet minor' },
+            ],
+            below: (record) => isOpen(record) && html`<rl-record .topic=${this.topic} .record=${record}></rl-record>`,
+            empty: this.nothingFound(searched),
+        };
+    }
+
+    private nothingFound(searched: string) {
+        if (this.#records.value?.nextPageToken) return empty('Nothing so far', `${searched}. Next goes on from there.`);
+        if (parameter('q')) return empty('No record matches', `${searched}.`);
+        if (parameter('at') || parameter('partition') || parameter('page'))
+            return empty('No records here', 'Try another partition, or an earlier start.');
+        return empty('No records yet', 'Write one, and it shows up here.', `echo hello | raftlog produce ${this.topic}`);
+    }
+}
+
+function seek(): Query {
+    const from = parameter('from');
+    return {
+        search: parameter('q'),
+        partition: parameter('partition') || (from === 'offset' ? 0 : null),
+        order: from ? 'oldest' : 'newest',
+        offset: from === 'offset' ? parameter('at') : null,
+        time: from === 'time' ? parameter('at') : null,
+        valueBytes: glimpseBytes,
+    };
+}
+
+function isOpen(record: LogRecord): boolean {
+    return parameter('open') === idOf(record);
+}
+
+function startBox() {
+    const at = parameter('at');
+    const start = (value: string | number | null) => refine({ ...turned, at: value });
+    switch (parameter('from')) {
+        case 'offset':
+            return html`
+                <input
+                    aria-label="Offset"
+                    inputmode="numeric"
+                    size="12"
+                    placeholder="Offset"
+                    .value=${at}
+                    @change=${(event: Event) => start(valueOf(event).replace(/[\s,]/g, ''))}
+                />
+            `;
+        case 'time':
+            return html`
+                <input
+                    aria-label="Time"
+                    type="datetime-local"
+                    step="1"
+                    value=${at && localTime(Number(at))}
+                    @change=${(event: Event) => start(Date.parse(valueOf(event)) || null)}
+                />
+            `;
+        default:
+            return nothing;
+    }
+}
+
+function opener(record: LogRecord) {
+    const flip = () => refine({ open: isOpen(record) ? null : idOf(record) });
+    return html`
+        <button
+            class="opener"
+            aria-expanded=${isOpen(record)}
+            aria-label="Offset ${record.offset} of partition ${record.partition}"
+            @click=${flip}
+        >
+            ${icon('down')}${record.offset}
+        </button>
+    `;
+}

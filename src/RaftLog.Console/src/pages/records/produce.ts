@@ -1,0 +1,56 @@
+import { html } from 'lit';
+import { customElement } from 'lit/decorators.js';
+import { post } from '../../api/client';
+import type { Produced } from '../../api/shapes';
+import { field, FormDialog } from '../../parts/dialog';
+
+@customElement('rl-produce')
+export class ProduceDialog extends FormDialog {
+    /** Where the record went, once it has. */
+    produced?: Produced;
+
+    protected override readonly verb = 'Produce';
+
+    constructor(
+        private readonly topic: string,
+        private readonly partitions: number,
+    ) {
+        super();
+    }
+
+    protected override get heading(): string {
+        return `Produce a record to ${this.topic}`;
+    }
+
+    protected override fields() {
+        return html`
+            ${field(
+                'Value',
+                html`<textarea name="value" class="mono" rows="6"></textarea>`,
+                'Consumers read this record like any other, and it cannot be taken back.',
+            )}
+            <div class="fields">
+                ${field('Key', html`<input name="key" placeholder="None" />`)}
+                ${field(
+                    'Partition',
+                    html`<input name="partition" type="number" min="0" max=${this.partitions - 1} placeholder="By the key, or any" />`,
+                )}
+            </div>
+            ${field(
+                'Headers',
+                html`<textarea name="headers" class="mono" rows="2" placeholder="name=value"></textarea>`,
+                'One on each line.',
+            )}
+        `;
+    }
+
+    protected override async submit(): Promise<void> {
+        const [key, partition] = [this.entered('key'), this.entered('partition')];
+        this.produced = await post(`topics/${encodeURIComponent(this.topic)}/records`, {
+            partition: partition ? Number(partition) : undefined,
+            key: key ? { text: key } : undefined,
+            value: { text: this.entered('value') },
+            headers: this.pairs('headers').map(([name, text]) => ({ key: name, value: { text } })),
+        });
+    }
+}

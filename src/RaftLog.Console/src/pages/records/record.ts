@@ -1,0 +1,68 @@
+import { html, nothing } from 'lit';
+import { customElement, property } from 'lit/decorators.js';
+import { Poll } from '../../api/poll';
+import type { LogRecord, Produced, Records } from '../../api/shapes';
+import { notice } from '../../parts/blocks';
+import { View } from '../../parts/view';
+import { href, queryString } from '../../shell/route';
+import { count, timestamp } from '../../text/format';
+import { glimpse } from './payload';
+
+/** Of each key, value and header. More would take a browser seconds to set. */
+const shownBytesMax = 1024 * 1024;
+
+export function idOf({ partition, offset }: Produced): string {
+    return `${partition}-${offset}`;
+}
+
+/** The address at which this record is the first, and open. */
+export function recordHref(topic: string, record: Produced): string {
+    return href(['topics', topic], { partition: record.partition, from: 'offset', at: record.offset, open: idOf(record) });
+}
+
+/** One record, in full. */
+@customElement('rl-record')
+export class RecordView extends View {
+    @property() topic = '';
+    @property({ attribute: false }) record!: LogRecord;
+
+    readonly #whole = new Poll<Records>(this, () => this.pathOfWhole(), { repeats: () => false });
+
+    protected override render() {
+        // Compaction may have removed it meanwhile, and then the answer is the next one.
+        const record = this.#whole.value?.items.find(({ offset }) => offset === this.record.offset) ?? this.record;
+
+        return html`
+            <p class="quiet">
+                Partition ${record.partition} · offset ${record.offset} · ${timestamp(Number(record.timestamp))} ·
+                <a href=${recordHref(this.topic, record)}>Link to this record</a>
+            </p>
+            ${this.#whole.problem ? notice('warn', this.#whole.problem.message) : nothing}
+            <div class="payloads">
+                <rl-payload name="Value" .bytes=${record.value}></rl-payload>
+                <div class="stack">
+                    <rl-payload name="Key" .bytes=${record.key}></rl-payload>
+                    ${record.headerCount > 0 ? headersOf(record) : nothing}
+                </div>
+            </div>
+        `;
+    }
+
+    private pathOfWhole(): string | undefined {
+        const { partition, offset, key, value, headers } = this.record;
+        if (![key, value, ...headers.flatMap((header) => [header.key, header.value])].some((part) => part?.isTruncated)) return undefined;
+        return `topics/${encodeURIComponent(this.topic)}/records${queryString({ partition, offset, limit: 1, valueBytes: shownBytesMax })}`;
+    }
+}
+
+function headersOf({ headers, headerCount }: LogRecord) {
+    const cut = html`<span class="warn">the first ${count(headers.length)} of ${count(headerCount)}</span>`;
+    return html`
+        <section>
+            <header><strong>Headers</strong>${headers.length < headerCount ? cut : nothing}</header>
+            <dl class="headers">
+                ${headers.map(({ key, value }) => html`<dt>${glimpse(key, Infinity)}</dt><dd>${glimpse(value, Infinity)}</dd>`)}
+            </dl>
+        </section>
+    `;
+}

@@ -1,0 +1,38 @@
+import { html } from 'lit';
+import { customElement } from 'lit/decorators.js';
+import { post } from '../../api/client';
+import { field, FormDialog } from '../../parts/dialog';
+import { href } from '../../shell/route';
+
+@customElement('rl-create-topic')
+export class CreateTopicDialog extends FormDialog {
+    protected override readonly heading = 'Create a topic';
+    protected override readonly verb = 'Create';
+
+    protected override fields() {
+        return html`
+            ${field('Name', html`<input name="name" required />`, 'Letters, digits, dots, hyphens and underscores.')}
+            <div class="fields">
+                ${field('Partitions', html`<input name="partitions" type="number" min="1" placeholder="The cluster's default" />`)}
+                ${field('Replicas', html`<input name="replicas" type="number" min="1" placeholder="The cluster's default" />`)}
+            </div>
+            ${field(
+                'Configs',
+                html`<textarea name="configs" class="mono" rows="3" placeholder="retention.ms=86400000"></textarea>`,
+                'One on each line.',
+            )}
+        `;
+    }
+
+    protected override async submit(): Promise<void> {
+        const name = this.entered('name').trim();
+        const numberIn = (control: string) => Number(this.entered(control)) || undefined;
+        await post('topics', {
+            name,
+            partitions: numberIn('partitions'),
+            replicationFactor: numberIn('replicas'),
+            configs: Object.fromEntries(this.pairs('configs')),
+        });
+        location.hash = href(['topics', name]);
+    }
+}

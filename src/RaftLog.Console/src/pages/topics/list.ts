@@ -1,0 +1,61 @@
+import { html, nothing } from 'lit';
+import { customElement } from 'lit/decorators.js';
+import type { TopicSummary } from '../../api/shapes';
+import { caveats } from '../../parts/answer';
+import { empty, filterBox, link, meter, tag, toggle } from '../../parts/blocks';
+import { icon } from '../../parts/icons';
+import { Listing } from '../../parts/listing';
+import { heading, Page } from '../../parts/page';
+import { numbers, type Table } from '../../parts/table';
+import { parameter } from '../../shell/route';
+import { bytes, largest, unknown } from '../../text/format';
+import { partitionStatus } from '../partitions';
+import { CreateTopicDialog } from './create';
+
+@customElement('rl-topics')
+export class TopicsPage extends Page {
+    readonly #topics = new Listing<TopicSummary>(
+        this,
+        () => 'topics',
+        () => ({ internal: parameter('internal') && 'true' }),
+    );
+
+    protected override render() {
+        const create = html`<button class="primary" @click=${() => new CreateTopicDialog().show()}>${icon('plus')}Create a topic</button>`;
+        return html`
+            ${heading('Topics', { actions: create })}
+            <div class="toolbar">${filterBox('Search topics')} ${toggle('Internal topics', 'internal')}</div>
+            ${caveats(this.#topics)} ${this.#topics.show('topic', topicTable(this.#topics.value?.items ?? []))}
+        `;
+    }
+}
+
+export function topicTable(topics: readonly TopicSummary[]): Table<TopicSummary> {
+    const most = largest(topics, (topic) => topic.bytes);
+    const nameOf = ({ name, isInternal }: TopicSummary) =>
+        html`<span class="beside">${link(name, ['topics', name])}${isInternal ? tag('Internal') : nothing}</span>`;
+    return {
+        label: 'Topics',
+        key: (topic) => topic.name,
+        sort: 'name',
+        columns: [
+            { title: 'Topic', cell: nameOf, sort: 'name', look: 'fill' },
+            { title: 'State', cell: topicStatus },
+            { title: 'Cleanup', cell: (topic) => topic.cleanupPolicy ?? unknown, look: 'minor quiet' },
+            numbers('Partitions', (topic) => topic.partitions, { sort: 'partitions', look: 'minor' }),
+            numbers('Replicas', (topic) => topic.replicationFactor, { look: 'minor' }),
+            numbers('Records', (topic) => topic.records, { sort: 'records', look: 'minor' }),
+            numbers('Size', (topic) => topic.bytes, { sort: 'bytes', cell: (topic) => meter(bytes(topic.bytes), topic.bytes, most) }),
+        ],
+        empty: noTopics(),
+    };
+}
+
+export function topicStatus({ leaderless, underReplicated }: TopicSummary) {
+    if (leaderless > 0) return partitionStatus('leaderless', leaderless);
+    return underReplicated > 0 ? partitionStatus('underReplicated', underReplicated) : partitionStatus('healthy');
+}
+
+export function noTopics() {
+    return empty('No topics yet', 'Write a first record, and it shows up here.', 'echo hello | raftlog produce greetings');
+}

@@ -1,0 +1,114 @@
+import { html, nothing } from 'lit';
+import { customElement, property, state } from 'lit/decorators.js';
+import { Poll } from '../../api/poll';
+import type { Partition, Produced, Topic } from '../../api/shapes';
+import { answer, caveats } from '../../parts/answer';
+import { card, figures, link, meter, notice } from '../../parts/blocks';
+import { icon } from '../../parts/icons';
+import { heading, Page, tabs } from '../../parts/page';
+import { numbers, pagedTable, type Table } from '../../parts/table';
+import { bytes, count, largest, unknown } from '../../text/format';
+import '../configs';
+import '../groups/list';
+import { placement, raftColumns, replicaLegend } from '../partitions';
+import '../records/browser';
+import { ProduceDialog } from '../records/produce';
+import { recordHref } from '../records/record';
+import { topicStatus } from './list';
+
+@customElement('rl-topic')
+export class TopicPage extends Page {
+    @property() name = '';
+    @property() tab = '';
+    @state() private produced?: Produced;
+
+    readonly #topic = new Poll<Topic>(this, () => this.path);
+
+    private get path(): string {
+        return `topics/${encodeURIComponent(this.name)}`;
+    }
+
+    protected override render() {
+        const summary = this.#topic.value?.summary;
+        const actions =
+            summary && !summary.isInternal
+                ? html`<button class="primary" @click=${() => this.produce(summary.partitions)}>${icon('plus')}Produce a record</button>`
+                : nothing;
+        return [
+            heading(this.name, { up: 'Topics', beside: summary && topicStatus(summary), actions }),
+            caveats(this.#topic),
+            this.produced ? this.receipt(this.produced) : nothing,
+            answer(this.#topic, (topic) => [
+                figures(
+                    ['Records', count(topic.summary.records)],
+                    ['Size', bytes(topic.summary.bytes), 'one copy'],
+                    ['Partitions', count(topic.summary.partitions)],
+                    ['Replicas', count(topic.summary.replicationFactor)],
+                    ['Cleanup', topic.summary.cleanupPolicy ?? unknown],
+                ),
+                tabs(['topics', this.name], this.tab, ['Records', 'Partitions', 'Groups', 'Configs']),
+                this.content(topic),
+            ]),
+        ];
+    }
+
+    private content({ partitions }: Topic) {
+        switch (this.tab) {
+            case 'partitions':
+                return html`
+                    ${card('Where the replicas are', placement(partitions), replicaLegend())}
+                    <div class="card">${pagedTable(partitionTable(partitions), partitions)}</div>
+                `;
+            case 'groups':
+                return html`<rl-groups .topic=${this.name}></rl-groups>`;
+            case 'configs':
+                return html`<rl-configs .owner=${this.path}></rl-configs>`;
+            default:
+                return html`<rl-records .topic=${this.name} .partitions=${partitions.length}></rl-records>`;
+        }
+    }
+
+    private receipt(record: Produced) {
+        return notice(
+            'good',
+            html`
+                The record is in partition ${record.partition} at offset ${record.offset}.
+                <a href=${recordHref(this.name, record)}>Show it</a>
+            `,
+        );
+    }
+
+    private async produce(partitions: number): Promise<void> {
+        const dialog = new ProduceDialog(this.name, partitions);
+        await dialog.show();
+        this.produced = dialog.produced;
+        await this.#topic.refresh();
+    }
+}
+
+function partitionTable(partitions: readonly Partition[]): Table<Partition> {
+    const most = largest(partitions, (one) => one.bytes);
+    return {
+        label: 'Partitions',
+        key: (one) => one.partition,
+        sort: 'partition',
+        columns: [
+            {
+                title: 'Partition',
+                cell: ({ topic, partition }) => link(String(partition), ['topics', topic], { partition }),
+                sort: 'partition',
+                order: (one) => one.partition,
+            },
+            ...raftColumns,
+            { title: 'Start offset', cell: (one) => one.startOffset ?? unknown, look: 'number minor' },
+            {
+                title: 'End offset',
+                cell: (one) => one.endOffset ?? unknown,
+                sort: 'end',
+                order: (one) => one.endOffset,
+                look: 'number minor',
+            },
+            numbers('Size', (one) => one.bytes, { sort: 'bytes', look: 'minor', cell: (one) => meter(bytes(one.bytes), one.bytes, most) }),
+        ],
+    };
+}

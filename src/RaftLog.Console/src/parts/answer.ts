@@ -1,0 +1,37 @@
+/** How a view shows an answer that is late, lacks something, or is a refusal. */
+
+import { html, nothing } from 'lit';
+import type { Problem } from '../api/client';
+import type { Poll } from '../api/poll';
+import type { Gathered } from '../api/shapes';
+import { visible } from '../text/decode';
+import { count, timeOfDay } from '../text/format';
+import { empty, notice } from './blocks';
+
+const reasonsMax = 3;
+
+/** What `content` makes of the newest answer, or why there is none. */
+export function answer<T>(poll: Poll<T>, content: (value: T) => unknown) {
+    if (poll.value !== undefined) return content(poll.value);
+    return poll.problem ? empty(titleOf(poll.problem), visible(poll.problem.message)) : html`<p class="loading">Loading…</p>`;
+}
+
+/** What the reader has to know about these answers: that they are old, or partial. That the broker is away, the frame says. */
+export function caveats(...polls: Pick<Poll<Gathered>, 'value' | 'at' | 'problem'>[]) {
+    const failed = polls.find((poll) => poll.value && poll.problem?.status);
+    const reasons = [...new Set(polls.flatMap((poll) => poll.value?.missing.map((gap) => gap.reason) ?? []))];
+    const more = reasons.length > reasonsMax ? ` And ${count(reasons.length - reasonsMax)} more.` : '';
+    return [
+        failed?.problem
+            ? notice('warn', html`<strong>As of ${timeOfDay(failed.at)}.</strong> ${visible(failed.problem.message)}`)
+            : nothing,
+        reasons.length > 0
+            ? notice('warn', html`<strong>This is not everything.</strong> ${visible(reasons.slice(0, reasonsMax).join(' '))}${more}`)
+            : nothing,
+    ];
+}
+
+function titleOf({ status, isPassing }: Problem): string {
+    if (isPassing) return 'Not available at the moment';
+    return { 401: 'Not logged in', 403: 'Not permitted', 404: 'Not found' }[status] ?? 'This cannot be shown';
+}

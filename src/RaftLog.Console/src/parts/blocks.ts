@@ -1,0 +1,129 @@
+/** The small things that pages are made of. */
+
+import { html, nothing } from 'lit';
+import { live } from 'lit/directives/live.js';
+import { href, parameter, refine, type Query } from '../shell/route';
+import { visible } from '../text/decode';
+import './copy';
+import { icon } from './icons';
+
+export type Tone = 'good' | 'warn' | 'bad' | 'quiet' | 'accent' | 'second';
+
+export function card(title: string, content: unknown, aside?: unknown) {
+    return html`
+        <section class="card">
+            <header>
+                <h2>${title}</h2>
+                ${aside ? html`<div>${aside}</div>` : nothing}
+            </header>
+            ${content}
+        </section>
+    `;
+}
+
+export function figures(...items: (readonly [name: string, value: unknown, note?: unknown])[]) {
+    return html`
+        <dl class="card figures">
+            ${items.map(
+                ([name, value, note]) => html`
+                    <div>
+                        <dt>${name}</dt>
+                        <dd>${value}${note ? html`<small>${note}</small>` : nothing}</dd>
+                    </div>
+                `,
+            )}
+        </dl>
+    `;
+}
+
+/** A coloured dot and a word, since not everybody sees colours. */
+export function status(tone: Tone, text: string) {
+    return html`<span class="state ${tone}">${text}</span>`;
+}
+
+export function tag(text: string, tone: Tone = 'quiet') {
+    return html`<span class="tag ${tone}">${text}</span>`;
+}
+
+/** A number, and a bar for its share of `whole`. The width is set as a property: the content security policy forbids the attribute. */
+export function meter(text: string, part: number | null | undefined, whole: number, tone: Tone = 'accent') {
+    const width = part && whole > 0 ? Math.min(100, Math.max(3, (100 * part) / whole)) : 0;
+    return html`
+        <span class="beside">
+            ${text}
+            <span class="meter ${tone}"><i .style=${`width: ${width}%`}></i></span>
+        </span>
+    `;
+}
+
+/** A user's text on one line. */
+export function clipped(text: string) {
+    return html`<span class="clip" title=${visible(text)}>${visible(text)}</span>`;
+}
+
+export function link(text: string, path: readonly string[], query?: Query) {
+    return html`<a class="clip" href=${href(path, query)} title=${visible(text)}>${visible(text)}</a>`;
+}
+
+export function notice(tone: Tone, content: unknown) {
+    return html`
+        <div class="notice ${tone}" role=${tone === 'bad' ? 'alert' : 'status'}>
+            ${icon(tone === 'good' ? 'check' : 'alert')}
+            <div>${content}</div>
+        </div>
+    `;
+}
+
+/** Says why there is nothing here, and what to type to change that. */
+export function empty(title: string, text?: unknown, command?: string) {
+    return html`
+        <div class="empty">
+            <strong>${title}</strong>
+            ${text ? html`<p>${text}</p>` : nothing}
+            ${command ? html`<div class="command"><code>${command}</code><rl-copy what="command" .text=${command}></rl-copy></div>` : nothing}
+        </div>
+    `;
+}
+
+/** The box of the parameter `q`. */
+export function filterBox(label: string) {
+    return html`
+        <input
+            type="search"
+            aria-label=${label}
+            placeholder=${label}
+            spellcheck="false"
+            .value=${live(parameter('q'))}
+            @input=${(event: Event) => refine({ q: valueOf(event), page: null })}
+        />
+    `;
+}
+
+/** A check box for a parameter of the view. */
+export function toggle(label: string, name: string) {
+    const change = () => refine({ [name]: parameter(name) ? null : 1, page: null });
+    return html`<label><input type="checkbox" .checked=${parameter(name) !== ''} @change=${change} />${label}</label>`;
+}
+
+export type Options = readonly (readonly [value: string, text: string])[];
+
+export function options(all: Options, chosen?: string) {
+    return all.map(([value, text]) => html`<option value=${value} .selected=${value === chosen}>${text}</option>`);
+}
+
+/** A list to choose a parameter of the view from. The parameters in `resets` lose their meaning with another choice. */
+export function choice(label: string, name: string, all: Options, resets: Query = { page: null }) {
+    const change = (event: Event) => refine({ ...resets, [name]: valueOf(event) });
+    return html`
+        <label>
+            ${label}
+            <select aria-label=${label} @change=${change}>
+                ${options(all, parameter(name))}
+            </select>
+        </label>
+    `;
+}
+
+export function valueOf(event: Event): string {
+    return (event.target as HTMLInputElement).value;
+}

@@ -1,0 +1,101 @@
+import { html, nothing } from 'lit';
+import { state } from 'lit/decorators.js';
+import { Problem } from '../api/client';
+import { visible } from '../text/decode';
+import { notice } from './blocks';
+import { View } from './view';
+
+/** A modal dialog that exists while it is open. The browser keeps the focus inside, closes it on Escape, and gives the focus back. */
+export abstract class Dialog extends View {
+    /** Opens it, and resolves when it has been closed. */
+    show(): Promise<void> {
+        document.body.append(this);
+        return new Promise((closed) => this.addEventListener('close', () => closed(this.remove()), { capture: true }));
+    }
+
+    protected override firstUpdated(): void {
+        this.querySelector('dialog')?.showModal();
+        this.listen('hashchange', () => this.close());
+    }
+
+    protected close(): void {
+        this.querySelector('dialog')?.close();
+    }
+}
+
+/** A dialog that changes something. It stays open with what was typed when that fails, and says why. */
+export abstract class FormDialog extends Dialog {
+    @state() protected failure = '';
+    @state() private isBusy = false;
+
+    protected abstract readonly heading: string;
+
+    /** The text of the button. */
+    protected abstract readonly verb: string;
+
+    protected get isReady(): boolean {
+        return true;
+    }
+
+    protected abstract fields(): unknown;
+
+    /** Throws a {@link Problem} to say what is wrong. */
+    protected abstract submit(): Promise<void>;
+
+    /** What is in the control of this name. */
+    protected entered(name: string): string {
+        return this.querySelector<HTMLInputElement>(`[name=${name}]`)?.value ?? '';
+    }
+
+    /** The lines of a control, as `name=value`. */
+    protected pairs(name: string): [string, string][] {
+        return this.entered(name)
+            .split('\n')
+            .flatMap((line, i): [string, string][] => {
+                if (line.trim() === '') return [];
+                const at = line.indexOf('=');
+                if (at < 1) throw new Problem(400, `Line ${i + 1} of the ${name} is not written as name=value: ${line}`);
+                return [[line.slice(0, at).trim(), line.slice(at + 1).trim()]];
+            });
+    }
+
+    protected override render() {
+        return html`
+            <dialog aria-labelledby="dialog-heading">
+                <form @submit=${this.submitted} autocomplete="off" spellcheck="false">
+                    <h2 id="dialog-heading">${visible(this.heading)}</h2>
+                    ${this.fields()} ${this.failure ? notice('bad', visible(this.failure)) : nothing}
+                    <div class="actions">
+                        <button type="button" @click=${this.close}>Cancel</button>
+                        <button class="primary" aria-disabled=${this.isBusy || !this.isReady}>${this.verb}</button>
+                    </div>
+                </form>
+            </dialog>
+        `;
+    }
+
+    private async submitted(event: Event): Promise<void> {
+        event.preventDefault();
+        if (this.isBusy || !this.isReady) return;
+        this.isBusy = true;
+        this.failure = '';
+        try {
+            await this.submit();
+            this.close();
+        } catch (error) {
+            if (!(error instanceof Problem)) throw error;
+            this.failure = error.message;
+        } finally {
+            this.isBusy = false;
+        }
+    }
+}
+
+export function field(label: string, control: unknown, hint?: string) {
+    return html`
+        <label class="field">
+            <span>${label}</span>
+            ${control}${hint ? html`<small>${hint}</small>` : nothing}
+        </label>
+    `;
+}

@@ -1,0 +1,46 @@
+import { html, nothing, type ReactiveElement } from 'lit';
+import { Poll, type PollOptions } from '../api/poll';
+import type { Paged } from '../api/shapes';
+import { parameter, queryString, refine, type Query } from '../shell/route';
+import { plural } from '../text/format';
+import { answer } from './answer';
+import { empty } from './blocks';
+import { pager, pageSize, table, type Table } from './table';
+
+/** A list that the broker searches, sorts and cuts into pages, as the parameters `q`, `sort` and `page` of the view say. */
+export class Listing<Row, Answer extends Paged<Row> = Paged<Row>> extends Poll<Answer> {
+    /** The API's tokens lead forward only. Who came by a link goes back to the first page. */
+    readonly #previous = new Map<string, string>();
+
+    constructor(host: ReactiveElement, resource: () => string, filters: () => Query = () => ({}), options?: PollOptions<Answer>) {
+        const query = () => ({
+            search: parameter('q').trim(),
+            sort: parameter('sort'),
+            limit: pageSize,
+            pageToken: parameter('page'),
+            ...filters(),
+        });
+        super(host, () => resource() + queryString(query()), options);
+    }
+
+    /** @param summary What stands beside the buttons; by default how many of `noun` there are. Who gives it also says that nothing matches. */
+    show(noun: string, of: Table<Row>, summary?: string) {
+        const none = parameter('q') && !summary ? empty(`No ${noun} matches`) : of.empty;
+        const content = (list: Answer) => [
+            table({ ...of, empty: none }, list.items),
+            this.#pager(list, summary ?? plural(list.total ?? 0, noun)),
+        ];
+        return html`<div class="card" aria-busy=${this.isOutdated && !this.problem}>${answer(this, content)}</div>`;
+    }
+
+    #pager({ items, nextPageToken }: Answer, summary: string) {
+        const page = parameter('page');
+        if (items.length === 0 && !page && !nextPageToken) return nothing;
+        const turn = (to: string) => this.isOutdated || refine({ page: to, open: null });
+        if (nextPageToken && !this.isOutdated) this.#previous.set(nextPageToken, page);
+        return pager(summary, {
+            Previous: page ? () => turn(this.#previous.get(page) ?? '') : undefined,
+            Next: nextPageToken ? () => turn(nextPageToken) : undefined,
+        });
+    }
+}

@@ -1,0 +1,121 @@
+import { html, nothing } from 'lit';
+import { repeat } from 'lit/directives/repeat.js';
+import { parameter, refine } from '../shell/route';
+import { count } from '../text/format';
+import { icon } from './icons';
+
+export interface Column<Row> {
+    readonly title: string;
+    readonly cell: (row: Row) => unknown;
+    /** The value of the parameter `sort` that orders by this column. */
+    readonly sort?: string;
+    /** What {@link pagedTable} then compares. */
+    readonly order?: (row: Row) => string | number | null;
+    /** `number` is set to the right, `fill` takes the spare width, and `minor` is left out of a small window. */
+    readonly look?: string;
+}
+
+export interface Table<Row> {
+    readonly label: string;
+    readonly columns: readonly Column<Row>[];
+    readonly key: (row: Row) => unknown;
+    /** The order until the user chooses one, after a minus for descending. Without it the user has no choice. */
+    readonly sort?: string;
+    /** Goes before the parameters `sort` and `page`, where a page has several tables. */
+    readonly prefix?: string;
+    /** Stands in place of a table without rows. */
+    readonly empty?: unknown;
+    /** What is unfolded below a row, if anything. */
+    readonly below?: (row: Row) => unknown;
+}
+
+export const pageSize = 50;
+
+const collator = new Intl.Collator('en', { numeric: true });
+
+/** These rows, in this order. */
+export function table<Row>(of: Table<Row>, rows: readonly Row[]) {
+    if (rows.length === 0) return of.empty;
+    return html`
+        <div class="scroll" role="group" aria-label=${of.label} tabindex="0">
+            <table aria-label=${of.label}>
+                <thead>
+                    <tr>${of.columns.map((column) => head(of, column))}</tr>
+                </thead>
+                <tbody>${repeat(rows, of.key, (row) => line(of, row))}</tbody>
+            </table>
+        </div>
+    `;
+}
+
+/** Sorts rows that the broker gives all at once, and shows a page of them. */
+export function pagedTable<Row>(of: Table<Row>, rows: readonly Row[]) {
+    const name = `${of.prefix ?? ''}page`;
+    const pages = Math.ceil(rows.length / pageSize);
+    const page = Math.max(1, Math.min(pages, parseInt(parameter(name)) || 1));
+    const first = (page - 1) * pageSize;
+    const shown = sorted(of, rows).slice(first, first + pageSize);
+    const turn = (to: number) => (to >= 1 && to <= pages ? () => refine({ [name]: to }) : undefined);
+    const summary = `${count(first + 1)}–${count(first + shown.length)} of ${count(rows.length)}`;
+    return [table(of, shown), pages > 1 ? pager(summary, { Previous: turn(page - 1), Next: turn(page + 1) }) : nothing];
+}
+
+/** @param turns Buttons by their texts. One without a function stays in reach of the keyboard, whose focus it may have. */
+export function pager(summary: string, turns: Record<string, (() => void) | undefined>) {
+    const buttons = Object.entries(turns).map(
+        ([text, turn]) => html`<button type="button" class="plain" aria-disabled=${!turn} @click=${turn}>${text}</button>`,
+    );
+    return html`
+        <div class="pager">
+            <span>${summary}</span>
+            ${Object.values(turns).some(Boolean) ? buttons : nothing}
+        </div>
+    `;
+}
+
+/** A column of numbers. */
+export function numbers<Row>(title: string, of: (row: Row) => number | null, more: Partial<Column<Row>> = {}): Column<Row> {
+    return { title, cell: (row) => count(of(row)), order: of, ...more, look: `number ${more.look ?? ''}` };
+}
+
+function sortOf({ sort, prefix = '' }: Pick<Table<never>, 'sort' | 'prefix'>): string {
+    return parameter(`${prefix}sort`) || (sort ?? '');
+}
+
+/** What is not known comes last, in either direction. */
+function sorted<Row>(of: Table<Row>, rows: readonly Row[]): readonly Row[] {
+    const sort = sortOf(of);
+    const order = of.columns.find((column) => column.sort === sort.replace(/^-/, ''))?.order;
+    if (!order) return rows;
+    const direction = sort.startsWith('-') ? -1 : 1;
+    return rows.toSorted((one, other) => {
+        const [a, b] = [order(one), order(other)];
+        if (a === null || b === null) return Number(a === null) - Number(b === null);
+        return direction * (typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(String(a), String(b)));
+    });
+}
+
+function head<Row>(of: Table<Row>, { title, sort, look = '' }: Column<Row>) {
+    if (!sort || !of.sort) return html`<th scope="col" class=${look}>${title}</th>`;
+    const { prefix = '' } = of;
+    const direction = { [sort]: 'ascending', [`-${sort}`]: 'descending' }[sortOf(of)];
+
+    // Of numbers the largest are of most interest.
+    const descends = direction ? direction === 'ascending' : look.includes('number');
+    const choose = () => refine({ [`${prefix}sort`]: descends ? `-${sort}` : sort, [`${prefix}page`]: null });
+    return html`
+        <th scope="col" class=${look} aria-sort=${direction ?? nothing}>
+            <button type="button" @click=${choose}>${title}${direction ? icon('down') : nothing}</button>
+        </th>
+    `;
+}
+
+function line<Row>({ columns, below }: Table<Row>, row: Row) {
+    const more = below?.(row);
+    return html`
+        <tr>
+            ${columns.map((column) => html`<td class=${column.look ?? ''}>${column.cell(row)}</td>`)}
+        </tr>
+        ${more ? html`<tr class="opened"><td colspan=${columns.length}>${more}</td></tr>` : nothing}
+    `;
+}

@@ -1,0 +1,25 @@
+import { LitElement } from 'lit';
+
+/** An element of the console. It has no shadow root: one style sheet serves all, and labels find their controls. */
+export abstract class View extends LitElement {
+    #presence = new AbortController();
+
+    protected override createRenderRoot(): HTMLElement {
+        return this;
+    }
+
+    override connectedCallback(): void {
+        this.#presence = new AbortController();
+        super.connectedCallback();
+    }
+
+    override disconnectedCallback(): void {
+        super.disconnectedCallback();
+        this.#presence.abort();
+    }
+
+    /** Listens to `window` until this element leaves the page. */
+    protected listen(type: string, listener: (event: Event) => void): void {
+        addEventListener(type, listener, { signal: this.#presence.signal });
+    }
+}

@@ -1,0 +1,104 @@
+import { html, nothing, type PropertyValues } from 'lit';
+import { customElement, query, state } from 'lit/decorators.js';
+import { TrafficHistory } from '../api/history';
+import { Poll } from '../api/poll';
+import type { Overview } from '../api/shapes';
+import logo from '../icon.svg';
+import { notice, status } from '../parts/blocks';
+import { icon } from '../parts/icons';
+import { View } from '../parts/view';
+import { visible } from '../text/decode';
+import { timeOfDay, words } from '../text/format';
+import { Keyboard, KeysDialog } from './keyboard';
+import { Palette } from './palette';
+import { currentRoute, href } from './route';
+import { pageAt, sections, type Section } from './sections';
+import { isDark, themeChanged, toggleTheme } from './theme';
+
+/** A rate takes two answers, so the second one is asked for early. */
+const secondLookMs = 500;
+
+/** The frame: navigation, the cluster's health, and the page that the address names. */
+@customElement('rl-app')
+export class App extends View {
+    @state() private route = currentRoute();
+    @query('main') private main!: HTMLElement;
+
+    readonly #traffic = new TrafficHistory();
+    readonly #overview = new Poll<Overview>(this, () => 'overview', { answered: (overview) => this.sample(overview) });
+    #hasLooked = false;
+
+    override connectedCallback(): void {
+        super.connectedCallback();
+        const keyboard = new Keyboard();
+        this.listen('keydown', (event) => keyboard.press(event as KeyboardEvent));
+        this.listen('hashchange', () => (this.route = currentRoute()));
+        this.listen(themeChanged, () => this.requestUpdate());
+    }
+
+    protected override render() {
+        const { value: overview, problem, at } = this.#overview;
+        const current = this.route.path[0] ?? 'overview';
+        const entry = ({ name, title }: Section) =>
+            html`<a href=${href([name])} aria-current=${name === current ? 'page' : nothing}>${icon(name)}${title}</a>`;
+        const outlook = `${overview ? `What you see is as of ${timeOfDay(at)}. ` : ''}The console keeps trying.`;
+        return html`
+            <header class="side">
+                <button class="skip" @click=${() => this.main.focus()}>Skip to the content</button>
+                <div class="brand">
+                    <img src=${logo} alt="" width="28" height="28" />
+                    <div>
+                        <strong>RaftLog</strong>
+                        ${this.health()}
+                    </div>
+                </div>
+                <button class="jump" @click=${() => new Palette().show()}>
+                    ${icon('search')}Go to
+                    <kbd>Ctrl K</kbd>
+                </button>
+                <nav aria-label="Sections">${sections.map(entry)}</nav>
+                <div class="foot">
+                    ${overview ? html`<p>Broker ${overview.broker} · ${overview.version} <br />${visible(overview.user)}</p>` : nothing}
+                    <div class="beside">
+                        <button class="plain" aria-label=${isDark() ? 'Light theme' : 'Dark theme'} @click=${toggleTheme}>
+                            ${icon(isDark() ? 'sun' : 'moon')}
+                        </button>
+                        <button class="plain minor" aria-label="Keys" @click=${() => new KeysDialog().show()}>${icon('keys')}</button>
+                        <a class="minor" href="licenses.txt">Licences</a>
+                    </div>
+                </div>
+            </header>
+            <main tabindex="-1">
+                ${problem?.status === 0 ? notice('bad', html`<strong>${problem.message}</strong> ${outlook}`) : nothing}
+                ${pageAt(this.route.path, { overview: this.#overview, traffic: this.#traffic })}
+            </main>
+        `;
+    }
+
+    protected override updated(changed: PropertyValues): void {
+        if (!changed.has('route')) return;
+        const [section = 'overview', name] = this.route.path;
+        document.title = [name && visible(name), sections.find((one) => one.name === section)?.title, 'RaftLog']
+            .filter(Boolean)
+            .join(' · ');
+
+        // As after a load: screen readers and the Tab key go on at the new page.
+        const before: typeof this.route | undefined = changed.get('route');
+        if (!before || href(before.path.slice(0, 2)) === href(this.route.path.slice(0, 2))) return;
+        this.main.focus({ preventScroll: true });
+        scrollTo(0, 0);
+    }
+
+    private health() {
+        const { value, problem } = this.#overview;
+        if (problem) return status('quiet', problem.status === 0 ? 'No answer' : 'Health unknown');
+        if (!value) return status('quiet', 'Connecting');
+        return status(({ healthy: 'good', degraded: 'warn', critical: 'bad' } as const)[value.health], words(value.health));
+    }
+
+    private sample({ traffic }: Overview): void {
+        this.#traffic.add(traffic);
+        if (!this.#hasLooked) setTimeout(() => this.#overview.refresh(), secondLookMs);
+        this.#hasLooked = true;
+    }
+}

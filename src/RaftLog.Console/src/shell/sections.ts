@@ -1,0 +1,58 @@
+import { html } from 'lit';
+import { keyed } from 'lit/directives/keyed.js';
+import type { Cluster } from '../api/cluster';
+import '../pages/brokers/broker';
+import '../pages/brokers/list';
+import '../pages/disks';
+import '../pages/events';
+import '../pages/groups/group';
+import '../pages/groups/list';
+import '../pages/overview';
+import '../pages/raft';
+import '../pages/topics/list';
+import '../pages/topics/topic';
+import { empty } from '../parts/blocks';
+import type { Icon } from '../parts/icons';
+import { heading } from '../parts/page';
+
+export interface Section {
+    /** The first part of its addresses, and its icon. */
+    readonly name: Icon;
+    readonly title: string;
+    /** Leads here after `g`. */
+    readonly key: string;
+}
+
+export const sections: readonly Section[] = [
+    { name: 'overview', title: 'Overview', key: 'o' },
+    { name: 'topics', title: 'Topics', key: 't' },
+    { name: 'groups', title: 'Groups', key: 'g' },
+    { name: 'brokers', title: 'Brokers', key: 'b' },
+    { name: 'raft', title: 'Raft', key: 'r' },
+    { name: 'disks', title: 'Disks', key: 'd' },
+    { name: 'events', title: 'Events', key: 'e' },
+];
+
+/** Another topic, group or broker gets a new element, so that nothing of the one before is seen under its name. */
+export function pageAt([section = 'overview', name, tab = '']: readonly string[], cluster: Cluster) {
+    switch (section) {
+        case 'overview':
+            return html`<rl-overview .cluster=${cluster}></rl-overview>`;
+        case 'topics':
+            return name ? keyed(name, html`<rl-topic .name=${name} .tab=${tab}></rl-topic>`) : html`<rl-topics></rl-topics>`;
+        case 'groups':
+            return name ? keyed(name, html`<rl-group .name=${name}></rl-group>`) : html`<rl-groups></rl-groups>`;
+        case 'brokers':
+            return name
+                ? keyed(name, html`<rl-broker .name=${name} .tab=${tab} .cluster=${cluster}></rl-broker>`)
+                : html`<rl-brokers .cluster=${cluster}></rl-brokers>`;
+        case 'raft':
+            return html`<rl-raft></rl-raft>`;
+        case 'disks':
+            return html`<rl-disks></rl-disks>`;
+        case 'events':
+            return html`<rl-events></rl-events>`;
+        default:
+            return [heading('Not found'), empty('The console has no such page', html`Go to the <a href="#/">overview</a>.`)];
+    }
+}

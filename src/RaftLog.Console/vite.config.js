@@ -1,0 +1,32 @@
+import { appendFileSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { defineConfig } from 'vite';
+
+const licenses = 'licenses.txt';
+
+/** Vite gathers the licences of scripts only. */
+const fontLicenses = {
+    name: 'font-licenses',
+    writeBundle({ dir }) {
+        for (const font of ['@fontsource-variable/geist', '@fontsource-variable/geist-mono']) {
+            const text = readFileSync(new URL(`node_modules/${font}/LICENSE`, import.meta.url), 'utf8');
+            appendFileSync(join(dir, licenses), `\n## ${font} (OFL-1.1)\n\n${text.replaceAll('\r', '').trim()}\n`);
+        }
+    },
+};
+
+export default defineConfig({
+    // Relative addresses, so that the console also works below a path of a reverse proxy.
+    base: './',
+    plugins: [fontLicenses],
+    build: {
+        outDir: '../RaftLog.Server/Console/dist',
+        emptyOutDir: true,
+        target: ['chrome123', 'firefox128', 'safari17.5'],
+        // The content security policy allows no data: addresses.
+        assetsInlineLimit: 0,
+        modulePreload: { polyfill: false },
+        license: { fileName: licenses },
+    },
+    server: { proxy: { '/api': process.env.RAFTLOG_ADMIN ?? 'http://localhost:9644' } },
+});
