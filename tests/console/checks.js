@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { eventually } from './cluster.js';
+
+const counts = { passed: 0, failed: 0 };
+
+/** The browser logs every answer that is no success, and a broker may always ask for patience. */
+const patience = /status of 503/;
+
+/**
+ * Passes when `steps` do, and the tab has no complaint meanwhile.
+ * @param expected Complaints that the steps provoke.
+ */
+export async function check(name, tab, steps, expected = patience) {
+    try {
+        await steps();
+        if (expected !== patience) await tab.goto('about:blank');
+        assert.deepEqual(
+            tab.complaints.filter((complaint) => !patience.test(complaint) && !expected.test(complaint)),
+            [],
+        );
+        counts.passed++;
+        console.log(`ok   ${name}`);
+    } catch (error) {
+        counts.failed++;
+        const shown = await tab
+            .locator('body')
+            .innerText()
+            .catch(() => '');
+        const lines = [
+            ...error.stack.split('\n').slice(0, 30),
+            ...tab.complaints.slice(0, 5),
+            `at ${tab.url()}: ${shown.replace(/\s+/g, ' ').slice(0, 900)}`,
+        ];
+        console.log(`FAIL ${name}\n${lines.map((line) => `     | ${line}`).join('\n')}`);
+    }
+    tab.complaints.length = 0;
+}
+
+export function finish() {
+    console.log(`${counts.passed} passed, ${counts.failed} failed, 0 skipped`);
+    process.exit(counts.failed > 0 ? 1 : 0);
+}
+
+/** Waits until this text is to be seen. */
+export function sees(scope, text) {
+    return scope.getByText(text).filter({ visible: true }).first().waitFor();
+}
+
+/** Waits until the column of this title has these texts, from the top, and no others. */
+export function hasColumn(tab, table, title, expected) {
+    return eventually(async () => assert.deepEqual(await column(tab, table, title), expected));
+}
+
+export function column(tab, table, title) {
+    return tab.getByRole('table', { name: table, exact: true }).evaluate((element, title) => {
+        const index = [...element.tHead.rows[0].cells].findIndex((cell) => cell.textContent.trim() === title);
+        return [...element.querySelectorAll('tbody > tr:not(.opened)')].map((row) =>
+            row.cells[index].textContent.replace(/\s+/g, ' ').trim(),
+        );
+    }, title);
+}
+
+export function click(scope, name, role = 'button') {
+    return scope.getByRole(role, { name, exact: true }).click();
+}
+
+/** Waits until the overview knows of no problem. Only the machine's disk may be low, which the tests cannot help. */
+export function seesHealth(tab) {
+    return eventually(async () => {
+        const [title, ...problems] = await tab.locator('.health :is(h2, li)').allInnerTexts();
+        assert.deepEqual(
+            problems.filter((problem) => !/disk .* % left/.test(problem)),
+            [],
+        );
+        assert.equal(title, problems.length === 0 ? 'The cluster is healthy' : 'The cluster is degraded');
+    });
+}

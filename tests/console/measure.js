@@ -1,0 +1,83 @@
+// How quick the console is with 1,000 topics and 10,000 groups on three brokers. The times are taken in the page, and end with the frame that shows the result.
+import { resolve } from 'node:path';
+import { launch, openTab, settled } from './browser.js';
+import { seesHealth } from './checks.js';
+import { Cluster, commit, connected, eventually } from './cluster.js';
+
+const [topics, groups, runs] = [1000, 10_000, 5];
+const topicAt = (i) => `topic-${String(i % topics).padStart(4, '0')}`;
+
+const cluster = await Cluster.start(resolve(process.argv[2]), 3, { 'logging.level': 'warn', 'cluster.electionTimeout': '2s' });
+const kafka = cluster.kafka();
+const admin = await connected(kafka.admin());
+await inBatches(topics, 100, (batch) =>
+    eventually(() =>
+        admin.createTopics({
+            topics: batch.map((i) => ({ topic: topicAt(i), numPartitions: 1, replicationFactor: 3 })),
+            waitForLeaders: false,
+        }),
+    ),
+);
+await inBatches(groups, 200, (batch) =>
+    Promise.all(batch.map((i) => commit(kafka, `group-${String(i).padStart(5, '0')}`, topicAt(i), [0]))),
+);
+
+const tab = await openTab(await launch(), cluster.origin());
+
+await tab.addInitScript(() => {
+    window.shown = (selector) =>
+        new Promise((done) => {
+            const look = () => (document.querySelector(selector) ? setTimeout(() => done(performance.now())) : requestAnimationFrame(look));
+            requestAnimationFrame(look);
+        });
+    window.firstContent = window.shown('main :is(.health, tbody tr)');
+});
+await tab.go('');
+await seesHealth(tab);
+
+const results = {};
+for (const address of ['overview', 'topics', 'groups', 'raft', 'groups/group-05000']) {
+    await measure(`first content: ${address}`, async () => {
+        await tab.goto('about:blank');
+        await tab.goto(`${cluster.origin()}/#/${address}`);
+        return tab.evaluate(() => window.firstContent);
+    });
+}
+for (const [list, column] of [
+    ['topics', 'Size'],
+    ['groups', 'Lag'],
+]) {
+    await interaction(`${list}: a key in the search`, list, () => tab.getByRole('searchbox').press('7'));
+    await interaction(`${list}: the next page`, list, () => tab.getByRole('button', { name: 'Next' }).click());
+    await interaction(`${list}: sorted by ${column.toLowerCase()}`, list, () => tab.getByRole('button', { name: column }).click());
+}
+console.table(results);
+console.log('Wanted: first content under 300 ms, an interaction under 100 ms.');
+process.exit(0);
+
+/** From the user's input until the new rows are there, with the broker's answer in between. */
+function interaction(name, address, act) {
+    return measure(name, async () => {
+        await tab.go(address);
+        await settled(tab);
+        await tab.evaluate(() => {
+            window.took = new Promise((done) => {
+                const begin = async ({ timeStamp }) => done((await window.shown('[aria-busy=false] tbody')) - timeStamp);
+                for (const type of ['input', 'click']) addEventListener(type, begin, { once: true });
+            });
+        });
+        await act();
+        return tab.evaluate(() => window.took);
+    });
+}
+
+async function measure(name, take) {
+    const times = [];
+    while (times.length < runs) times.push(Math.round(await take()));
+    times.sort((a, b) => a - b);
+    results[name] = { 'median ms': times[runs >> 1], 'slowest ms': times.at(-1) };
+}
+
+async function inBatches(count, size, run) {
+    for (let first = 0; first < count; first += size) await run(Array.from({ length: size }, (_, i) => first + i));
+}

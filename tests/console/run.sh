@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# The console in a browser, against brokers that are started for it.
+#   tests/console/run.sh BROKER            checks the sources, and every page and write
+#   tests/console/run.sh BROKER measure    how quick it is with 1,000 topics and 10,000 groups
+#   tests/console/run.sh BROKER picture    makes docs/console.png
+# BROKER is the executable. Needs Node.js 20.19 or newer, and Chromium on the PATH or named by RAFTLOG_CHROMIUM.
+set -u
+broker=${1:?usage: run.sh BROKER [measure|picture]}
+here=$(cd "$(dirname "$0")" && pwd)
+sources=$here/../../src/RaftLog.Console
+. "$here/../interop/lib.sh"
+
+export RAFTLOG_CHROMIUM=${RAFTLOG_CHROMIUM:-$(command -v chromium || command -v chromium-browser || command -v google-chrome)}
+if ! command -v npm >/dev/null || [ -z "$RAFTLOG_CHROMIUM" ]; then
+  skip "the console in a browser" "npm or Chromium is missing"
+  finish
+  exit
+fi
+
+install() { # FOLDER: unless it has what its lock file says
+  [ "$1/node_modules/.package-lock.json" -nt "$1/package-lock.json" ] || (cd "$1" && npm ci --no-audit --no-fund)
+}
+
+case ${2:-} in
+  "") ;;
+  measure | picture) install "$here" && exec node "$here/$2.js" "$broker" || exit ;;
+  *) echo "run.sh: '$2' is neither measure nor picture" >&2 && exit 2 ;;
+esac
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+is_current() {
+  npm --prefix "$sources" run --silent build -- --outDir "$work/dist" --logLevel warn || return 1
+  diff -rq "$work/dist" "$sources/../RaftLog.Server/Console/dist" || { echo "Run 'npm run build' in src/RaftLog.Console."; return 1; }
+}
+
+{
+  check "the packages of the sources install" install "$sources"
+  check "the packages of the tests install" install "$here"
+  check "types and format" npm --prefix "$sources" run --silent check
+  check "the built files are those of the sources" is_current
+  finish
+  node "$here/acceptance.js" "$broker"
+} 2>&1 | tee "$work/printed" | grep --line-buffered -v '^[0-9]* passed, '
+add_up 2 "$work/printed"

@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { openTab, settled } from '../browser.js';
+import { check, click, sees } from '../checks.js';
+
+export async function shell({ tab, browser, cluster }) {
+    const press = async (...keys) => {
+        for (const key of keys) await tab.keyboard.press(key);
+    };
+    const isAt = (title) => tab.getByRole('heading', { level: 1, name: title, exact: true }).waitFor();
+
+    await check('the keyboard alone leads to a record, through a dialog, and to a group', tab, async () => {
+        await tab.go('');
+        await isAt('Overview');
+        await press('g', 't');
+        await sees(tab, 'Internal topics');
+        await press('/', 'o', 'r', 'd');
+        await sees(tab, /^1 topic$/);
+        await press('Tab', 'j', 'Enter');
+        await sees(tab, 'order-119');
+        await press('j', 'j', 'j', 'k', 'Enter');
+        await sees(tab.locator('rl-record'), 'order-118');
+
+        await press('?');
+        await sees(tab.getByRole('dialog'), 'Search this page');
+        await press('Escape');
+        await tab.locator('dialog').waitFor({ state: 'detached' });
+        assert.equal(await tab.locator(':focus').getAttribute('aria-expanded'), 'true');
+
+        await press('Control+k', 'b', 'i', 'l', 'l');
+        await tab.getByRole('option', { name: 'billing' }).waitFor();
+        await press('Enter');
+        await isAt('billing');
+        assert.equal(await tab.title(), 'billing · Groups · RaftLog');
+        await tab.goBack();
+        await sees(tab.locator('rl-record'), 'order-118');
+    });
+
+    await check("the theme is the system's, until the user chooses", tab, async () => {
+        const isDark = () => tab.evaluate(() => parseInt(getComputedStyle(document.body).backgroundColor.slice(4)) < 128);
+        await tab.emulateMedia({ colorScheme: 'dark' });
+        assert.ok(await isDark());
+        await click(tab, 'Light theme');
+        await tab.reload();
+        await settled(tab);
+        assert.ok(!(await isDark()));
+        await click(tab, 'Dark theme');
+        await tab.emulateMedia({ colorScheme: 'light' });
+        assert.ok(!(await isDark()));
+    });
+
+    await check('the licences of what is bundled are served', tab, async () => {
+        const text = await (await tab.request.get(`${cluster.origin()}/licenses.txt`)).text();
+        for (const name of ['lit-html', 'uplot', 'SIL OPEN FONT LICENSE']) assert.ok(text.includes(name), name);
+    });
+
+    const hidden = await openTab(browser, cluster.origin());
+    await check('a hidden tab asks for nothing, and at once when it is seen again', hidden, async () => {
+        // A browser without windows hides no tab, so the page is told that it is hidden. Its clock is the test's.
+        const setHidden = (value) =>
+            hidden.evaluate((value) => {
+                const send = (window.send ??= fetch);
+                window.requests = 0;
+                window.fetch = (...request) => (window.requests++, send(...request));
+                Object.defineProperty(document, 'hidden', { value, configurable: true });
+                document.dispatchEvent(new Event('visibilitychange'));
+                return window.requests;
+            }, value);
+        await hidden.clock.install();
+        await hidden.go('');
+        await settled(hidden);
+        await setHidden(true);
+        await hidden.clock.fastForward('10:00');
+        assert.equal(await hidden.evaluate(() => window.requests), 0);
+        assert.ok((await setHidden(false)) > 0);
+    });
+    await hidden.close();
+}

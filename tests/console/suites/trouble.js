@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import kafkajs from 'kafkajs';
+import { openTab } from '../browser.js';
+import { check, click, hasColumn, sees, seesHealth } from '../checks.js';
+import { Cluster, connected, eventually } from '../cluster.js';
+import { isPresentable } from './looks.js';
+
+const { AclOperationTypes, AclPermissionTypes, AclResourceTypes, ResourcePatternTypes } = kafkajs;
+
+export async function permissions({ browser, executable }) {
+    const [username, password] = ['root', 'a password for this test'];
+    const cluster = await Cluster.start(executable, 1, {
+        'listeners.0.security': 'saslPlaintext',
+        'security.administrator.name': username,
+        'security.administrator.password': password,
+        'security.authorizer': 'acl',
+        'admin.anonymous': true,
+    });
+    const admin = await connected(cluster.kafka({ sasl: { mechanism: 'scram-sha-256', username, password } }).admin());
+    await admin.createTopics({ topics: [{ topic: 'secrets' }] });
+    const allow = (resourceType, resourceName) => ({
+        resourceType,
+        resourceName,
+        resourcePatternType: ResourcePatternTypes.LITERAL,
+        principal: 'User:ANONYMOUS',
+        host: '*',
+        operation: AclOperationTypes.DESCRIBE,
+        permissionType: AclPermissionTypes.ALLOW,
+    });
+
+    const tab = await openTab(browser, cluster.origin());
+    const steps = async () => {
+        await admin.createAcls({ acl: [allow(AclResourceTypes.CLUSTER, 'kafka-cluster'), allow(AclResourceTypes.TOPIC, 'secrets')] });
+        await tab.go('topics/secrets');
+        await sees(tab, 'one copy');
+        await sees(tab.locator('rl-records'), 'Not permitted');
+        await click(tab, 'Produce a record');
+        await click(tab.getByRole('dialog'), 'Produce');
+        await sees(tab.getByRole('alert'), /Write|Alter/);
+    };
+    await check('who may only look is told what is not permitted', tab, steps, /status of 403/);
+    await tab.close();
+
+    await admin.deleteAcls({ filters: [allow(AclResourceTypes.CLUSTER, 'kafka-cluster')] });
+    const own = await openTab(browser, cluster.origin(), { httpCredentials: { username, password } });
+    await check('who logs in has the permissions of that user', own, async () => {
+        await own.go('topics/secrets');
+        await sees(own, `User:${username}`);
+        await sees(own, 'No records yet');
+    });
+    await own.close();
+    await cluster.crash(1);
+}
+
+export async function trouble({ tab, cluster }) {
+    await check('a broker dies: health, brokers and replicas show it, and answers say that they are partial', tab, async () => {
+        await tab.go('');
+        await seesHealth(tab);
+        await cluster.crash(3);
+        await sees(tab, /The cluster is (degraded|in a critical state)/);
+        await sees(tab.locator('.health'), /Broker 3 is down/);
+        await isPresentable(tab);
+        await tab.go('disks');
+        await sees(tab, /This is not everything.*Broker 3/s);
+        await tab.go('brokers');
+        await hasColumn(tab, 'Brokers', 'State', ['Up', 'Up', 'Down']);
+        await tab.go('topics/clicks/partitions');
+        await eventually(async () => assert.equal(await tab.getByRole('img', { name: /on broker 3: follower, offline/ }).count(), 12));
+        await isPresentable(tab);
+        await tab.go('raft');
+        await sees(tab.locator('.timeline'), /Broker [12] leads/);
+    });
+
+    const away = async () => {
+        await cluster.startBroker(3);
+        await tab.go('topics');
+        await sees(tab, 'oddities');
+        await cluster.crash(1);
+        await sees(tab.getByRole('alert'), /The broker does not answer.*as of \d\d:\d\d/s);
+        await sees(tab, 'oddities');
+        await cluster.startBroker(1);
+        await tab.getByRole('alert').waitFor({ state: 'detached' });
+        await click(tab, 'Overview', 'link');
+        await seesHealth(tab);
+    };
+    await check("the console's own broker goes and comes back: the page says so, keeps what it had, and recovers", tab, away, /net::ERR_/);
+}

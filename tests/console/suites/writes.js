@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import kafkajs from 'kafkajs';
+import { check, click, hasColumn, sees } from '../checks.js';
+import { commit, connected, eventually } from '../cluster.js';
+
+/** What the console says it has done is looked up through Kafka's protocol. */
+export async function writes({ tab, kafka, admin }) {
+    const dialog = tab.getByRole('dialog');
+    const fill = async (fields) => {
+        for (const [name, text] of Object.entries(fields)) await dialog.locator(`[name=${name}]`).fill(text);
+    };
+    const committed = async () => (await admin.fetchOffsets({ groupId: 'billing', topics: ['orders'] }))[0].partitions[0].offset;
+
+    const create = async () => {
+        await tab.go('topics');
+        await click(tab, 'Create a topic');
+        await fill({ name: 'orders', partitions: '2', replicas: '3', configs: '\ncleanup.policy compact' });
+        await click(dialog, 'Create');
+        await sees(dialog, 'Line 2 of the configs');
+        await fill({ configs: 'cleanup.policy = compact\n' });
+        await click(dialog, 'Create');
+        await sees(dialog, /exists/);
+        await fill({ name: 'prices' });
+        await tab.keyboard.press('Enter');
+        await sees(tab, 'echo hello | raftlog produce prices');
+
+        await eventually(async () => {
+            const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: ['prices'] })).topics;
+            assert.deepEqual(
+                partitions.map((one) => one.replicas.length),
+                [3, 3],
+            );
+            const { resources } = await admin.describeConfigs({
+                resources: [{ type: kafkajs.ConfigResourceTypes.TOPIC, name: 'prices', configNames: ['cleanup.policy'] }],
+            });
+            assert.equal(resources[0].configEntries[0].configValue, 'compact');
+        });
+    };
+    await check('a topic is created, after its mistakes were explained', tab, create, /status of 40[49]/);
+
+    await check('a record is produced, and a consumer gets it as it was typed', tab, async () => {
+        await tab.go('topics/prices');
+        await sees(tab, /^Healthy$/);
+        await click(tab, 'Produce a record');
+        await fill({ value: '{"€": 3}\n', key: 'tea', partition: '1', headers: 'source=a=b' });
+        await click(dialog, 'Produce');
+        await sees(tab, 'The record is in partition 1 at offset 0.');
+        await click(tab, 'Show it', 'link');
+        await sees(tab.locator('rl-record'), 'a=b');
+
+        const consumer = await connected(kafka.consumer({ groupId: 'checker', maxWaitTimeInMs: 100 }));
+        await consumer.subscribe({ topic: 'prices', fromBeginning: true });
+        const read = [];
+        await consumer.run({
+            eachMessage: async ({ message }) => read.push([message.key, message.value, message.headers.source].map(String)),
+        });
+        await eventually(() => assert.deepEqual(read, [['tea', '{"€": 3}\n', 'a=b']]));
+        await consumer.disconnect();
+    });
+
+    await check('offsets: the preview tells the effect and changes nothing, the move does', tab, async () => {
+        await commit(kafka, 'billing', 'orders', [100]);
+        await tab.go('groups/billing');
+        await click(tab, 'Move offsets');
+        await sees(dialog, '100 records will be read again.');
+        await dialog.locator('[name=to]').selectOption('end');
+        await sees(dialog, '20 records will be skipped.');
+        await dialog.locator('[name=to]').selectOption('shift');
+        await fill({ value: '-30', partitions: 'first' });
+        await sees(dialog, "'first' is not the number of a partition");
+        await fill({ partitions: '0' });
+        await hasColumn(tab, 'What would change', 'Offset', ['100 → 70']);
+        assert.equal(await committed(), '100');
+
+        await click(dialog, 'Move');
+        await sees(tab, 'The offsets are moved. 30 records will be read again.');
+        await hasColumn(tab, 'Offsets', 'Lag', ['50']);
+        assert.equal(await committed(), '70');
+    });
+
+    await check('offsets: those of a group at work cannot be moved, and the preview says why', tab, async () => {
+        await tab.go('groups/watchers');
+        await click(tab, 'Move offsets');
+        await sees(dialog.locator('.notice'), /member/);
+        assert.ok(await dialog.getByRole('button', { name: 'Move' }).isDisabled());
+    });
+}
