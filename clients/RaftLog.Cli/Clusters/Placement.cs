@@ -110,7 +110,7 @@ internal sealed class Placement
                 ExitCode.Conflict,
                 "Nothing was changed.",
                 $"Partition {slot.Name} is to have {Wording.Count(others.Count + 1, "replica")}, and no running broker is left for one of them.",
-                $"Start another broker, or keep fewer: raftlog cluster rebalance --topic {slot.Name.Topic} --replicas {Math.Max(1, others.Count)}");
+                others.Count == 0 ? "Start another broker." : $"Start another broker, or keep fewer: raftlog cluster rebalance --topic {slot.Name.Topic} --replicas {others.Count}");
     }
 
     /// <summary>How many other replicas stand in a broker's rack.</summary>

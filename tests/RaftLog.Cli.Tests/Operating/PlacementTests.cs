@@ -47,6 +47,7 @@ public class PlacementTests
 
         Assert.Equal(ExitCode.Conflict, failure.ExitCode);
         Assert.EndsWith("raftlog cluster rebalance --topic t --replicas 2", failure.Advice, StringComparison.Ordinal);
+        Assert.Equal("Start another broker.", Assert.Throws<CliException>(() => new Placement(Brokers(1), Topic("t", 1, [1])).Empty(1)).Advice);
     }
 
     [Theory]
