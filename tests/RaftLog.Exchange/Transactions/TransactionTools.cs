@@ -4,10 +4,11 @@ using Confluent.Kafka;
 
 namespace RaftLog.Exchange.Transactions;
 
-/// <summary>An operator finds the transaction that holds a partition back, and aborts it there.</summary>
+/// <summary>An operator finds the transaction that holds a partition back, and aborts it there; and chooses the protocol of transactions.</summary>
 internal sealed class TransactionTools(Broker broker, Checks checks)
 {
     private const string Topic = "held";
+    private const string Features = "FeatureCommand";
     private const string Transactions = "TransactionsCommand";
 
     internal async Task RunAsync()
@@ -20,8 +21,6 @@ internal sealed class TransactionTools(Broker broker, Checks checks)
         await Line.WriteAsync(slow, Topic, [0, 1], "open");
         var behind = await Line.WriteAsync(plain, Topic, [0], "behind");
 
-        await checks.RunAsync("kafka-features describe", () => ExpectAsync(
-            "FeatureCommand", "describe", @"transaction\.version\s.*SupportedMaxVersion: 2\s+FinalizedVersionLevel: 2"));
         await checks.RunAsync("kafka-transactions list", () => ExpectAsync(Transactions, "list", @"\nslow\s+\d+\s+\d+\s+Ongoing"));
         await checks.RunAsync("kafka-transactions describe", () => ExpectAsync(
             Transactions, "describe --transactional-id slow", @"\sslow\s+\d+\s+\d+\s+Ongoing\s+600000\s+\d{13}\s+\d+\s+held-0"));
@@ -35,7 +34,18 @@ internal sealed class TransactionTools(Broker broker, Checks checks)
             await ExpectAsync(Transactions, $"abort --topic {Topic} --partition 0 --start-offset 3", @"\A\z");
             ExpectReadable([.. before, .. behind]);
         });
+        await checks.RunAsync("kafka-features: transaction.version is 2, and is upgraded to that again from 1", async () =>
+        {
+            await ExpectLevelAsync(2);
+            await ExpectAsync(Features, "downgrade --feature transaction.version=1", "was downgraded to 1");
+            await ExpectLevelAsync(1);
+            await ExpectAsync(Features, "upgrade --feature transaction.version=2", "was upgraded to 2");
+            await ExpectLevelAsync(2);
+        });
     }
+
+    private Task ExpectLevelAsync(int level) =>
+        ExpectAsync(Features, "describe", $@"transaction\.version\s.*SupportedMaxVersion: 2\s+FinalizedVersionLevel: {level}");
 
     private async Task ExpectAsync(string tool, string arguments, string pattern)
     {
