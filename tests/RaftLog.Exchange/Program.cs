@@ -6,6 +6,7 @@ using RaftLog.Records;
 
 if (args is ["transactions", var broker, var folder]) return await TransactionChecks.RunAsync(broker, folder);
 if (args is [ConfluentFollower.Mode, var followed, var name]) return ConfluentFollower.Run(followed, name);
+if (args is [ConfluentLogins.Mode, var authority]) return await ConfluentLogins.RunAsync(authority);
 if (args is [WordCounter.Mode, var counted, var state]) return await WordCounter.RunAsync(counted, state);
 
 // What RaftLog.Client writes, other people's clients read byte by byte, and the other way round.

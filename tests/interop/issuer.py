@@ -3,8 +3,8 @@
 
     /usr/bin/python3 tests/interop/issuer.py FOLDER
 
-Writes its address to FOLDER/address. POST /token gives a token to any client (RFC 6749 §4.4): its subject is the client's id, and the scope says what is
-wrong with it: expired, issuer, audience, key or none. GET /keys is the JWK set. Keys are made with openssl.
+Writes its address to FOLDER/address. POST /token/FLAW gives a token to any client (RFC 6749 §4.4): its subject is the client's id, and FLAW says what is
+wrong with it: expired, issuer, audience, key, unsigned or nothing. GET /keys is the JWK set. Keys are made with openssl.
 """
 import base64
 import http.server
@@ -46,9 +46,9 @@ def token(user, wrong):
         "iat": now - 4000,
         "exp": now - 400 if wrong == "expired" else now + 600,
     }
-    header = {"alg": "none"} if wrong == "none" else {"alg": "RS256", "kid": "own"}
+    header = {"alg": "none"} if wrong == "unsigned" else {"alg": "RS256", "kid": "own"}
     unsigned = ".".join(encode(json.dumps(part).encode()) for part in (header, claims))
-    if wrong == "none":
+    if wrong == "unsigned":
         return unsigned + "."
     key = other if wrong == "key" else own
     signed = subprocess.run(["openssl", "dgst", "-sha256", "-sign", key], input=unsigned.encode(), check=True, capture_output=True)
@@ -63,7 +63,7 @@ class Issuer(http.server.BaseHTTPRequestHandler):
         form = urllib.parse.parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
         scheme, _, login = self.headers.get("Authorization", "").partition(" ")
         user = base64.b64decode(login).decode().split(":")[0] if scheme == "Basic" else form["client_id"][0]
-        self.answer({"access_token": token(user, form.get("scope", [""])[0]), "token_type": "Bearer", "expires_in": 600})
+        self.answer({"access_token": token(user, os.path.basename(self.path)), "token_type": "Bearer", "expires_in": 600})
 
     def answer(self, value):
         body = json.dumps(value).encode()
@@ -77,6 +77,7 @@ class Issuer(http.server.BaseHTTPRequestHandler):
         pass
 
 
+http.server.ThreadingHTTPServer.request_queue_size = 128  # all clients come at once
 server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Issuer)
 with open(os.path.join(folder, "address.new"), "w", encoding="ascii") as file:
     file.write(f"http://127.0.0.1:{server.server_port}")

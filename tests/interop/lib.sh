@@ -15,15 +15,22 @@ check() {
   fi
 }
 
-# await_broker PID OUT ERR : sets port to that of the first listener once the broker is ready; fails when it does not get there, and says why.
+# await_broker PID OUT ERR : sets listening to the ports of the listeners, and port to the first, once the broker is ready; fails when it does not get there, and says why.
 await_broker() {
   for _ in $(seq 1 300); do
     grep -q '^RaftLog is ready' "$2" && break
     kill -0 "$1" 2>/dev/null || break
     sleep 0.1
   done
-  port=$(sed -n 's/^RaftLog is ready: kafka=[^ ]*:\([0-9]*\) .*/\1/p' "$2")
+  read -r -a listening < <(sed -n 's/^RaftLog is ready: kafka=\([^ ]*\) .*/\1/p' "$2" | sed 's/[^,]*://g; s/,/ /g')
+  port=${listening[0]:-}
   [ -n "$port" ] || { cat "$3"; return 1; }
+}
+
+# make_certificate FOLDER : broker.key, and ca.crt, which is the certificate of 127.0.0.1 and its own authority.
+make_certificate() {
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 2 -subj /CN=127.0.0.1 -addext subjectAltName=IP:127.0.0.1 \
+    -keyout "$1/broker.key" -out "$1/ca.crt" 2>"$1/openssl" || cat "$1/openssl"
 }
 
 skip() {

@@ -1,39 +1,68 @@
 #!/usr/bin/env python3
-"""Logins of kafka-python 2.0.2, which sends its tokens without requests around them.
+"""Attempts of kafka-python 2.0.2 to log in, as attempts.sh describes them. It sends its tokens without requests around them.
 
-    /usr/bin/python3 tests/interop/logins.py BOOTSTRAP
+    /usr/bin/python3 tests/interop/logins.py AUTHORITY <ATTEMPTS
 """
+import json
+import logging
+import multiprocessing
+import queue
 import sys
+import threading
+import urllib.request
 
-from kafka import KafkaConsumer, KafkaProducer, TopicPartition
-from kafka.errors import KafkaError
+from kafka import KafkaProducer
+from kafka.oauth.abstract import AbstractTokenProvider
 
-bootstrap = sys.argv[1]
-
-
-def login(mechanism, password):
-    return dict(
-        bootstrap_servers=bootstrap,
-        security_protocol="SASL_PLAINTEXT",
-        sasl_mechanism=mechanism,
-        sasl_plain_username="admin",
-        sasl_plain_password=password,
-        api_version_auto_timeout_ms=5000,
-    )
+authority = sys.argv[1]
 
 
-for mechanism in ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"):
-    topic = "python-" + mechanism
-    producer = KafkaProducer(**login(mechanism, "first-secret"))
-    producer.send(topic, b"hello", partition=0).get(20)
-    producer.close()
-    consumer = KafkaConsumer(consumer_timeout_ms=20000, auto_offset_reset="earliest", **login(mechanism, "first-secret"))
-    consumer.assign([TopicPartition(topic, 0)])
-    assert next(consumer).value == b"hello"
-    consumer.close()
-    try:
-        KafkaProducer(**login(mechanism, "wrong-secret"))
-    except KafkaError as error:
-        print(mechanism, type(error).__name__)
+class Provider(AbstractTokenProvider):
+    def __init__(self, user, address):
+        super().__init__()
+        self.request = urllib.request.Request(address, f"grant_type=client_credentials&client_id={user}".encode())
+
+    def token(self):
+        with urllib.request.urlopen(self.request, timeout=60) as answer:
+            return json.load(answer)["access_token"]
+
+
+class FailedLogins(logging.Handler):
+    """Without a request there is no place for an error: a wrong password ends the connection. The client says that in its log only, and tries again."""
+
+    def __init__(self, outcomes):
+        super().__init__(logging.ERROR)
+        self.outcomes = outcomes
+
+    def emit(self, record):
+        if record.exc_info:
+            self.outcomes.put(f"{record.exc_info[0].__name__} in {record.funcName}")
+
+
+def write(name, bootstrap, mechanism, user, secret):
+    if mechanism == "OAUTHBEARER":
+        proof = {"sasl_oauth_token_provider": Provider(user, secret)}
     else:
-        raise AssertionError("a wrong password was accepted by " + mechanism)
+        proof = {"sasl_plain_username": user, "sasl_plain_password": secret}
+    try:
+        producer = KafkaProducer(
+            client_id=name, bootstrap_servers=bootstrap, security_protocol="SASL_SSL", ssl_cafile=authority, sasl_mechanism=mechanism,
+            api_version_auto_timeout_ms=60000, retries=10, **proof)
+        producer.send("logins", b"hello").get(60)
+        return "written"
+    except Exception as error:
+        return type(error).__name__
+
+
+def attempt(line):
+    name, *rest = line.split()
+    outcomes = queue.Queue()
+    logging.getLogger("kafka.conn").addHandler(FailedLogins(outcomes))
+    threading.Thread(target=lambda: outcomes.put(write(name, *rest)), daemon=True).start()
+    return f"{name}: {outcomes.get()}"
+
+
+# A process for each: the log is then that of one client, and its tries end with it.
+lines = sys.stdin.readlines()
+with multiprocessing.get_context("fork").Pool(len(lines), maxtasksperchild=1) as pool:
+    print(*pool.map(attempt, lines, chunksize=1), sep="\n")

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Logins of Kafka's clients and tools at a broker that asks for them: each mechanism with right and wrong passwords, a changed one, a removed user.
+# Logins by password over TLS, of Kafka's clients and tools: each mechanism with a right, a wrong and a former password, and logins that are repeated.
 #   tests/interop/logins.sh BROKER [KAFKA]
 # BROKER is the executable; KAFKA a folder with Kafka's jars in libs/.
 set -u
@@ -8,95 +8,141 @@ kafka=${2:-}
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/kafka.sh"
+. "$here/attempts.sh"
+if ! command -v openssl >/dev/null; then
+  skip "logins by password" "openssl is not installed"
+  finish
+  exit
+fi
 work=$(mktemp -d)
+make_certificate "$work"
+quiet_kafka
 printf 'first-secret\n' >"$work/password"
-"$broker" --set node.dataDir="$work/data" --set listeners.0.port=0 --set admin.port=0 --set logging.level=debug \
-  --set listeners.0.security=saslPlaintext --set listeners.0.sasl.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512 \
-  --set security.administrator.name=admin --set security.administrator.passwordFile="$work/password" >"$work/out" 2>"$work/err" &
+cat >"$work/broker.yaml" <<Y
+listeners:
+  - name: lasting
+    address: 127.0.0.1
+    port: 0
+    security: saslTls
+    tls: { certificate: $work/ca.crt, key: $work/broker.key }
+    sasl: { mechanisms: [PLAIN, SCRAM-SHA-256, SCRAM-SHA-512] }
+  - name: brief
+    address: 127.0.0.1
+    port: 0
+    security: saslTls
+    tls: { certificate: $work/ca.crt, key: $work/broker.key }
+    sasl: { sessionLifetime: 2s }
+  - name: clear
+    address: 127.0.0.1
+    port: 0
+    security: saslPlaintext
+security:
+  administrator: { name: admin, passwordFile: $work/password }
+Y
+"$broker" --config "$work/broker.yaml" --set node.dataDir="$work/data" --set admin.port=0 --set logging.level=debug >"$work/out" 2>"$work/err" &
 pid=$!
 trap 'kill "$pid" 2>/dev/null; wait "$pid" 2>/dev/null; rm -rf "$work"' EXIT
 if ! await_broker "$pid" "$work/out" "$work/err"; then
   echo "0 passed, 1 failed, 0 skipped"
   exit 1
 fi
-bootstrap=127.0.0.1:$port
+bootstrap=127.0.0.1:$port brief=127.0.0.1:${listening[1]} clear=127.0.0.1:${listening[2]}
+mechanisms=(PLAIN SCRAM-SHA-256 SCRAM-SHA-512)
 
-as() { # MECHANISM USER PASSWORD ARGS... : kcat, logged in
-  local mechanism=$1 user=$2 password=$3
-  shift 3
-  timeout 20 kcat -b "$bootstrap" -X security.protocol=SASL_PLAINTEXT -X sasl.mechanisms="$mechanism" -X sasl.username="$user" -X sasl.password="$password" "$@"
-}
-
-kcat_exchanges() {
-  echo "hello by $1" | as "$1" admin first-secret -P -t "logins-$1" -p 0 -X acks=all || return 1
-  [ "$(as "$1" admin first-secret -C -t "logins-$1" -p 0 -o beginning -e -q)" = "hello by $1" ]
-}
-
-kcat_is_refused() { # MECHANISM USER PASSWORD
-  as "$1" "$2" "$3" -L -m 5 >"$work/refused" 2>&1 && return 1
-  cat "$work/refused"
-  grep -q "Authentication failed" "$work/refused"
-}
-
-kcat_without_a_login_is_refused() { ! timeout 20 kcat -b "$bootstrap" -L -m 3; }
-
-if command -v kcat >/dev/null; then
-  for mechanism in PLAIN SCRAM-SHA-256 SCRAM-SHA-512; do
-    check "kcat: exchanges records after a login by $mechanism" kcat_exchanges $mechanism
-    check "kcat: is told that the password is wrong ($mechanism)" kcat_is_refused $mechanism admin wrong
-    check "kcat: is told the same about a stranger ($mechanism)" kcat_is_refused $mechanism stranger first-secret
-  done
-  check "kcat: gets nothing without a login" kcat_without_a_login_is_refused
-else
-  skip "logins of kcat" "kcat is not installed"
-fi
-
-client() { # NAME COMMAND... : a program that makes its own checks and prints them
-  local name=$1
-  shift
-  check "$name: logs in by every mechanism, and is told at once when the password is wrong" timeout 120 "$@"
-}
-
-if /usr/bin/python3 -c 'import kafka' 2>/dev/null; then client kafka-python /usr/bin/python3 "$here/logins.py" "$bootstrap"
-else skip "logins of kafka-python" "the module is not installed"; fi
-if [ -d "$here/kafkajs/node_modules/kafkajs" ]; then client kafkajs node "$here/kafkajs/logins.js" "$bootstrap"
-else skip "logins of kafkajs" "not installed (npm install in tests/interop/kafkajs)"; fi
-
-login_file() { # USER PASSWORD : a client's configuration
-  printf '%s\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=SCRAM-SHA-512 \
-    "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username=\"$1\" password=\"$2\";" >"$work/$1.properties"
-}
-
-users() { tool kafka.admin.ConfigCommand --bootstrap-server "$bootstrap" --command-config "$work/admin.properties" --entity-type users "$@"; }
+users() { tool kafka.admin.ConfigCommand --bootstrap-server "$clear" --command-config "$work/admin.properties" --entity-type users "$@"; }
 
 gives_a_user_both_mechanisms() {
-  users --alter --entity-name alice --add-config 'SCRAM-SHA-256=[iterations=8192,password=alice-secret],SCRAM-SHA-512=[password=alice-secret]' || return 1
+  users --alter --entity-name alice --add-config 'SCRAM-SHA-256=[iterations=8192,password=former-secret],SCRAM-SHA-512=[password=former-secret]' || return 1
   expect "SCRAM-SHA-512=iterations=4096" users --describe --entity-name alice || return 1
   expect "alice.*SCRAM-SHA-256=iterations=8192" users --describe
 }
 
-changes_a_password() {
-  users --alter --entity-name alice --add-config 'SCRAM-SHA-512=[password=changed]' || return 1
-  login_file alice changed
-  expect "logins" tool org.apache.kafka.tools.TopicCommand --bootstrap-server "$bootstrap" --command-config "$work/alice.properties" --list
-}
-
-removes_a_user() {
-  users --alter --entity-name alice --delete-config SCRAM-SHA-256,SCRAM-SHA-512 || return 1
-  ! tool org.apache.kafka.tools.TopicCommand --bootstrap-server "$bootstrap" --command-config "$work/alice.properties" --list >"$work/removed" || return 1
-  expect "Authentication failed" cat "$work/removed"
-}
-
+user=admin password=first-secret refused=(wrong)
 if has_kafka; then
-  quiet_kafka
-  login_file admin first-secret
+  printf '%s\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=SCRAM-SHA-512 \
+    'sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="first-secret";' >"$work/admin.properties"
   check "kafka-configs: gives a user both mechanisms, and shows them" gives_a_user_both_mechanisms
-  check "kafka-configs: changes a password, which counts at once" changes_a_password
-  check "kafka-configs: removes a user, who is a stranger from then on" removes_a_user
+  check "kafka-configs: changes the user's password" \
+    users --alter --entity-name alice --add-config 'SCRAM-SHA-256=[password=alice-secret],SCRAM-SHA-512=[password=alice-secret]'
+  user=alice password=alice-secret refused+=(former)
 else
-  skip "users by kafka-configs" "no folder with Kafka's libs/ was given, or Java is missing"
+  skip "users by kafka-configs, and their former passwords" "no folder with Kafka's libs/ was given, or Java is missing"
 fi
 
-shows_no_secret() { ! grep -E 'first-secret|alice-secret|changed|wrong-secret' "$work/err" "$work/out"; }
+as() { # MECHANISM USER PASSWORD ARGS... : kcat, logged in
+  timeout 60 kcat -b "$bootstrap" -X security.protocol=SASL_SSL -X ssl.ca.location="$work/ca.crt" \
+    -X sasl.mechanisms="$1" -X sasl.username="$2" -X sasl.password="$3" "${@:4}"
+}
+
+kcat_exchanges() { # MECHANISM
+  echo "hello by $1" | as "$1" $user $password -P -t "logins-$1" -p 0 -X acks=all || return 1
+  [ "$(as "$1" $user $password -C -t "logins-$1" -p 0 -o beginning -c 1 -q)" = "hello by $1" ]
+}
+
+kcat_is_refused() { # MECHANISM USER PASSWORD : a producer ends with the refusal, where a listing would wait for its timeout
+  ! echo hello | as "$@" -P -t logins >"$work/refused" 2>&1 || return 1
+  expect "Authentication failed" cat "$work/refused"
+}
+
+kcat_without_a_login_is_refused() { ! timeout 20 kcat -b "$clear" -L -m 3; }
+
+# kcat comes first: after ten failures each login waits, and its logins come one after the other.
+if command -v kcat >/dev/null; then
+  for mechanism in "${mechanisms[@]}"; do
+    check "kcat: exchanges records after a login by $mechanism" kcat_exchanges "$mechanism"
+    for kind in "${refused[@]}"; do
+      check "kcat: is refused with a $kind password ($mechanism)" kcat_is_refused "$mechanism" $user "$kind-secret"
+    done
+    check "kcat: is told the same about a stranger ($mechanism)" kcat_is_refused "$mechanism" stranger $password
+  done
+  check "kcat: gets nothing without a login" kcat_without_a_login_is_refused
+else
+  skip "logins of kcat, also as a user who was removed" "kcat is not installed"
+fi
+
+refusal_of() { # CLIENT
+  case $1 in
+    kafka-python) echo 'Connection(Reset)?Error in _try_authenticate_(plain|scram)' ;;
+    kafkajs) echo 'KafkaJSSASLAuthenticationError: .*Authentication failed' ;;
+    Confluent.Kafka) echo 'Local_Authentication: .*Authentication failed' ;;
+    Java) echo '.*\.SaslAuthenticationException: Authentication failed' ;;
+  esac
+}
+
+# The broker's log names a client by its address and port, so the same name is the same connection. A third login shows that the second was of use.
+logs_in_thrice() { # NAME
+  local end=$((SECONDS + 60))
+  until grep -oE "127\.0\.0\.1:[0-9]+ \(client.id '$1'[^)]*\) is User:" "$work/err" | cut -d ' ' -f 1 | sort | uniq -c | awk '$1 >= 3 { found = 1 } END { exit !found }'; do
+    [ $SECONDS -lt $end ] || { grep -F "'$1'" "$work/err"; return 1; }
+    sleep 0.2
+  done
+}
+
+find_clients
+staying=()
+for client in "${clients[@]}"; do
+  for mechanism in "${mechanisms[@]}"; do
+    attempt "$client" "writes after a login by $mechanism" written "$bootstrap" "$mechanism" $user $password
+    for kind in "${refused[@]}"; do
+      attempt "$client" "is refused with a $kind password ($mechanism)" "$(refusal_of "$client")" "$bootstrap" "$mechanism" $user "$kind-secret"
+    done
+  done
+  [ "$client" != kafka-python ] || continue # 2.0.2 cannot repeat a login
+  attempt "$client" "keeps writing while its logins run out" written "$brief" SCRAM-SHA-256 $user $password "$work/stay"
+  staying+=("$name")
+done
+touch "$work/stay"
+start_attempts
+for name in "${staying[@]}"; do check "${name%-*}: repeats its login on the same connection" logs_in_thrice "$name"; done
+rm "$work/stay"
+judge_attempts
+
+removes_a_user() {
+  users --alter --entity-name alice --delete-config SCRAM-SHA-256,SCRAM-SHA-512 && kcat_is_refused SCRAM-SHA-512 alice alice-secret
+}
+
+if has_kafka && command -v kcat >/dev/null; then check "kafka-configs: removes a user, who is a stranger from then on" removes_a_user; fi
+
+shows_no_secret() { ! grep -E '(first|alice|former|wrong)-secret' "$work/err" "$work/out"; }
 check "no password is in the broker's log" shows_no_secret
 finish

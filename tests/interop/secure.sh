@@ -16,8 +16,7 @@ if ! has_kafka || ! command -v openssl >/dev/null; then
 fi
 work=$(mktemp -d)
 quiet_kafka
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 2 -subj /CN=127.0.0.1 -addext subjectAltName=IP:127.0.0.1 \
-  -keyout "$work/broker.key" -out "$work/ca.crt" 2>"$work/openssl" || cat "$work/openssl"
+make_certificate "$work"
 
 login() { # NAME : what the clients of a user show; the password is the name with something behind it
   mkdir -p "$work/$1"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Logins by OAUTHBEARER: Kafka's clients get tokens from an issuer on this machine, and a broker that knows its keys judges them.
+# Logins by OAUTHBEARER over TLS: Kafka's clients get tokens from an issuer on this machine, and a broker that knows its keys judges them.
 #   tests/interop/tokens.sh BROKER [KAFKA]
 # BROKER is the executable; KAFKA a folder with Kafka's jars in libs/.
 set -u
@@ -8,14 +8,23 @@ kafka=${2:-}
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/kafka.sh"
+. "$here/attempts.sh"
+if ! command -v openssl >/dev/null; then
+  skip "logins by token" "openssl is not installed"
+  finish
+  exit
+fi
 work=$(mktemp -d)
+make_certificate "$work"
+quiet_kafka
 /usr/bin/python3 "$here/issuer.py" "$work" &
 issuer_pid=$!
 pid=
 trap 'kill $pid "$issuer_pid" 2>/dev/null; wait 2>/dev/null; rm -rf "$work"' EXIT
 for _ in $(seq 1 300); do [ -f "$work/address" ] && break; sleep 0.1; done
 issuer=$(cat "$work/address") || exit 1
-"$broker" --set node.dataDir="$work/data" --set listeners.0.port=0 --set admin.port=0 --set listeners.0.security=saslPlaintext \
+"$broker" --set node.dataDir="$work/data" --set listeners.0.port=0 --set admin.port=0 --set listeners.0.security=saslTls \
+  --set listeners.0.address=127.0.0.1 --set listeners.0.tls.certificate="$work/ca.crt" --set listeners.0.tls.key="$work/broker.key" \
   --set listeners.0.sasl.mechanisms=OAUTHBEARER --set listeners.0.sasl.oauth.issuer=https://issuer.test \
   --set listeners.0.sasl.oauth.audience=raftlog --set listeners.0.sasl.oauth.keysUrl="$issuer/keys" >"$work/out" 2>"$work/err" &
 pid=$!
@@ -25,42 +34,41 @@ if ! await_broker "$pid" "$work/out" "$work/err"; then
 fi
 bootstrap=127.0.0.1:$port
 
-an_unsigned_token_is_refused() {
-  timeout 20 kcat -b "$bootstrap" -X security.protocol=SASL_PLAINTEXT -X sasl.mechanisms=OAUTHBEARER -X enable.sasl.oauthbearer.unsecure.jwt=true \
-    -X sasl.oauthbearer.config='principal=admin scope=all' -L -m 5 >"$work/refused" 2>&1 && return 1
-  cat "$work/refused"
-  grep -q 'invalid_token' "$work/refused"
+refusal_of() { # CLIENT
+  case $1 in
+    kafka-python) echo AuthenticationFailedError ;;
+    kafkajs) echo 'KafkaJSNumberOfRetriesExceeded: (Closed connection|Connection error)' ;;
+    Confluent.Kafka) echo 'Local_Authentication: .*"status":"invalid_token"' ;;
+    Java) echo '.*\.SaslAuthenticationException: .*"status":"invalid_token"' ;;
+  esac
 }
 
-if command -v kcat >/dev/null; then check "kcat: an unsigned token is refused" an_unsigned_token_is_refused
-else skip "tokens of kcat" "kcat is not installed"; fi
-
-if /usr/bin/python3 -c 'import kafka' 2>/dev/null; then
-  check "kafka-python: logs in with a good token, and with no other" timeout 120 /usr/bin/python3 "$here/tokens.py" "$bootstrap" "$issuer"
-else
-  skip "tokens of kafka-python" "the module is not installed"
+find_clients
+for client in "${clients[@]}"; do
+  attempt "$client" "writes after a login with a token of the issuer" written "$bootstrap" OAUTHBEARER billing "$issuer/token/nothing"
+  for flaw in expired issuer audience key unsigned; do
+    [ "$client $flaw" != "Java unsigned" ] || continue # it does not send one
+    [ "$client" != kafkajs ] || [ $flaw = expired ] || continue # each of its many tries makes the others wait
+    attempt "$client" "a token is refused that is wrong in this: $flaw" "$(refusal_of "$client")" "$bootstrap" OAUTHBEARER "$flaw" "$issuer/token/$flaw"
+  done
+done
+start_attempts
+judge_attempts
+if [ -e "$work/kafkajs.said" ]; then
+  skip "kafkajs is told why its token is refused" "it overlooks the broker's answer, and its next request ends the connection without an error code"
 fi
 
-topics() { # SCOPE ARGS... : Kafka's tool for topics, which gets a token for that scope
-  printf '%s\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=OAUTHBEARER "sasl.oauthbearer.token.endpoint.url=$issuer/token" \
-    sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler \
-    "sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required clientId=java clientSecret=any scope=$1;" >"$work/$1.properties"
-  local file=$work/$1.properties
-  shift
-  tool -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls="$issuer/token" org.apache.kafka.tools.TopicCommand --bootstrap-server "$bootstrap" --command-config "$file" "$@"
+an_unsigned_token_is_refused() {
+  ! echo hello | timeout 60 kcat -b "$bootstrap" -X security.protocol=SASL_SSL -X ssl.ca.location="$work/ca.crt" -X sasl.mechanisms=OAUTHBEARER \
+    -X enable.sasl.oauthbearer.unsecure.jwt=true -X sasl.oauthbearer.config='principal=admin scope=all' -P -t logins >"$work/refused" 2>&1 || return 1
+  expect invalid_token cat "$work/refused"
 }
 
-java_is_refused() { # SCOPE
-  ! topics "$1" --list >"$work/java" || return 1
-  expect '"status":"invalid_token"' cat "$work/java"
-}
-
-if has_kafka; then
-  quiet_kafka
-  check "kafka-topics: logs in with a token of the issuer" topics good --create --topic tokens-java
-  for wrong in expired issuer audience key; do check "kafka-topics: a token is refused that is wrong in this: $wrong" java_is_refused $wrong; done
+if command -v kcat >/dev/null; then
+  check "kcat: an unsigned token is refused" an_unsigned_token_is_refused
+  skip "kcat with a good and an expired token" "Debian's is built without OIDC, and has no other way to take a signed token"
 else
-  skip "tokens of Kafka's tools" "no folder with Kafka's libs/ was given, or Java is missing"
+  skip "tokens of kcat" "kcat is not installed"
 fi
 
 shows_no_token() { ! grep -E 'eyJ[A-Za-z0-9_-]{10}' "$work/err" "$work/out"; }
