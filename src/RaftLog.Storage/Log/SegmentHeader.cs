@@ -107,6 +107,13 @@ internal sealed record SegmentHeader
         BinaryPrimitives.WriteUInt32LittleEndian(to[8..], Crc32C.Compute(to[12..Length]));
     }
 
+    /// <summary>The group that a file's header names; null when it has none that is sound.</summary>
+    public static RaftGroupId? TryReadGroup(IDiskFile file)
+    {
+        Span<byte> bytes = stackalloc byte[Length];
+        return BlockwiseRead.Read(file, bytes, 0, out _) == Length ? TryRead(bytes, GroupOf(bytes), out _, out _)?.Group : null;
+    }
+
     /// <summary>Reads the header of a file; null with the reason when it has none of <paramref name="group"/>'s.</summary>
     public static SegmentHeader? TryRead(IDiskFile file, RaftGroupId group, out DamageKind kind, out string problem)
     {
@@ -134,7 +141,7 @@ internal sealed record SegmentHeader
 
         var header = new SegmentHeader
         {
-            Group = new RaftGroupId(new Guid(from[16..32], bigEndian: true), BinaryPrimitives.ReadInt32LittleEndian(from[32..])),
+            Group = GroupOf(from),
             PreviousTerm = new Term(BinaryPrimitives.ReadInt32LittleEndian(from[36..])),
             FirstIndex = new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[40..])),
             BaseOffset = new Offset(BinaryPrimitives.ReadInt64LittleEndian(from[48..])),
@@ -156,6 +163,8 @@ internal sealed record SegmentHeader
 
         return header;
     }
+
+    private static RaftGroupId GroupOf(ReadOnlySpan<byte> from) => new(new Guid(from[16..32], bigEndian: true), BinaryPrimitives.ReadInt32LittleEndian(from[32..]));
 
     private static RewriteMark ReadRewrite(ReadOnlySpan<byte> from) => new(
         BinaryPrimitives.ReadUInt32LittleEndian(from[108..]),

@@ -1,0 +1,52 @@
+using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Storage.Inspection;
+
+/// <summary>
+/// Looks at a data directory for people. Unlike a start it believes no hint and reads every entry, and it changes nothing: it opens files for reading only, and
+/// takes no lock. Not thread-safe.
+/// </summary>
+public sealed class DirectoryInspection(IDisk disk)
+{
+    private readonly RecoveryCheckpoint _checkpoint = RecoveryCheckpoint.Load(disk);
+    private readonly PayloadPool _pool = new();
+    private readonly HashSet<RaftGroupId> _seen = [];
+
+    /// <summary>The folders of the logs, in order. Those in the trash and in quarantine are not among them.</summary>
+    public IReadOnlyList<string> Logs { get; } = [.. disk.ListDirectories("").Where(folder => folder is not (DataDirectory.TrashDirectory or DataDirectory.QuarantineDirectory or "lost+found"))];
+
+    /// <summary>Reads one log from its first segment to its last.</summary>
+    /// <param name="folder">One of <see cref="Logs"/>.</param>
+    /// <param name="visit">Sees each entry that reads back, with a payload that is valid during the call. It returns false to stop.</param>
+    public LogSummary Inspect(string folder, Func<StoredEntry, ReadOnlySpan<byte>, bool> visit)
+    {
+        var log = new LogInspection(disk, folder, _pool, _checkpoint, visit);
+        var summary = log.Run();
+        if (log.Group is { } group) _seen.Add(group);
+        return summary;
+    }
+
+    /// <summary>Checks the node's identity and its journal of votes, and that each log which the journal knows of was found. Comes after all logs were inspected.</summary>
+    public IReadOnlyList<Finding> CheckNodeFiles()
+    {
+        var path = DataDirectory.MetaPath;
+        try
+        {
+            if (AtomicFile.TryRead(disk, path, NodeMeta.BytesMax) is not { } content) return [new Finding(path, null, "the file is missing")];
+            if (NodeMeta.TryReadFormat(content) > NodeMeta.CurrentFormat) return [new Finding(path, null, "it was written by a later release")];
+            if (NodeMeta.TryDecode(content, out var problem) is not { } meta) return [new Finding(path, null, problem)];
+            if (!meta.IsComplete) return [new Finding(path, null, "the directory was being made", IsDamage: false)];
+            path = StateJournal.Path;
+            var lost = JournalRecovery.Run(disk, path, meta.NodeUuid).States.Where(state => IsExpected(state.Value) && !_seen.Contains(state.Key));
+            return [.. lost.Select(static state => new Finding(StateJournal.Path, null, $"the log of group {state.Key} had entries, and none of its segments is found"))];
+        }
+        catch (Exception e) when (e is StateJournalCorruptException or DiskException)
+        {
+            return [new Finding(path, null, e.Message)];
+        }
+
+        static bool IsExpected(JournaledReplica replica) => (replica.Flags & (ReplicaFlags.HasLog | ReplicaFlags.Refilling)) == ReplicaFlags.HasLog;
+    }
+}

@@ -1,0 +1,158 @@
+using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Storage.Inspection;
+
+/// <summary>
+/// Reads all files of one log, and tells damage from what a crash leaves by the rules of recovery (docs/log-format.md, "Order of changes" and "Torn tail or
+/// corruption"). Used once.
+/// </summary>
+internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool, RecoveryCheckpoint checkpoint, Func<StoredEntry, ReadOnlySpan<byte>, bool> visit)
+{
+    private readonly List<Finding> _findings = [];
+    private long _entries;
+    private long _bytes;
+    private bool _isStopped;
+
+    // Where the segment before has ended; null when that is not known.
+    private (SparseRow End, bool IsRewritten)? _before;
+
+    /// <summary>Whose log it is, by its first segment with a header; null when there is none.</summary>
+    internal RaftGroupId? Group { get; private set; }
+
+    private LogIndex Promised => Group is { } group && checkpoint.TryGet(group, out var promise) ? promise.SyncedIndex : LogIndex.Zero;
+
+    internal LogSummary Run()
+    {
+        var names = disk.ListFiles(folder);
+        List<LogIndex> Named(string suffix) => [.. names.Select(name => SegmentNames.TryParse(name, suffix, out var index) ? index : LogIndex.Zero).Where(static index => index > LogIndex.Zero)];
+        var (segments, snapshots) = (Named(SegmentNames.LogSuffix), Named(SegmentNames.SnapshotSuffix));
+
+        // Until a start has finished these, segments are missing by design.
+        var isChanging = Named(SegmentNames.ResetSuffix).Count + Named(SegmentNames.SwapSuffix).Count > 0;
+        if (isChanging) _findings.Add(new Finding(folder, null, "segments were being replaced; a start finishes that", IsDamage: false));
+        for (var i = 0; i < segments.Count && !_isStopped; i++)
+        {
+            if (isChanging) _before = null;
+            Guarded(PathOf(segments[i], SegmentNames.LogSuffix), path => ReadSegment(path, segments[i], isLast: i == segments.Count - 1));
+        }
+
+        if (!isChanging && !_isStopped) CheckEnds(segments, snapshots, hasSideFiles: snapshots.Count + Named(SegmentNames.IndexSuffix).Count > 0);
+        return new LogSummary(folder, segments.Count, _entries, _bytes, _findings);
+    }
+
+    private string PathOf(LogIndex firstIndex, string suffix) => $"{folder}/{SegmentNames.Of(firstIndex, suffix)}";
+
+    private void Guarded(string path, Action<string> read)
+    {
+        try
+        {
+            read(path);
+        }
+        catch (DiskException e)
+        {
+            _findings.Add(new Finding(path, null, $"it cannot be read: {e.Message}"));
+            _before = null;
+        }
+    }
+
+    private void ReadSegment(string path, LogIndex firstIndex, bool isLast)
+    {
+        using var file = disk.Open(path, DiskOpenMode.Read);
+        var length = file.Length;
+        _bytes += length;
+        Group ??= SegmentHeader.TryReadGroup(file);
+        if (SegmentHeader.TryRead(file, Group ?? default, out _, out var problem) is not { } header)
+        {
+            var wasBeingMade = isLast && Promised < firstIndex && TornTailScan.IsBlank(file, SegmentHeader.Length, length);
+            _findings.Add(new Finding(path, 0, wasBeingMade ? "the segment was being made; a start deletes it" : problem, IsDamage: !wasBeingMade));
+            if (!wasBeingMade) _before = null;
+            return;
+        }
+
+        if (ProblemWithPlace(header, firstIndex) is { } misplaced) _findings.Add(new Finding(path, 0, misplaced));
+        var end = ReadEntries(path, file, header, length, isLast);
+        _before = end is { } place ? (place, header.Rewrite is not null) : null;
+        if (_isStopped || end is not { } reached) return;
+        if (header.Rewrite is { } mark && mark.NextIndex != reached.Index) Lacks(path, reached, mark.NextIndex - 1);
+        else if (isLast && Indexed(header) >= reached.Index && Indexed(header) > Promised) Lacks(path, reached, Indexed(header));
+    }
+
+    private string? ProblemWithPlace(SegmentHeader header, LogIndex firstIndex)
+    {
+        if (header.FirstIndex != firstIndex) return $"the segment begins at index {header.FirstIndex}, and its name says otherwise";
+        if (_before is not var (end, isRewritten) || header.FollowsLostEnd) return null;
+        if (end.Index != firstIndex) return $"the segment begins at index {firstIndex}, and the one before ends at {end.Index - 1}";
+        var continues = end.Offset == header.BaseOffset && (isRewritten || header.Rewrite is not null || end.Chain == header.PreviousChain);
+        return continues ? null : "the segment does not continue the one before";
+    }
+
+    /// <returns>Where the entries end; null when that is lost in damage.</returns>
+    private SparseRow? ReadEntries(string path, IDiskFile file, SegmentHeader header, long length, bool isLast)
+    {
+        var (at, term) = (new SparseRow(header.FirstIndex, header.BaseOffset, SegmentHeader.Length, header.ChainSeed), header.PreviousTerm);
+        while (true)
+        {
+            using var reader = new SegmentReader(file, pool, SegmentScan.ScanBytes, at, term, length);
+            ReadStep step;
+            while ((step = reader.Next()) == ReadStep.Entry && reader.LoadPayload(checkCrc: true))
+            {
+                _entries++;
+                _isStopped = !visit(new StoredEntry(reader.Header.ToEntry(payload: null), path, reader.Position), reader.PayloadSpan);
+                if (_isStopped) return null;
+            }
+
+            if (step == ReadStep.End) return reader.Following;
+            var bad = reader.HasEntry ? reader.Row : reader.Following;
+
+            // Room for entries that never came.
+            if (isLast && TornTailScan.IsBlank(file, bad.Position, length)) return bad;
+            if (isLast && !WasSynced(file, header, reader, bad, length))
+            {
+                _findings.Add(new Finding(path, bad.Position, "a write was never finished, and nothing says that it was synced; a start cuts it off", IsDamage: false));
+                return bad;
+            }
+
+            var behind = reader.HasEntry ? reader.Following : SoundEntrySearch.Find(file, pool, bad, header.ChainSeed, length, known: null);
+            var lost = behind is not { } next ? $"; nothing from offset {bad.Offset} on is found in this segment"
+                : next.Offset > bad.Offset ? $"; offsets {bad.Offset} to {next.Offset - 1} cannot be read"
+                : "";
+            _findings.Add(new Finding(path, bad.Position, $"entry {bad.Index}: {reader.Problem}{lost}"));
+            if (behind is null) return null;
+            (at, term) = (behind.Value, reader.LastTerm);
+        }
+    }
+
+    private bool WasSynced(IDiskFile file, SegmentHeader header, SegmentReader reader, in SparseRow bad, long length) =>
+        reader.IsUnsupported || reader.HasUnreadable || Promised >= bad.Index || Indexed(header) >= bad.Index
+        || TornTailScan.FindProof(file, bad, reader.LastTerm, header.ChainSeed, length) is not null;
+
+    /// <summary>The last index that a segment's index file covers, which was synced before that was written.</summary>
+    private LogIndex Indexed(SegmentHeader header) =>
+        IndexFile.TryLoad(disk, PathOf(header.FirstIndex, SegmentNames.IndexSuffix), header.FirstIndex, header.ChainSeed)?.LastIndex ?? LogIndex.Zero;
+
+    private void Lacks(string path, in SparseRow end, LogIndex lastIndex)
+    {
+        _findings.Add(new Finding(path, end.Position, $"the entries end at index {end.Index - 1}, and had been synced up to {lastIndex}"));
+        _before = null;
+    }
+
+    /// <summary>A log begins at its first index or at a snapshot, and reaches as far as the checkpoint says.</summary>
+    private void CheckEnds(List<LogIndex> segments, List<LogIndex> snapshots, bool hasSideFiles)
+    {
+        if (segments.Count == 0 && hasSideFiles) _findings.Add(new Finding(folder, null, "it has files that belong to a segment, and no segment"));
+        if (segments.Count == 0 || Group is not { } group) return;
+        if (_before is var (end, _) && Promised >= end.Index) Lacks(PathOf(segments[^1], SegmentNames.LogSuffix), end, Promised);
+        List<LogIndex> starts = [.. snapshots.Intersect(segments)];
+        if (segments[0].Value > 1 && starts.Count == 0) _findings.Add(new Finding(PathOf(segments[0], SegmentNames.SnapshotSuffix), null, "the snapshot that the log begins with is missing"));
+        foreach (var start in starts)
+        {
+            Guarded(PathOf(start, SegmentNames.SnapshotSuffix), path =>
+            {
+                if (LogSnapshot.TryDecode(WholeFile.TryRead(disk, path), group, out var problem) is null) _findings.Add(new Finding(path, null, problem));
+            });
+        }
+    }
+}

@@ -1,0 +1,9 @@
+using RaftLog.Primitives;
+
+namespace RaftLog.Storage.Inspection;
+
+/// <summary>An entry that reads back, and where it lies.</summary>
+/// <param name="Entry">The entry, without its payload.</param>
+/// <param name="Path">Its segment's file.</param>
+/// <param name="Position">The byte at which its header begins.</param>
+public readonly record struct StoredEntry(LogEntry Entry, string Path, long Position);
