@@ -14,6 +14,9 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
     /// <summary>True when the options can be started.</summary>
     public bool IsValid => Errors.Count == 0;
 
+    /// <summary>Knows where each key was written; null for options that were not read.</summary>
+    internal ConfigErrors? Origins { get; private init; }
+
     /// <summary>What was written and is not taken at its word, one sentence each, for the log.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
@@ -99,6 +102,6 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         ConfigKey<BrokerOptions>.BindAll(keys, options, tree, "", errors);
         BrokerOptionsChecks.AddCrossErrors(options, errors);
         var warnings = kafka?.Judge(options) ?? [];
-        return new BrokerConfiguration(options, errors.InReadingOrder()) { Warnings = warnings };
+        return new BrokerConfiguration(options, errors.InReadingOrder()) { Warnings = warnings, Origins = errors };
     }
 }

@@ -50,6 +50,9 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
     /// <summary>Hands the key, and all below it, to <paramref name="visit"/>, with the defaults in <paramref name="owner"/>.</summary>
     public abstract void Describe(TOwner owner, string path, Action<KeyDescription> visit);
 
+    /// <summary>Hands the path and the value of the key, or of all below it, to <paramref name="visit"/>, as they are in <paramref name="owner"/>.</summary>
+    public virtual void List(TOwner owner, string path, Action<string, string> visit) => Describe(owner, path, key => visit(key.Path, key.Default ?? ""));
+
     /// <summary>Binds a mapping's children to <paramref name="keys"/> of one owner and reports those that are none of them.</summary>
     public static void BindAll(IReadOnlyList<ConfigKey<TOwner>> keys, TOwner owner, RawNode mapping, string path, ConfigErrors errors)
     {
@@ -120,6 +123,8 @@ internal sealed class ValueKey<TOwner, TValue>(
 
     public override void Describe(TOwner owner, string path, Action<KeyDescription> visit) =>
         visit(new KeyDescription(path, Shape, IsRequired ? null : type.Format(get(owner)), type.Bounds ?? "", Doc, type.JsonSchema));
+
+    public override void List(TOwner owner, string path, Action<string, string> visit) => visit(path, type.Format(get(owner)));
 }
 
 /// <summary>A key with a fixed set of keys below it.</summary>
@@ -150,6 +155,11 @@ internal sealed class SectionKey<TOwner, TSection>(
         {
             if (key.Shape != KeyShape.NotSupported) key.Describe(get(owner), Join(path, key.Name), visit);
         }
+    }
+
+    public override void List(TOwner owner, string path, Action<string, string> visit)
+    {
+        foreach (var key in keys) key.List(get(owner), Join(path, key.Name), visit);
     }
 }
 
@@ -207,6 +217,14 @@ internal sealed class ListKey<TOwner, TItem>(
         foreach (var key in keys)
         {
             if (key.Shape != KeyShape.NotSupported) key.Describe(new TItem(), Join(path + ".N", key.Name), visit);
+        }
+    }
+
+    public override void List(TOwner owner, string path, Action<string, string> visit)
+    {
+        foreach (var (index, item) in get(owner).Index())
+        {
+            foreach (var key in keys) key.List(item, $"{path}.{index}.{key.Name}", visit);
         }
     }
 

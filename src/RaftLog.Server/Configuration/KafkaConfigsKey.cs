@@ -62,6 +62,11 @@ internal sealed class KafkaConfigsKey(
     public override void Describe(BrokerOptions owner, string path, Action<KeyDescription> visit) =>
         visit(new KeyDescription(path, Shape, "", "", Doc, ""));
 
+    public override void List(BrokerOptions owner, string path, Action<string, string> visit)
+    {
+        foreach (var (config, value) in get(owner)) visit(Join(path, config), value);
+    }
+
     private void BindConfig(BrokerOptions owner, string config, RawNode child, string path, ConfigErrors errors)
     {
         var value = WithoutUnit(config, child.Text);
