@@ -6,8 +6,10 @@ internal static class BrokerProcess
     private const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
 
     /// <summary>Comes before the first socket is made.</summary>
+    /// <param name="arguments">Those of raftlog-broker.</param>
+    /// <param name="stop">Stops it as SIGTERM does.</param>
     /// <returns>One of <see cref="ExitCode"/>.</returns>
-    public static async Task<int> RunAsync(string[] arguments)
+    public static async Task<int> RunAsync(string[] arguments, CancellationToken stop = default)
     {
         StandardStreams.FillGaps();
 
@@ -16,8 +18,9 @@ internal static class BrokerProcess
         if (Environment.GetEnvironmentVariable(InlineCompletions) is null) Environment.SetEnvironmentVariable(InlineCompletions, "1");
 
         using var signals = new StopSignals();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(signals.Token, stop);
         var errors = StandardStreams.Protect();
         var program = new BrokerProgram(Console.Out, Console.Error, RunningServer.StartAsync, TimeProvider.System) { LogOutput = errors };
-        return await program.RunAsync(arguments, signals.Token);
+        return await program.RunAsync(arguments, either.Token);
     }
 }

@@ -1,10 +1,15 @@
 using System.CommandLine.Help;
 using RaftLog.Cli.Acls;
 using RaftLog.Cli.Benchmarks;
+using RaftLog.Cli.Brokers;
 using RaftLog.Cli.Clusters;
+using RaftLog.Cli.Completion;
 using RaftLog.Cli.Debugging;
+using RaftLog.Cli.Groups;
+using RaftLog.Cli.Profiles;
 using RaftLog.Cli.Quotas;
 using RaftLog.Cli.Topics;
+using RaftLog.Cli.Traffic;
 using RaftLog.Cli.Transactions;
 using RaftLog.Cli.Users;
 
@@ -24,9 +29,24 @@ internal sealed class CommandTree : Command
 
         Add(new HelpOption("--help", "-h") { Description = "Show what a command does, with examples." });
 
+        Add(new Dev());
+        Add(new Command("broker", "Run a broker, and look at its configuration and its files.")
+        {
+            new BrokerRun(),
+            new Command("config", "Look at broker.yaml and the variables.") { new ConfigCheck(), new ConfigShow() },
+            new Command("storage", "Look at a data directory, without changing it.") { new StorageVerify(), new StorageDump() },
+        });
         Add(new Command("topic", "Create, look at, change and delete topics.")
         {
-            new TopicList(), new TopicCreate(), new TopicDelete(),
+            new TopicList(), new TopicCreate(), new TopicDescribe(),
+            new Command("config", "Show and change the configs of a topic.") { new TopicConfigGet(), new TopicConfigSet(), new TopicConfigUnset() },
+            new TopicPartitions(), new TopicTrim(), new TopicCopy(), new TopicDelete(),
+        });
+        Add(new Produce());
+        Add(new Consume());
+        Add(new Command("group", "Look at consumer groups and their lag, and move them.")
+        {
+            new GroupList(), new GroupDescribe(), new GroupLag(), new GroupSeek(), new GroupDelete(), new GroupRemoveMember(),
         });
         Add(new ClusterCommand());
         Add(new Command("txn", "Find transactions that keep readers waiting, and abort them.") { new TxnList(), new TxnDescribe(), new TxnAbort() });
@@ -35,6 +55,11 @@ internal sealed class CommandTree : Command
         Add(new Command("quota", "How much clients may take.") { new QuotaList(), new QuotaSet(), new QuotaUnset() });
         Add(new Command("bench", "Measure throughput and latency.") { new BenchProduce(), new BenchConsume(), new BenchRoundtrip() });
         Add(new Command("debug", "Find out what is wrong.") { new DebugPing(), new DebugApiVersions(), new DebugBundle() });
+        Add(new Command("profile", "Keep the settings of your clusters under names.")
+        {
+            new ProfileList(), new ProfileAdd(), new ProfileUse(), new ProfileShow(), new ProfileRemove(),
+        });
+        Add(CompletionVerb.ForAllShells());
         Add(new VersionVerb());
     }
 

@@ -79,6 +79,16 @@ public class EveryVerbTests(LiveCluster live)
     }
 
     [Fact]
+    public void The_manual_names_every_verb_and_every_option_of_all()
+    {
+        var manual = string.Concat(Directory.GetFiles(AppContext.BaseDirectory, "cli*.md").Select(File.ReadAllText));
+        var options = new CommandTree().Options.Select(static option => option.Aliases.Append(option.Name));
+
+        Assert.DoesNotContain(All.Keys, verb => !manual.Contains($"raftlog {verb}", StringComparison.Ordinal));
+        Assert.DoesNotContain(options, names => !names.Any(name => manual.Contains(name.Length == 2 ? $"`{name}" : name, StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void Traits_are_of_verbs_that_exist() => Assert.Empty(VerbTraits.Verbs.Except(All.Keys));
 
     private static IEnumerable<Verb> Below(Command command) => command is Verb verb ? [verb] : command.Subcommands.Where(static c => !c.Hidden).SelectMany(Below);

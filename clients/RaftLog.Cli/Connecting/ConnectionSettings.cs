@@ -49,13 +49,9 @@ internal sealed class ConnectionSettings
     internal string? this[Setting setting] => _values.TryGetValue(setting, out var found) ? found.Value : null;
 
     /// <exception cref="CliException">A value is wrong, or there is no such profile.</exception>
-    internal static ConnectionSettings Of(Invocation run) => Of(run, run.Get(run.Tree.Connection.Profile));
-
-    /// <summary>As if <c>--profile</c> named this one.</summary>
-    /// <inheritdoc cref="Of(Invocation)"/>
-    internal static ConnectionSettings Of(Invocation run, string? profile)
+    internal static ConnectionSettings Of(Invocation run)
     {
-        var (options, surroundings) = (run.Tree.Connection, run.Surroundings);
+        var (options, surroundings, profile) = (run.Tree.Connection, run.Surroundings, run.Get(run.Tree.Connection.Profile));
         var settings = new ConnectionSettings(options);
         settings.TakeFlags(run);
         if (profile is not null) settings.Take(ProfileFile.Read(run), profile);
@@ -65,8 +61,17 @@ internal sealed class ConnectionSettings
         return settings.Checked();
     }
 
+    /// <summary>Only what a profile says.</summary>
+    /// <inheritdoc cref="Of"/>
+    internal static ConnectionSettings OfProfile(Invocation run, string name)
+    {
+        var settings = new ConnectionSettings(run.Tree.Connection);
+        settings.Take(ProfileFile.Read(run), name);
+        return settings.Checked();
+    }
+
     /// <summary>Only what the command line says.</summary>
-    /// <inheritdoc cref="Of(Invocation)"/>
+    /// <inheritdoc cref="Of"/>
     internal static ConnectionSettings OfFlags(Invocation run)
     {
         var settings = new ConnectionSettings(run.Tree.Connection);

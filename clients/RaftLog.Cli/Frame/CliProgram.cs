@@ -1,5 +1,6 @@
 using System.CommandLine.Help;
 using System.Text;
+using RaftLog.Cli.Completion;
 
 namespace RaftLog.Cli;
 
@@ -16,9 +17,15 @@ internal static class CliProgram
     internal static async Task<int> RunAsync(string[] arguments, Surroundings surroundings, CancellationToken interrupt)
     {
         var tree = new CommandTree();
-        var line = tree.Read(arguments is ["--version"] ? ["version"] : arguments);
         try
         {
+            if (arguments is [Suggest.Word, .. var words])
+            {
+                surroundings.Out.Write(Encoding.UTF8.GetBytes(string.Concat((await Suggest.ForAsync(tree, words, surroundings, interrupt)).Select(static word => word + "\n"))));
+                return (int)ExitCode.Done;
+            }
+
+            var line = tree.Read(arguments is ["--version"] ? ["version"] : arguments);
             if (line.Action is HelpAction || arguments.Length == 0)
             {
                 surroundings.Out.Write(Encoding.UTF8.GetBytes(HelpText.Of(line.CommandResult.Command)));
@@ -26,7 +33,7 @@ internal static class CliProgram
             }
 
             await using var run = new Invocation(tree, line, surroundings, interrupt);
-            var failure = WrongUse.In(line) ?? await RunAsync((Verb)line.CommandResult.Command, run, interrupt);
+            var failure = WrongUse.In(line) ?? await RunAsync((Verb)line.CommandResult.Command, run);
             run.Output.End(failure);
             if (failure is { ExitCode: not ExitCode.Interrupted }) run.Terminal.Fail(failure);
             return (int)(failure?.ExitCode ?? run.ExitCode);
@@ -43,7 +50,7 @@ internal static class CliProgram
         }
     }
 
-    private static async Task<CliException?> RunAsync(Verb verb, Invocation run, CancellationToken interrupt)
+    private static async Task<CliException?> RunAsync(Verb verb, Invocation run)
     {
         try
         {
@@ -53,7 +60,7 @@ internal static class CliProgram
         catch (OperationCanceledException) when (run.Token.IsCancellationRequested)
         {
             const string Advice = "What was asked of the cluster may be done all the same: look before you repeat it.";
-            return interrupt.IsCancellationRequested
+            return run.IsInterrupted
                 ? new CliException(ExitCode.Interrupted, $"{CommandTree.PathOf(verb)} did not finish.", "It was interrupted.", Advice)
                 : new CliException(ExitCode.TimedOut, $"{CommandTree.PathOf(verb)} did not finish.", "The time of --timeout is over.", $"Allow more time. {Advice}");
         }

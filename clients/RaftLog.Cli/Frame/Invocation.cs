@@ -7,11 +7,12 @@ internal sealed class Invocation : IAsyncDisposable
 {
     private readonly ParseResult _line;
     private readonly CancellationTokenSource _end;
+    private readonly CancellationToken _interrupt;
     private Connection? _connection;
 
     internal Invocation(CommandTree tree, ParseResult line, Surroundings surroundings, CancellationToken interrupt)
     {
-        (Tree, _line, Surroundings) = (tree, line, surroundings);
+        (Tree, _line, Surroundings, _interrupt) = (tree, line, surroundings, interrupt);
         var globals = tree.Globals;
         _end = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
         Timeout = GetIfRight(globals.Timeout);
@@ -33,6 +34,9 @@ internal sealed class Invocation : IAsyncDisposable
 
     /// <summary>Ends at Ctrl-C, and when the time of <c>--timeout</c> is over.</summary>
     internal CancellationToken Token => _end.Token;
+
+    /// <summary>True after Ctrl-C.</summary>
+    internal bool IsInterrupted => _interrupt.IsCancellationRequested;
 
     internal TimeSpan? Timeout { get; }
 

@@ -20,7 +20,7 @@ internal static class ProcessSurroundings
             Variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().ToDictionary(static v => (string)v.Key, static v => (string?)v.Value ?? ""),
             Folder = Environment.CurrentDirectory,
             ReadHidden = ReadHidden,
-            RunBroker = static (arguments, _) => BrokerProcess.RunAsync(arguments),
+            RunBroker = BrokerProcess.RunAsync,
             IsInTerminal = !Console.IsInputRedirected,
             IsOutTerminal = !Console.IsOutputRedirected,
             IsErrorTerminal = !Console.IsErrorRedirected,

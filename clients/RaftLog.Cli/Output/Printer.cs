@@ -56,12 +56,13 @@ internal sealed class Printer : IDisposable
         else Lines(Table.Of(item, _isWide));
     }
 
-    /// <summary>One item, of which people get lines of text.</summary>
+    /// <summary>One item, of which people get lines of text. It leaves at once, since the verb may go on.</summary>
     internal void Sentence(string kind, Row item, params IEnumerable<string> lines)
     {
         Begin(kind, isList: false);
         if (_document is not null) _document.Add(item);
         else Lines(lines.Select(SafeText.Of));
+        Flush();
     }
 
     /// <summary>Begins a list whose items come one by one: by <see cref="Tell"/> or <see cref="Add"/>.</summary>

@@ -56,7 +56,7 @@ internal sealed class ProfileFile
         $"Choose another one, or make it: raftlog profile add {name} -b HOST:PORT");
 
     /// <summary>Replaces the file as a whole, so that no reader sees half of it. A link to it stays a link.</summary>
-    internal void Save()
+    internal async Task SaveAsync()
     {
         var root = new YamlMappingNode();
         if (Current is not null) root.Add("current", Current);
@@ -64,7 +64,9 @@ internal sealed class ProfileFile
         Directory.CreateDirectory(Folder);
         var target = File.Exists(Location) ? File.ResolveLinkTarget(Location, returnFinalTarget: true)?.FullName ?? Location : Location;
         var draft = $"{target}.{Environment.ProcessId}.tmp";
-        using (var writer = new StreamWriter(draft)) new YamlStream(new YamlDocument(root)).Save(writer, assignAnchors: false);
+        await using var text = new StringWriter();
+        new YamlStream(new YamlDocument(root)).Save(text, assignAnchors: false);
+        await File.WriteAllTextAsync(draft, text.ToString());
         File.Move(draft, target, overwrite: true);
 
         static KeyValuePair<YamlNode, YamlNode> Pair(YamlNode key, YamlNode value) => new(key, value);

@@ -11,15 +11,21 @@ internal sealed class TopicDelete : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
-        var changes = new List<Change>();
-        foreach (var name in run.Get(_topics).Distinct())
-        {
-            var partitions = (await admin.DescribeTopicAsync(name, run.Token)).Partitions.Count;
-            var row = new Row { { "name", name }, { "partitions", partitions } };
-            changes.Add(new Change($"delete topic {name} with {Wording.Count(partitions, "partition")}", $"Deleted topic {name}.", row, () => admin.DeleteTopicAsync(name, run.Token)));
-        }
+        var client = await run.ConnectAsync();
+        var topics = new List<TopicDescription>();
+        foreach (var name in run.Get(_topics).Distinct()) topics.Add(await client.Admin.DescribeTopicAsync(name, run.Token));
+        var sizes = await ReplicaSizes.ReadAsync(run, client.Admin, topics);
+        await run.ConfirmAndApplyAsync("TopicDelete", await Task.WhenAll(topics.Select(PlanAsync)));
 
-        await run.ConfirmAndApplyAsync("TopicDelete", changes);
+        async Task<Change> PlanAsync(TopicDescription topic)
+        {
+            var (records, bytes) = ((await TopicOffsets.ReadAsync(run, client, topic)).Records, sizes.Of(topic));
+            var content = (records is { } count ? Wording.Count(count, "record") : "all records") + (bytes is { } size ? $" ({Wording.Bytes(size)})" : "");
+            return new Change(
+                $"delete topic {topic.Name} with {content} in {Wording.Count(topic.Partitions.Count, "partition")}",
+                $"Deleted topic {topic.Name}.",
+                new Row { { "name", topic.Name }, { "partitions", topic.Partitions.Count }, { "records", records }, { "sizeBytes", Cell.Bytes(bytes) } },
+                () => client.Admin.DeleteTopicAsync(topic.Name, run.Token));
+        }
     }
 }

@@ -14,15 +14,25 @@ internal sealed class TopicList : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var client = await run.ConnectAsync();
-        var topics = await client.Admin.ListTopicsAsync(run.Token).Where(topic => !topic.IsInternal || run.Get(_internal)).ToListAsync(run.Token);
-        run.Output.List("TopicList", topics.Select(RowOf), "There are no topics that you may see. To make one: raftlog topic create NAME");
+        var admin = (await run.ConnectAsync()).Admin;
+        var topics = await admin.DescribeTopicsAsync(run.Token).Where(topic => !topic.IsInternal || run.Get(_internal)).ToListAsync(run.Token);
+        var sizes = run.Terminal.IsQuiet && run.Output.IsForPeople ? ReplicaSizes.Unknown : await ReplicaSizes.ReadAsync(run, admin, topics);
+        run.Output.List("TopicList", topics.Select(topic => RowOf(topic, sizes)), "There are no topics that you may see. To make one: raftlog topic create NAME");
     }
 
-    private static Row RowOf(TopicListing topic) => new()
+    /// <summary>The worst that is true of a partition.</summary>
+    internal static string StateOf(TopicDescription topic) =>
+        topic.Partitions.Any(static partition => partition.Leader < 0) ? "offline"
+        : topic.Partitions.Any(static partition => partition.InSyncReplicas.Count < partition.Replicas.Count) ? "under-replicated"
+        : "ok";
+
+    private static Row RowOf(TopicDescription topic, ReplicaSizes sizes) => new()
     {
         { "name", topic.Name },
-        { "partitions", topic.Partitions },
+        { "partitions", topic.Partitions.Count },
+        { "replicas", topic.Partitions.Min(static partition => (int?)partition.Replicas.Count) },
+        { "sizeBytes", Cell.Bytes(sizes.Of(topic)) },
+        { "state", StateOf(topic) },
         { "internal", topic.IsInternal, Shown.Wide },
         { "id", topic.Id, Shown.Wide },
     };

@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
 using RaftLog.Coordination.Metadata;
+#pragma warning disable IDE0005 // The command line compiles this file, too, and has this one for all its files.
 using RaftLog.Primitives;
+#pragma warning restore IDE0005
 using RaftLog.Raft;
 using RaftLog.Server.Cluster;
 using RaftLog.PeerProtocol;

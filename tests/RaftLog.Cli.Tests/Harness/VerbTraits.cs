@@ -5,7 +5,25 @@ internal sealed record VerbTraits
 {
     private static readonly Dictionary<string, VerbTraits> ByVerb = new(Operating.OperatorScene.Traits)
     {
+        ["dev"] = new() { IsLocal = true, RunsUntilItSays = "Ctrl-C stops it.", More = Samples.FreePorts },
+        ["broker run"] = new() { IsLocal = true, HasFormats = false, RunsUntilItSays = "RaftLog is ready", Prepare = Samples.BrokerYamlAsync },
+        ["broker config check"] = new() { IsLocal = true, Prepare = Samples.BrokerYamlAsync },
+        ["broker config show"] = new() { IsLocal = true, Prepare = Samples.BrokerYamlAsync },
+        ["broker storage verify"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
+        ["broker storage dump"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
         ["topic list"] = new() { HidesWhatIsForbidden = true },
+        ["topic copy"] = new() { Prepare = Samples.PaymentsAsync },
+        ["group list"] = new() { HidesWhatIsForbidden = true },
+        ["group remove-member"] = new() { Prepare = Samples.WorkerAsync },
+        ["profile list"] = new() { IsLocal = true, Prepare = Samples.StagingAsync },
+        ["profile add"] = new() { IsLocal = true },
+        ["profile use"] = new() { IsLocal = true, Prepare = Samples.StagingAsync },
+        ["profile show"] = new() { IsLocal = true, Prepare = Samples.StagingAsync },
+        ["profile remove"] = new() { IsLocal = true, Prepare = Samples.StagingAsync },
+        ["completion bash"] = new() { IsLocal = true },
+        ["completion zsh"] = new() { IsLocal = true },
+        ["completion fish"] = new() { IsLocal = true },
+        ["completion pwsh"] = new() { IsLocal = true },
         ["version"] = new() { IsLocal = true },
     };
 

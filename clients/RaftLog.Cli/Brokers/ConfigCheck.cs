@@ -1,0 +1,34 @@
+using RaftLog.Server.Configuration;
+
+namespace RaftLog.Cli.Brokers;
+
+/// <summary><c>raftlog broker config check</c></summary>
+internal sealed class ConfigCheck : Verb
+{
+    private readonly ConfigSources _sources;
+
+    public ConfigCheck()
+        : base("check", "Find all mistakes in a broker's configuration, without starting it.", "raftlog broker config check --config broker.yaml") =>
+        _sources = new ConfigSources(this);
+
+    /// <exception cref="CliException">A broker would not start with it.</exception>
+    internal static void Check(Invocation run, ConfigSources sources)
+    {
+        var configuration = sources.Load(run);
+        run.Output.Begin("ConfigFindingList");
+        foreach (var error in configuration.Errors) run.Output.Tell(RowOf("error", error), error.ToString());
+        if (!configuration.IsValid) throw ConfigSources.Refusal(configuration);
+        foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(configuration.Options)))
+            run.Output.Tell(RowOf("warning", new ConfigError(null, "", warning)), $"warning: {warning}");
+        run.Terminal.Note(sources.FileOf(run) is { } file ? $"{file} has no mistakes." : $"There is no {BrokerConfiguration.DefaultFileName} here. Without it, the configuration has no mistakes.");
+    }
+
+    internal override Task RunAsync(Invocation run)
+    {
+        Check(run, _sources);
+        return Task.CompletedTask;
+    }
+
+    private static Row RowOf(string severity, ConfigError finding) =>
+        new() { { "severity", severity }, { "source", finding.Origin }, { "key", finding.Path.Length > 0 ? finding.Path : null }, { "problem", finding.Problem } };
+}

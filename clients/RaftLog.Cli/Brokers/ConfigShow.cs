@@ -1,0 +1,30 @@
+using RaftLog.Server.Configuration;
+
+namespace RaftLog.Cli.Brokers;
+
+/// <summary><c>raftlog broker config show</c></summary>
+internal sealed class ConfigShow : Verb
+{
+    private readonly ConfigSources _sources;
+    private readonly Option<bool> _all = new("--all") { Description = "Also the keys that have their default." };
+
+    public ConfigShow()
+        : base(
+            "show",
+            "Show what a broker would start with here, and where each value comes from.\nPasswords are left out.",
+            "raftlog broker config show --config broker.yaml",
+            "raftlog broker config show --all --set node.rack=zone-a")
+    {
+        _sources = new ConfigSources(this);
+        Add(_all);
+    }
+
+    internal override Task RunAsync(Invocation run)
+    {
+        var rows = ConfigListing.Of(ConfigSources.Checked(run, _sources.Load(run)))
+            .Where(entry => entry.Source is not null || run.Get(_all))
+            .Select(static entry => new Row { { "key", entry.Key }, { "value", entry.Value }, { "source", entry.Source ?? "default" } });
+        run.Output.List("BrokerConfigList", rows, "All keys have their default. To see them, add --all.");
+        return Task.CompletedTask;
+    }
+}

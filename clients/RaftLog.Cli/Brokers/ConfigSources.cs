@@ -1,0 +1,48 @@
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Hosting;
+
+namespace RaftLog.Cli.Brokers;
+
+/// <summary>The options of the verbs that read a broker's configuration, which they do as raftlog-broker does.</summary>
+internal sealed class ConfigSources
+{
+    private readonly Option<string?> _file = Values.Text("--config", "FILE", "The file; by default ./broker.yaml if there is one.");
+    private readonly Option<string[]> _settings = SetOption();
+
+    internal ConfigSources(Verb verb)
+    {
+        verb.Add(_file);
+        verb.Add(_settings);
+    }
+
+    /// <summary>The broker judges them, and knows which values it may not repeat.</summary>
+    internal static Option<string[]> SetOption() => Values.Many("--set", "KEY=VALUE", "Set one key of broker.yaml. May be given several times.", Values.NotEmpty);
+
+    /// <summary>Says all that is wrong, as a compiler does.</summary>
+    /// <exception cref="CliException">Something is.</exception>
+    internal static BrokerConfiguration Checked(Invocation run, BrokerConfiguration configuration)
+    {
+        if (configuration.IsValid) return configuration;
+        if (configuration.Errors.Count > 1) run.Terminal.Show(configuration.Errors.Select(static error => error.ToString()));
+        throw Refusal(configuration);
+    }
+
+    internal static CliException Refusal(BrokerConfiguration configuration) => new(
+        ExitCode.WrongUse,
+        $"The configuration has {Wording.Count(configuration.Errors.Count, "mistake")}.",
+        (configuration.Errors.Count > 1 ? "The first: " : "") + configuration.Errors[0],
+        "See all keys with their defaults: raftlog broker config show --all");
+
+    /// <summary>The file that counts; null when there is none.</summary>
+    internal string? FileOf(Invocation run)
+    {
+        var file = run.Get(_file) ?? (File.Exists(run.Surroundings.FullPath(BrokerConfiguration.DefaultFileName)) ? BrokerConfiguration.DefaultFileName : null);
+        return file is null || run.Surroundings.Folder == Environment.CurrentDirectory ? file : run.Surroundings.FullPath(file);
+    }
+
+    internal BrokerConfiguration Load(Invocation run) => BrokerConfiguration.Load(FileOf(run), run.Surroundings.Variables, run.Get(_settings), new KafkaConfigRules());
+
+    /// <summary>The same as arguments of raftlog-broker.</summary>
+    internal string[] ArgumentsOf(Invocation run) =>
+        [.. FileOf(run) is { } file ? [$"--config={file}"] : Array.Empty<string>(), .. run.Get(_settings).Select(static setting => $"--set={setting}")];
+}

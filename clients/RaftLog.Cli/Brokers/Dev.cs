@@ -1,0 +1,97 @@
+using RaftLog.Server;
+using RaftLog.Server.Observability;
+
+namespace RaftLog.Cli.Brokers;
+
+/// <summary><c>raftlog dev</c></summary>
+internal sealed class Dev : Verb
+{
+    private const int DefaultPort = 9092;
+    private const int DefaultAdminPort = 9644;
+    private const int NodesMax = 9;
+    private const int PortMax = ushort.MaxValue - NodesMax;
+
+    private readonly Option<int?> _nodes = Values.Number("--nodes", "How many brokers; by default one, or as many as the data are of.", 1, NodesMax);
+    private readonly Option<int?> _port = Values.Number("--port", $"For Kafka clients, {DefaultPort} by default; further brokers take the next ones. 0 picks free ones.", 0, PortMax);
+    private readonly Option<int?> _adminPort = Values.Number("--admin-port", $"For the console and metrics, {DefaultAdminPort} by default; likewise.", 0, PortMax);
+    private readonly Option<string?> _dataDir = Values.Text("--data-dir", "FOLDER", "Where the data stay; ./.raftlog by default.");
+    private readonly Option<bool> _ephemeral = new("--ephemeral") { Description = "Keep the data in memory: they are gone afterwards." };
+    private readonly Option<string[]> _settings = ConfigSources.SetOption();
+
+    public Dev()
+        : base(
+            "dev",
+            "Run a broker, or a cluster, for development, until Ctrl-C.\nOnly this machine reaches it. Topics are created when they are first written to.",
+            "raftlog dev",
+            "raftlog dev --nodes 3 --ephemeral --set topicDefaults.num.partitions=6")
+    {
+        Add(_nodes);
+        Add(_port);
+        Add(_adminPort);
+        Add(_dataDir);
+        Add(_ephemeral);
+        Add(_settings);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        if (run.Get(_ephemeral) && run.Has(_dataDir)) throw run.WrongUse("--ephemeral keeps no data, so it takes no --data-dir.");
+        var folder = run.Get(_ephemeral) ? null : new DevFolder(run.Surroundings.FullPath(run.Get(_dataDir) ?? ".raftlog"));
+        var nodes = folder?.NodesFor(run.Get(_nodes)) ?? run.Get(_nodes) ?? 1;
+        var options = new DevOptions(nodes, run.Get(_port) ?? DefaultPort, run.Get(_adminPort) ?? DefaultAdminPort, folder).Read(run, run.Get(_settings));
+        var what = $"{Wording.Count(nodes, "broker")}, data in {folder?.Location ?? "memory"}";
+        if (run.IsDryRun)
+        {
+            run.Output.Sentence("DevCluster", new Row { { "brokers", nodes }, { "dataDir", folder?.Location }, { "status", "planned" } }, $"Would run {what}.");
+            return;
+        }
+
+        folder?.Make(nodes);
+        await using var cluster = await DevCluster.StartAsync(options, run.Terminal, run.Token);
+        Announce(run, cluster.Brokers, what, folder);
+        try
+        {
+            await cluster.WatchAsync(run.Token);
+        }
+        catch (OperationCanceledException) when (run.IsInterrupted)
+        {
+            run.Terminal.Note("Stopping.");
+        }
+    }
+
+    private static void Announce(Invocation run, IReadOnlyList<BrokerServer> brokers, string what, DevFolder? folder)
+    {
+        var servers = string.Join(',', brokers.Select(static broker => ReadyLine.Reachable(broker.KafkaEndpoints[0])));
+        var console = ReadyLine.AdminUrl(brokers[0].AdminEndpoint);
+        var first = ReadyLine.Reachable(brokers[0].KafkaEndpoints[0]);
+        var raftlog = LeadsHere(run, first) ? "raftlog" : $"raftlog -b {first}";
+        var row = new Row { { "brokers", brokers.Count }, { "dataDir", folder?.Location }, { "status", "done" }, { "bootstrapServers", servers }, { "consoleUrl", console } };
+        run.Output.Sentence("DevCluster", row, run.Terminal.IsQuiet ? [servers] :
+        [
+            $"RaftLog {BuildIdentity.Version} is ready: {what}",
+            "",
+            $"  Kafka    {servers}",
+            $"  Console  {console}",
+            "",
+            "Try it in another terminal:",
+            "",
+            $"  echo hello | {raftlog} produce greetings",
+            $"  {raftlog} consume greetings",
+            "",
+        ]);
+        run.Terminal.Note("Ctrl-C stops it.");
+    }
+
+    /// <summary>A line to copy must not write to the cluster of somebody's profile.</summary>
+    private static bool LeadsHere(Invocation run, string broker)
+    {
+        try
+        {
+            return ConnectionSettings.Of(run) is { All.Count: 0 } settings && settings.BootstrapServers == broker;
+        }
+        catch (CliException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Hosting;
+
+namespace RaftLog.Cli.Brokers;
+
+/// <summary>The configuration of the brokers of <c>raftlog dev</c>. Neither broker.yaml nor variables count: it runs the same in every folder.</summary>
+/// <param name="Nodes">How many brokers.</param>
+/// <param name="Port">The first one's; 0 for free ones.</param>
+/// <param name="AdminPort">Likewise.</param>
+/// <param name="Folder">Null for data in memory.</param>
+internal sealed record DevOptions(int Nodes, int Port, int AdminPort, DevFolder? Folder)
+{
+    private const int ReplicasMax = 3;
+
+    /// <summary>Who the brokers are and who reaches them.</summary>
+    private static readonly string[] FixedSections = ["node", "cluster", "listeners", "admin"];
+
+    /// <param name="run">For errors.</param>
+    /// <param name="settings">The user's <c>key=value</c>.</param>
+    /// <exception cref="CliException">One of them is wrong.</exception>
+    internal List<BrokerOptions> Read(Invocation run, string[] settings)
+    {
+        if (settings.Select(static setting => setting.Split('.', '=')[0].Trim()).Intersect(FixedSections, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } section)
+            throw run.WrongUse($"The section {section} is not for --set here. A broker that is configured freely: raftlog broker run");
+        return [.. Enumerable.Range(1, Nodes).Select(node => ConfigSources.Checked(run, Parse(node, settings)).Options)];
+    }
+
+    private BrokerConfiguration Parse(int node, string[] settings) => BrokerConfiguration.Parse("", "", [], [.. SettingsOf(node), .. settings], new KafkaConfigRules());
+
+    private IEnumerable<string> SettingsOf(int node)
+    {
+        var replicas = Math.Min(Nodes, ReplicasMax);
+        yield return $"node.id={node}";
+        yield return $"node.dataDir={Folder?.OfNode(node) ?? NodeOptions.InMemoryDataDir}";
+        yield return "cluster.name=dev";
+        yield return $"listeners.0.port={(Port == 0 ? 0 : Port + node - 1)}";
+        yield return $"admin.port={(AdminPort == 0 ? 0 : AdminPort + node - 1)}";
+        yield return "logging.level=warn";
+        yield return $"topicDefaults.{BrokerConfigs.DefaultReplicationFactor}={replicas}";
+        yield return $"groups.{BrokerConfigs.OffsetsTopicReplicationFactor}={replicas}";
+        yield return $"groups.{BrokerConfigs.GroupInitialRebalanceDelayMs}=0";
+        yield return $"transactions.{BrokerConfigs.TransactionStateLogReplicationFactor}={replicas}";
+
+        // Nobody listens there: the brokers reach each other inside the process.
+        if (Nodes > 1) yield return "cluster.seeds=" + string.Join(',', Enumerable.Range(1, Nodes).Select(static id => $"{id}@127.0.0.1:{id}"));
+    }
+}

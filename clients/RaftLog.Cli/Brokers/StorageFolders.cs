@@ -1,0 +1,48 @@
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Inspection;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Cli.Brokers;
+
+/// <summary>What <c>storage verify</c> and <c>storage dump</c> share.</summary>
+internal static class StorageFolders
+{
+    /// <exception cref="CliException">It is none.</exception>
+    internal static IDisk OpenDataDirectory(string folder)
+    {
+        if (IsDataDirectory(folder)) return new PosixDisk(folder);
+        var below = Directory.Exists(folder) ? Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal).FirstOrDefault(IsDataDirectory) : null;
+        throw new CliException(
+            ExitCode.NotFound,
+            $"{folder} is no data directory.",
+            Directory.Exists(folder) ? $"It has no {DataDirectory.MetaPath}." : "There is no such folder.",
+            below is null ? "Name the folder of node.dataDir." : $"There is one below it: {below}");
+    }
+
+    /// <summary>A running broker holds the lock alone, so that nobody else may open its file.</summary>
+    internal static bool IsInUse(string folder)
+    {
+        var path = Path.Combine(folder, DataDirectory.LockPath);
+        try
+        {
+            if (File.Exists(path)) File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite).Dispose();
+            return false;
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+    }
+
+    internal static CliException Damaged(string folder, IEnumerable<Finding> findings)
+    {
+        List<Finding> damage = [.. findings.Where(static finding => finding.IsDamage)];
+        return new CliException(
+            ExitCode.Failed,
+            $"{folder} is damaged in {Wording.Count(damage.Count, "place")}.",
+            $"{damage[0]}",
+            "Keep a copy. A broker mends a damaged log from the other replicas; without any, see docs/damage.md.");
+    }
+
+    private static bool IsDataDirectory(string folder) => File.Exists(Path.Combine(folder, DataDirectory.MetaPath)) || File.Exists(Path.Combine(folder, StateJournal.Path));
+}

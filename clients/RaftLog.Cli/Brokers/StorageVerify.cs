@@ -1,0 +1,61 @@
+using RaftLog.Storage.Inspection;
+
+namespace RaftLog.Cli.Brokers;
+
+/// <summary><c>raftlog broker storage verify</c></summary>
+internal sealed class StorageVerify : Verb
+{
+    private readonly Argument<string> _folder = Values.Name("folder", "The data directory of a broker that is stopped.");
+
+    public StorageVerify()
+        : base(
+            "verify",
+            "Read all logs of a data directory, and check them against their checksums.\nIt changes nothing. Damage ends it with exit code 1; what a crash has left and a start puts right does not.",
+            "raftlog broker storage verify .raftlog/node-1") =>
+        Add(_folder);
+
+    internal override Task RunAsync(Invocation run)
+    {
+        var folder = run.Surroundings.FullPath(run.Get(_folder));
+        var directory = new DirectoryInspection(StorageFolders.OpenDataDirectory(folder));
+        if (StorageFolders.IsInUse(folder))
+            throw new CliException(ExitCode.Conflict, $"{folder} cannot be verified now.", "A broker runs there, and what it writes and deletes would look like damage.", "Stop it first, or verify a copy.");
+
+        var logs = new List<LogSummary>();
+        foreach (var name in directory.Logs)
+        {
+            logs.Add(directory.Inspect(name, visit: (_, _) =>
+            {
+                run.Token.ThrowIfCancellationRequested();
+                run.Terminal.Progress(() => $"{logs.Count} of {Wording.Count(directory.Logs.Count, "log")} read");
+                return true;
+            }));
+        }
+
+        List<Finding> findings = [.. directory.CheckNodeFiles(), .. logs.SelectMany(static log => log.Findings)];
+        var damaged = findings.Count(static finding => finding.IsDamage);
+        run.Output.Item("StorageVerification", new Row
+        {
+            { "folder", folder },
+            { "state", damaged == 0 ? "sound" : "damaged" },
+            { "entries", logs.Sum(static log => log.Entries) },
+            { "sizeBytes", Cell.Bytes(logs.Sum(static log => log.Bytes)) },
+            { "logCount", logs.Count },
+            { "logs", Cell.Table(logs.Select(RowOf)), Shown.Wide },
+            { "findings", Cell.Table(findings.Select(RowOf)) },
+        });
+        return damaged == 0 ? Task.CompletedTask : throw StorageFolders.Damaged(folder, findings);
+    }
+
+    private static Row RowOf(LogSummary log) => new()
+    {
+        { "folder", log.Folder },
+        { "segments", log.Segments },
+        { "entries", log.Entries },
+        { "sizeBytes", Cell.Bytes(log.Bytes) },
+        { "state", log.Findings.Any(static finding => finding.IsDamage) ? "damaged" : "sound" },
+    };
+
+    private static Row RowOf(Finding finding) =>
+        new() { { "kind", finding.IsDamage ? "damage" : "leftover" }, { "file", finding.Path }, { "position", finding.Position }, { "problem", finding.Problem } };
+}

@@ -1,0 +1,63 @@
+using System.CommandLine.Parsing;
+using System.Text.RegularExpressions;
+using RaftLog.Cli.Profiles;
+
+namespace RaftLog.Cli.Completion;
+
+/// <summary>
+/// <c>raftlog __suggest WORD... :TYPED</c> prints what may stand where the last word is being typed, one on each line. The colon keeps that word from being empty, which
+/// not all shells hand over. Somebody waits with a finger on a key: so it asks nothing, says nothing of failures, and gives a cluster half a second.
+/// </summary>
+internal static partial class Suggest
+{
+    internal const string Word = "__suggest";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+
+    internal static async Task<IEnumerable<string>> ForAsync(CommandTree tree, string[] words, Surroundings surroundings, CancellationToken interrupt)
+    {
+        if (words is not [.. var before, [':', .. var typed]]) return [];
+        var line = tree.Read(before);
+        var command = line.CommandResult.Command;
+        var options = HelpText.OptionsOf(command).ToList();
+        var option = options.Find(o => o.Arity.MinimumNumberOfValues > 0 && before is [.., var last] && (o.Name == last || o.Aliases.Contains(last)));
+        var names = option == tree.Connection.Profile ? NameKind.Profile : NamesOf(command, (Symbol?)option ?? NextArgument(line.CommandResult));
+        IEnumerable<string> found =
+            option is null && typed.StartsWith('-') ? options.Select(static o => o.Name)
+            : names is { } kind ? await ReadAsync(kind, tree, line, surroundings, interrupt)
+            : option is not null ? (option.HelpName is { } choices && choices.Contains('|') ? choices.Split('|') : [])
+            : command.Subcommands.Where(static c => !c.Hidden).Select(static c => c.Name);
+        return found.Where(word => word.StartsWith(typed, StringComparison.Ordinal) && Harmless().IsMatch(word));
+    }
+
+    private static NameKind? NamesOf(Command command, Symbol? symbol) =>
+        command is Verb verb && symbol is not null && verb.Names.TryGetValue(symbol, out var kind) ? kind : null;
+
+    private static Argument? NextArgument(CommandResult command) =>
+        command.Command.Arguments.FirstOrDefault(argument => (command.GetResult(argument)?.Tokens.Count ?? 0) < argument.Arity.MaximumNumberOfValues);
+
+    private static async Task<List<string>> ReadAsync(NameKind kind, CommandTree tree, ParseResult line, Surroundings surroundings, CancellationToken interrupt)
+    {
+        using var soon = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
+        await using var run = new Invocation(tree, line, surroundings with { Error = TextWriter.Null, IsInTerminal = false }, soon.Token);
+        soon.CancelAfter(run.Timeout ?? Patience);
+        try
+        {
+            if (kind == NameKind.Profile) return [.. ProfileFile.Read(run).Profiles.Keys];
+            var admin = (await run.ConnectAsync()).Admin;
+            var names = kind == NameKind.Topic
+                ? admin.ListTopicsAsync(run.Token).Where(static topic => !topic.IsInternal).Select(static topic => topic.Name)
+                : admin.ListGroupsAsync(run.Token).Select(static group => group.GroupId);
+            return await names.ToListAsync(run.Token);
+        }
+        catch (Exception e) when (e is OperationCanceledException or InvalidOperationException || Failures.Explain(e) is not null)
+        {
+            // Also an option of the connection that has no value yet.
+            return [];
+        }
+    }
+
+    /// <summary>Anybody may name a group, and a shell puts what is suggested on the command line. So nothing is suggested that would have to be quoted there.</summary>
+    [GeneratedRegex(@"^[\w.:/+-]+\z")]
+    private static partial Regex Harmless();
+}

@@ -1,0 +1,38 @@
+using System.Collections.Concurrent;
+
+namespace RaftLog.Cli.Groups;
+
+/// <summary><c>raftlog group lag</c></summary>
+internal sealed class GroupLag : Verb
+{
+    private const int GroupsAtOnce = 16;
+
+    private readonly Argument<string[]> _groups = Values.Names("group", "The groups; without any, all that you may see.", isOptional: true);
+
+    public GroupLag()
+        : base("lag", "Show how many records groups have yet to read in each partition.", "raftlog group lag billing", "raftlog group lag -o wide") =>
+        Add(_groups, NameKind.Group);
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var client = await run.ConnectAsync();
+        var named = run.Get(_groups) ?? [];
+        List<string> groups = named.Length > 0 ? [.. named.Distinct()] : await client.Admin.ListGroupsAsync(run.Token).Select(static group => group.GroupId).ToListAsync(run.Token);
+        var survey = new LagSurvey(run, client);
+        var found = new ConcurrentDictionary<string, List<PartitionLag>>(StringComparer.Ordinal);
+        await Parallel.ForEachAsync(groups, new ParallelOptions { MaxDegreeOfParallelism = GroupsAtOnce, CancellationToken = run.Token }, async (group, _) =>
+        {
+            try
+            {
+                found[group] = await survey.ReadAsync(await client.Admin.DescribeGroupAsync(group, run.Token));
+            }
+            catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && named.Length == 0)
+            {
+                // It was deleted since the list was made, or is no group of consumers.
+                found[group] = [];
+            }
+        });
+        var rows = groups.SelectMany(group => found[group].Select(partition => partition.AddTo(new Row { { "group", group } })));
+        run.Output.List("LagList", rows, "There are no offsets, and no members with partitions.");
+    }
+}

@@ -1,0 +1,34 @@
+namespace RaftLog.Cli.Groups;
+
+/// <summary><c>raftlog group remove-member</c></summary>
+internal sealed class GroupRemoveMember : Verb
+{
+    private readonly Argument<string> _group = Values.Name("group", "The group.");
+    private readonly Argument<string[]> _members = Values.Names("member", "Member ids or instance ids, as group describe shows them.");
+
+    public GroupRemoveMember()
+        : base(
+            "remove-member",
+            "Take members out of a group, so that others get their partitions.\nIt is for a consumer that is gone and whose session has not ended yet. One that still runs joins again.",
+            "raftlog group remove-member billing worker-1")
+    {
+        Add(_group, NameKind.Group);
+        Add(_members);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var admin = (await run.ConnectAsync()).Admin;
+        var group = await admin.DescribeGroupAsync(run.Get(_group), run.Token);
+        await run.ConfirmAndApplyAsync("GroupMemberRemove", [.. run.Get(_members).Select(Find).DistinctBy(static member => member.MemberId).Select(Plan)]);
+
+        GroupMember Find(string name) => group.Members.FirstOrDefault(member => member.MemberId == name || member.InstanceId == name) ?? throw new CliException(
+            ExitCode.NotFound, $"Group {group.GroupId} has no member {name}.", $"It has {Wording.Count(group.Members.Count, "member")}, and none by that id.", $"raftlog group describe {group.GroupId}");
+
+        Change Plan(GroupMember member) => new(
+            $"remove member {member.InstanceId ?? member.MemberId} at {member.Host}, which has {Wording.Count(member.Partitions.Count, "partition")}, from group {group.GroupId}",
+            $"Removed member {member.InstanceId ?? member.MemberId} from group {group.GroupId}.",
+            new Row { { "group", group.GroupId }, { "member", member.MemberId }, { "instance", member.InstanceId } },
+            () => admin.RemoveGroupMembersAsync(group.GroupId, [member], run.Token));
+    }
+}

@@ -1,0 +1,87 @@
+using RaftLog.Cli.Topics;
+
+namespace RaftLog.Cli.Groups;
+
+/// <summary><c>raftlog group seek</c></summary>
+internal sealed class GroupSeek : Verb
+{
+    private readonly Argument<string> _group = Values.Name("group", "The group. One that does not exist is made.");
+    private readonly Option<Place?> _to = Place.Option("--to", $"Where it goes on: {Place.Help}");
+    private readonly Option<int?> _by = Values.Number("--by", "Instead: so many offsets forwards, or with a minus back.", -int.MaxValue);
+    private readonly Option<string[]> _topics = Values.Many("--topic", "TOPIC", "In this topic; by default in all where it has offsets. May be given several times.", Values.NotEmpty, "-t");
+    private readonly Option<int[]> _partitions = Partitions.Option("Only in this partition.");
+
+    public GroupSeek()
+        : base(
+            "seek",
+            "Have a group go on somewhere else.\nIts consumers have to be stopped. It shows first how many records are skipped or read again.",
+            "raftlog group seek billing --to start",
+            "raftlog group seek billing --to -2h --dry-run",
+            "raftlog group seek billing --by 1 -t orders -p 2")
+    {
+        Add(_group, NameKind.Group);
+        Add(_to);
+        Add(_by);
+        Add(_topics, NameKind.Topic);
+        Add(_partitions);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        if (run.Has(_to) == run.Has(_by)) throw run.WrongUse("It takes either --to or --by.");
+        var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
+        await CheckIsIdleAsync(run, admin, group);
+        var committed = await admin.ListGroupOffsetsAsync(group, run.Token);
+        var moves = new List<Move>();
+        var topics = run.Has(_topics) ? run.Get(_topics) : committed.Keys.Select(static partition => partition.Topic);
+        foreach (var topic in topics.Distinct().Order(StringComparer.Ordinal)) moves.AddRange(await PlanAsync(run, admin, topic, committed));
+        if (moves.Count == 0) throw new CliException(ExitCode.NotFound, $"Group {group} cannot be moved.", "It has no offsets there.", "Say where it is to begin, by --topic and --to.");
+
+        var (skipped, repeated) = (moves.Sum(static move => move.Skipped), moves.Sum(static move => move.Repeated));
+        var what = $"group {group} in {Wording.Count(moves.Count, "partition")}";
+        var row = new Row { { "group", group }, { "skipped", skipped }, { "repeated", repeated }, { "partitions", Cell.Table(moves.Select(static move => move.ToRow())) } };
+        await run.ConfirmAndApplyAsync("GroupSeek", new Change(
+            $"move {what}, so that it skips {Wording.Count(skipped, "record")} and reads {repeated:N0} again",
+            $"Moved {what}.",
+            row,
+            () => admin.AlterGroupOffsetsAsync(group, moves.ToDictionary(static move => move.Name, static move => move.To), run.Token)));
+    }
+
+    private async Task CheckIsIdleAsync(Invocation run, AdminClient admin, string group)
+    {
+        try
+        {
+            if ((await admin.DescribeGroupAsync(group, run.Token)).Members.Count is not (> 0 and var members)) return;
+            if (run.IsDryRun) run.Terminal.Note($"Group {group} has {Wording.Count(members, "member")}, which would have to be stopped first.");
+            else throw new CliException(ExitCode.Conflict, $"Group {group} cannot be moved.", $"It has {Wording.Count(members, "member")}.", $"Stop them first. See who they are: raftlog group describe {group}");
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && run.Has(_topics))
+        {
+            run.Terminal.Note($"There is no group {group} yet.");
+        }
+    }
+
+    private async Task<IEnumerable<Move>> PlanAsync(Invocation run, AdminClient admin, string topic, IReadOnlyDictionary<TopicPartition, long> committed)
+    {
+        var (to, by) = (run.Get(_to), run.Get(_by));
+        var targets = await (to ?? Place.End).FindAsync(admin, topic, run.Get(_partitions), run.Token);
+        var moves = targets.Select(target => new Move(new TopicPartition(topic, target.Key), null, target.Value))
+            .Select(move => committed.TryGetValue(move.Name, out var from) ? move with { From = from } : move);
+        if (by is null) return moves;
+        var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
+        return moves.Where(static move => move.From is not null)
+            .Select(move => move with { To = Math.Min(move.To, Math.Max(starts[move.Name.Partition], move.From.GetValueOrDefault() + by.Value)) });
+    }
+
+    /// <param name="Name">The partition.</param>
+    /// <param name="From">Null when the group has no offset there.</param>
+    /// <param name="To">The offset of its next record.</param>
+    private sealed record Move(TopicPartition Name, long? From, long To)
+    {
+        internal long Skipped => Math.Max(0, To - (From ?? To));
+
+        internal long Repeated => Math.Max(0, (From ?? To) - To);
+
+        internal Row ToRow() => new() { { "topic", Name.Topic }, { "partition", Name.Partition }, { "from", From }, { "to", To }, { "skipped", Skipped }, { "repeated", Repeated } };
+    }
+}

@@ -1,0 +1,22 @@
+namespace RaftLog.Cli.Profiles;
+
+/// <summary><c>raftlog profile show</c></summary>
+internal sealed class ProfileShow : Verb
+{
+    private readonly Argument<string?> _name = new("name") { Description = "A profile; without one, what a command in this shell would use.", Arity = ArgumentArity.ZeroOrOne };
+
+    public ProfileShow()
+        : base("show", "Show the settings of the connection, and where each comes from.", "raftlog profile show", "raftlog profile show staging") => Add(_name, NameKind.Profile);
+
+    internal override Task RunAsync(Invocation run)
+    {
+        var settings = run.Get(_name) is { } name ? ConnectionSettings.OfProfile(run, name) : ConnectionSettings.Of(run);
+        var options = run.Tree.Connection;
+        var all = new Dictionary<Setting, (string Value, string Source)>(settings.All);
+        all.TryAdd(options.BootstrapServers, (settings.BootstrapServers, "default"));
+        all.TryAdd(options.AdminUrl, (settings.AdminUrl.ToString().TrimEnd('/'), "default"));
+        var rows = options.All.Where(all.ContainsKey).Select(setting => new Row { { "name", setting.Key }, { "value", all[setting].Value }, { "source", all[setting].Source } });
+        run.Output.List("SettingList", rows, "Nothing is set.");
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,15 @@
+namespace RaftLog.Cli.Topics;
+
+/// <summary>Partitions that a command line names.</summary>
+internal static class Partitions
+{
+    internal static Option<int[]> Option(string description) =>
+        Values.Many("--partition", "N", $"{description} May be given several times.", static text => (int)Values.ParseNumber(text, 0, int.MaxValue), "-p");
+
+    /// <exception cref="CliException">The topic has no such partition.</exception>
+    internal static void Check(string topic, int partition, int count)
+    {
+        if (partition >= count)
+            throw new CliException(ExitCode.NotFound, $"Topic {topic} has no partition {partition}.", $"It has {Wording.Count(count, "partition")}, counted from 0.", $"raftlog topic describe {topic}");
+    }
+}

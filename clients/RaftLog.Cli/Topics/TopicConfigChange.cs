@@ -1,0 +1,31 @@
+namespace RaftLog.Cli.Topics;
+
+/// <summary>What <c>topic config set</c> and <c>unset</c> share: all configs change together, or none.</summary>
+internal abstract class TopicConfigChange : Verb
+{
+    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
+
+    protected TopicConfigChange(string name, string description, string example)
+        : base(name, description, example) => Add(_topic, NameKind.Topic);
+
+    internal sealed override async Task RunAsync(Invocation run)
+    {
+        var (topic, changes) = (run.Get(_topic), ChangesOf(run));
+        var admin = (await run.ConnectAsync()).Admin;
+        var configs = await admin.DescribeTopicConfigAsync(topic, run.Token);
+
+        // Kafka has configs that it tells of only once they are set, so the broker judges the names.
+        var rows = changes.Select(change => new Row
+        {
+            { "name", change.Key },
+            { "before", configs.GetValueOrDefault(change.Key).Value },
+            { "after", ((Cell)change.Value).Reading(change.Value ?? "(as the cluster says)") },
+        });
+        var what = $"{Wording.Count(changes.Count, "config")} of topic {topic}";
+        var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
+        await run.ApplyAsync("TopicConfigChange", new Change($"change {what}", $"Changed {what}.", row, () => admin.AlterTopicConfigAsync(topic, changes, run.Token)));
+    }
+
+    /// <summary>The new values by name; null for the cluster's.</summary>
+    protected abstract Dictionary<string, string?> ChangesOf(Invocation run);
+}

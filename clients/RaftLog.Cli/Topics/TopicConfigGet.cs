@@ -1,0 +1,61 @@
+using System.Globalization;
+using System.Text.Json;
+
+namespace RaftLog.Cli.Topics;
+
+/// <summary><c>raftlog topic config get</c></summary>
+internal sealed class TopicConfigGet : Verb
+{
+    /// <summary>Kafka says "never" with the largest number.</summary>
+    private const long MillisecondsMax = 100L * 365 * 86_400_000;
+
+    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
+    private readonly Argument<string[]> _names = Values.Names("name", "The configs; without any, those that are set for this topic.", isOptional: true);
+    private readonly Option<bool> _all = new("--all") { Description = "Also those that the topic has from the cluster." };
+
+    public TopicConfigGet()
+        : base("get", "Show a topic's configs, and where each value comes from.", "raftlog topic config get orders retention.ms", "raftlog topic config get orders --all")
+    {
+        Add(_topic, NameKind.Topic);
+        Add(_names);
+        Add(_all);
+    }
+
+    internal static IEnumerable<Row> RowsOf(IEnumerable<KeyValuePair<string, ConfigValue>> configs) => configs
+        .OrderBy(static config => config.Key, StringComparer.Ordinal)
+        .Select(static config => new Row
+        {
+            { "name", config.Key },
+            { "value", CellOf(config.Key, config.Value) },
+            { "source", JsonNamingPolicy.KebabCaseLower.ConvertName(config.Value.Source.ToString()) },
+        });
+
+    /// <exception cref="CliException">The topic has no such config.</exception>
+    internal static ConfigValue Find(IReadOnlyDictionary<string, ConfigValue> configs, string topic, string name) => configs.TryGetValue(name, out var value)
+        ? value
+        : throw new CliException(
+            ExitCode.NotFound,
+            $"Topic {topic} has no config {name}.",
+            Spelling.Closest(name, configs.Keys) is { } near ? $"The nearest is {near}." : "The broker knows none by that name.",
+            $"raftlog topic config get {topic} --all");
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var topic = run.Get(_topic);
+        var configs = await (await run.ConnectAsync()).Admin.DescribeTopicConfigAsync(topic, run.Token);
+        var chosen = run.Get(_names) is { Length: > 0 } names
+            ? names.Distinct().Select(name => KeyValuePair.Create(name, Find(configs, topic, name)))
+            : configs.Where(config => config.Value.IsOverridden || run.Get(_all));
+        run.Output.List("TopicConfigList", RowsOf(chosen), $"Topic {topic} has all its configs from the cluster. To see them, add --all.");
+    }
+
+    private static Cell CellOf(string name, ConfigValue config)
+    {
+        Cell cell = config.Value;
+        if (config.IsSensitive) return cell.Reading("(hidden)");
+        if (!long.TryParse(config.Value, CultureInfo.InvariantCulture, out var number) || number < 1024 || number > MillisecondsMax) return cell;
+        return name.EndsWith(".ms", StringComparison.Ordinal) ? cell.Reading($"{number} ({Wording.Duration(TimeSpan.FromMilliseconds(number))})")
+            : name.EndsWith(".bytes", StringComparison.Ordinal) ? cell.Reading($"{number} ({Wording.Bytes(number)})")
+            : cell;
+    }
+}

@@ -1,0 +1,59 @@
+using RaftLog.Cli.Traffic;
+using RaftLog.Records;
+
+namespace RaftLog.Cli.Topics;
+
+/// <summary><c>raftlog topic copy</c></summary>
+internal sealed class TopicCopy : Verb
+{
+    private readonly Argument<string> _source = Values.Name("source", "The topic to read.");
+    private readonly Argument<string> _target = Values.Name("target", "The topic to append to. It has to exist.");
+    private readonly Option<Place?> _from = Place.Option("--from", $"Where to begin, by default at the start: {Place.Help}");
+    private readonly Option<Place?> _until = Place.Option("--until", "Where to end, by default at the present end.");
+    private readonly Option<string?> _toProfile = Values.Text("--to-profile", "NAME", "The cluster of the target, when it is another one.");
+    private readonly Option<CompressionCodec> _compression = RecordSink.CompressionOption();
+
+    public TopicCopy()
+        : base(
+            "copy",
+            "Copy committed records to another topic, with their keys, headers and times.\nA record keeps its partition when both topics have equally many; otherwise its key decides.",
+            "raftlog topic copy orders payments",
+            "raftlog topic copy orders payments --from -100 --compression zstd")
+    {
+        Add(_source, NameKind.Topic);
+        Add(_target, NameKind.Topic);
+        Add(_from);
+        Add(_until);
+        Add(_toProfile, NameKind.Profile);
+        Add(_compression);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var (source, target) = (run.Get(_source), run.Get(_target));
+        await using var other = run.Get(_toProfile) is { } profile ? new Connection(run, ConnectionSettings.OfProfile(run, profile)) : null;
+        var from = await run.ConnectAsync();
+        var to = other is null ? from : await other.ClientAsync();
+        if (source == target && from.ClusterId == to.ClusterId) throw run.WrongUse("SOURCE and TARGET are the same topic.");
+        var start = run.Get(_from) ?? Place.Start;
+        var starts = await start.FindAsync(from.Admin, source, run.Token);
+        var ends = await (run.Get(_until) ?? Place.End).FindAsync(from.Admin, source, run.Token);
+        var keepsPartitions = (await to.Admin.DescribeTopicAsync(target, run.Token)).Partitions.Count == ends.Count;
+        if (run.IsDryRun)
+        {
+            var most = ends.Sum(end => Math.Max(0, end.Value - starts.GetValueOrDefault(end.Key)));
+            run.Output.Sentence("RecordsWritten", RecordSink.Planned(target, most), $"Would copy up to {Wording.Count(most, "record")} from topic {source} to topic {target}.");
+            return;
+        }
+
+        await using var reader = from.CreateReader<byte[], byte[]>(source);
+        var until = (run.Get(_until) ?? Place.End).Position ?? Position.AtOffsets(ends);
+        var records = reader.ReadAsync(start.Position ?? Position.AtOffsets(starts), until, run.Token).Select(record => new OutgoingRecord(record.Key, record.Value)
+        {
+            Partition = keepsPartitions ? record.Partition : null,
+            Timestamp = record.Timestamp,
+            Headers = record.Headers,
+        });
+        await RecordSink.WriteAsync(run, to, target, run.Get(_compression), records);
+    }
+}

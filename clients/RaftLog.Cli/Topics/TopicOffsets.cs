@@ -1,0 +1,27 @@
+using RaftLog.Client.Reading;
+
+namespace RaftLog.Cli.Topics;
+
+/// <summary>Where the partitions of a topic begin and end, as far as they have leaders that say so.</summary>
+internal sealed class TopicOffsets(int partitions, Dictionary<int, long>? starts, Dictionary<int, long>? ends)
+{
+    /// <summary>The offsets between start and end. Compaction and transactions leave fewer records than that. Null unless all partitions are known.</summary>
+    internal long? Records => Enumerable.Range(0, partitions).Aggregate((long?)0, (sum, partition) => sum + EndOf(partition) - StartOf(partition));
+
+    internal static async Task<TopicOffsets> ReadAsync(Invocation run, RaftLogClient client, TopicDescription topic)
+    {
+        var starts = await FindAsync(run, client, topic, Position.Earliest);
+        return new TopicOffsets(topic.Partitions.Count, starts, starts is null ? null : await FindAsync(run, client, topic, Position.End));
+    }
+
+    /// <summary>The offsets of a position in those partitions that have a leader; null when they are not known.</summary>
+    internal static Task<Dictionary<int, long>?> FindAsync(Invocation run, RaftLogClient client, TopicDescription topic, Position position)
+    {
+        List<int> led = [.. topic.Partitions.Index().Where(static partition => partition.Item.Leader >= 0).Select(static partition => partition.Index)];
+        return Sideline.AskAsync(run, $"The offsets of topic {topic.Name}", ct => OffsetLookup.FindAsync(client, topic.Name, position, ct, led));
+    }
+
+    internal long? StartOf(int partition) => starts?.TryGetValue(partition, out var offset) == true ? offset : null;
+
+    internal long? EndOf(int partition) => ends?.TryGetValue(partition, out var offset) == true ? offset : null;
+}

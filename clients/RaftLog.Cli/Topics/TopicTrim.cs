@@ -1,0 +1,33 @@
+namespace RaftLog.Cli.Topics;
+
+/// <summary><c>raftlog topic trim</c></summary>
+internal sealed class TopicTrim : Verb
+{
+    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
+    private readonly Option<Place?> _before = Place.Option("--before", $"The first record that stays: {Place.Help}");
+    private readonly Option<int[]> _partitions = Partitions.Option("Only this partition.");
+
+    public TopicTrim()
+        : base("trim", "Delete the oldest records of a topic.", "raftlog topic trim orders --before -1h", "raftlog topic trim orders --before @1 -p 0")
+    {
+        Add(_topic, NameKind.Topic);
+        Add(_before);
+        Add(_partitions);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var (topic, before) = (run.Get(_topic), run.Get(_before) ?? throw run.WrongUse("--before is missing. To empty the topic: --before end"));
+        var admin = (await run.ConnectAsync()).Admin;
+        var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
+
+        // What is shown is what is deleted, however long the answer takes and whatever is written meanwhile.
+        var offsets = await before.FindAsync(admin, topic, run.Get(_partitions), run.Token);
+        var cuts = offsets.Select(cut => (Partition: cut.Key, Start: starts.GetValueOrDefault(cut.Key), Before: cut.Value)).ToList();
+        var rows = cuts.Select(static cut => new Row { { "partition", cut.Partition }, { "start", cut.Start }, { "newStart", cut.Before }, { "records", cut.Before - cut.Start } });
+        var records = cuts.Sum(static cut => cut.Before - cut.Start);
+        var what = $"{Wording.Count(records, "record")} of topic {topic}";
+        var row = new Row { { "name", topic }, { "records", records }, { "partitions", Cell.Table(rows) } };
+        await run.ConfirmAndApplyAsync("TopicTrim", new Change($"delete {what}", $"Deleted {what}.", row, () => admin.DeleteRecordsAsync(topic, Position.AtOffsets(offsets), run.Token)));
+    }
+}

@@ -1,0 +1,143 @@
+using System.Text.RegularExpressions;
+using System.Threading.Channels;
+using RaftLog.Cli.Topics;
+
+namespace RaftLog.Cli.Traffic;
+
+/// <summary><c>raftlog consume</c></summary>
+internal sealed class Consume : Verb
+{
+    private const string FormatHelp =
+        @"A template such as '%k\t%v\n', with %t topic, %p partition, %o offset, %k key, %v value, %h headers, %d time, %T time in milliseconds. By default '%v\n'.";
+
+    /// <summary>Records between the readers of the topics and the printer.</summary>
+    private const int RecordsAheadMax = 1024;
+
+    private readonly Argument<string[]> _topics = Values.Names("topic", "The topics.");
+    private readonly Option<string?> _group = Values.Text("--group", "GROUP", "Read as a member of this group: go on where it is, and commit what was printed.", "-g");
+    private readonly Option<Place?> _from = Place.Option("--from", $"Where to begin, by default at the start: {Place.Help} For a group it counts only where that has no offset yet.");
+    private readonly Option<Place?> _until = Place.Option("--until", "Where to end, in the same words. Without it, it waits for new records until Ctrl-C.");
+    private readonly Option<int?> _count = Values.Number("--count", "End after so many records.", 1, int.MaxValue, "-n");
+    private readonly Option<int[]> _partitions = Partitions.Option("Only this partition.");
+    private readonly Option<Regex?> _grep = Values.Of<Regex?>("--grep", "REGEX", "Only records whose key or value matches.", ParsePattern);
+    private readonly Option<RecordTemplate?> _format = Values.Of<RecordTemplate?>("--format", "TEMPLATE", FormatHelp, static text => RecordTemplate.Parse(text, RecordPrinter.Fields), "-f");
+    private readonly Option<Isolation> _isolation = Values.Choice<Isolation>("--isolation", "Which records of transactions; by default those that are committed.");
+
+    public Consume()
+        : base(
+            "consume",
+            "Print the records of topics.\nEach partition comes in order. -o wide shows all parts of a record, and -o jsonl gives them to scripts.",
+            "raftlog consume orders --until end",
+            "raftlog consume orders --from -1 --until end -o wide",
+            @"raftlog consume orders --grep 'order [0-2]' -n 3 -f '%p@%o %k %v\n'",
+            "raftlog consume orders -g billing -n 3")
+    {
+        Add(_topics, NameKind.Topic);
+        Add(_group, NameKind.Group);
+        Add(_from);
+        Add(_until);
+        Add(_count);
+        Add(_partitions);
+        Add(_grep);
+        Add(_format);
+        Add(_isolation);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var (group, from) = (run.Get(_group), run.Get(_from) ?? Place.Start);
+        if (run.Has(_format) && !run.Output.IsForPeople) throw run.WrongUse("--format and --output both say how records are printed: leave one out.");
+        if (group is not null && (run.Has(_until) || run.Has(_partitions)))
+            throw run.WrongUse("A group gives its members partitions, and takes them away: --until and --partition are for reading without one. --count ends both.");
+        if (group is not null && from.Position is null) throw run.WrongUse("For a group, --from is start, end or a time. To move it to offsets: raftlog group seek");
+
+        var client = await run.ConnectAsync();
+        string[] topics = [.. run.Get(_topics).Distinct()];
+        foreach (var topic in topics) await client.Admin.DescribeTopicAsync(topic, run.Token);
+        var printer = new RecordPrinter(run, run.Get(_format), run.Get(_grep), run.Get(_count) ?? long.MaxValue);
+        run.Output.Begin("RecordList");
+        if (group is not null && !run.IsDryRun) await ReadInGroupAsync(run, client, group, topics, from.Position!, printer); // as was checked
+        else await ReadAloneAsync(run, client, topics, printer);
+    }
+
+    private static Regex ParsePattern(string text)
+    {
+        try
+        {
+            // No record can make it take long.
+            return new Regex(text, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            throw new FormatException($"a regular expression without backreferences and lookarounds ({e.Message.TrimEnd('.')})", e);
+        }
+    }
+
+    /// <summary>A record is acknowledged once it has left this process, so none is lost when the output breaks.</summary>
+    private async Task ReadInGroupAsync(Invocation run, RaftLogClient client, string group, string[] topics, Position start, RecordPrinter printer)
+    {
+        await using var consumer = client.CreateConsumer(
+            new ConsumerOptions<byte[], byte[]> { GroupId = group, Topics = topics, StartAt = start, AckMode = AckMode.Explicit, Isolation = run.Get(_isolation) });
+        await foreach (var batch in consumer.ReadBatchesAsync(run.Token))
+        {
+            var taken = 0;
+            while (taken < batch.Count && !printer.IsFull) printer.Print(batch[taken++]);
+            run.Output.Flush();
+            for (var i = 0; i < taken; i++) consumer.Acknowledge(batch[i]);
+            if (!printer.IsFull) continue;
+            await consumer.CommitAsync(run.Token);
+            return;
+        }
+    }
+
+    private async Task ReadAloneAsync(Invocation run, RaftLogClient client, string[] topics, RecordPrinter printer)
+    {
+        using var enough = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
+        var records = Channel.CreateBounded<ConsumedRecord<byte[], byte[]>>(new BoundedChannelOptions(RecordsAheadMax) { SingleReader = true });
+        var reading = ReadAllAsync();
+        try
+        {
+            while (!printer.IsFull && await records.Reader.WaitToReadAsync(run.Token))
+            {
+                while (!printer.IsFull && records.Reader.TryRead(out var record)) printer.Print(record);
+                run.Output.Flush();
+            }
+        }
+        finally
+        {
+            await enough.CancelAsync();
+            await reading;
+        }
+
+        async Task ReadAllAsync()
+        {
+            await Task.WhenAll(topics.Select(ReadTopicAsync));
+            records.Writer.TryComplete();
+        }
+
+        async Task ReadTopicAsync(string topic)
+        {
+            try
+            {
+                var (from, until) = await RangeOfAsync(run, client.Admin, topic, enough.Token);
+                await using var reader = client.CreateReader(topic, new ReaderOptions<byte[], byte[]> { Isolation = run.Get(_isolation) });
+                await foreach (var record in reader.ReadAsync(from, until, enough.Token)) await records.Writer.WriteAsync(record, enough.Token);
+            }
+            catch (Exception e)
+            {
+                // The printer throws it, after the records that came before.
+                records.Writer.TryComplete(e);
+            }
+        }
+    }
+
+    private async Task<(Position From, Position? Until)> RangeOfAsync(Invocation run, AdminClient admin, string topic, CancellationToken ct)
+    {
+        var from = await (run.Get(_from) ?? Place.Start).ToPositionAsync(admin, topic, run.Get(_partitions), ct);
+
+        // A dry run shows what the group would get, and does not disturb its members.
+        if (run.Get(_group) is { } group)
+            from = Position.AtOffsets((await admin.ListGroupOffsetsAsync(group, ct)).Where(o => o.Key.Topic == topic).ToDictionary(static o => o.Key.Partition, static o => o.Value), from);
+        return (from, run.Get(_until) is { } until ? await until.ToPositionAsync(admin, topic, [], ct) : null);
+    }
+}

@@ -1,0 +1,106 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+using System.Text;
+
+namespace RaftLog.Cli.Traffic;
+
+/// <summary>Cuts input into records. Bytes stay as they are, unless a byte order mark says that they are text in another form than UTF-8.</summary>
+internal static class InputLines
+{
+    /// <summary>More than brokers take, and little enough to hold.</summary>
+    private const int RecordBytesMax = 64 << 20;
+
+    private static readonly StreamPipeReaderOptions Reading = new(bufferSize: 64 << 10, leaveOpen: true);
+
+    /// <summary>The longer mark first: that of UTF-16 is its beginning.</summary>
+    private static readonly Encoding[] Marked =
+        [Encoding.UTF8, new UTF32Encoding(false, true, true), new UTF32Encoding(true, true, true), new UnicodeEncoding(false, true, true), new UnicodeEncoding(true, true, true)];
+
+    /// <summary>The lines without their ends (LF or CRLF), each as soon as it is whole. Empty ones are left out, and counted.</summary>
+    /// <exception cref="CliException">A line has no end, or the text is not what its mark says.</exception>
+    internal static async IAsyncEnumerable<(long Number, byte[] Line)> ReadAsync(Stream input, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var reader = await WithoutMarkAsync(PipeReader.Create(input, Reading), ct);
+        var (number, searched) = (0L, 0L);
+        while (true)
+        {
+            var read = await NextAsync(reader, ct);
+            var rest = read.Buffer;
+            while (rest.Slice(searched).PositionOf((byte)'\n') is { } end)
+            {
+                number++;
+                if (WithoutReturn(rest.Slice(0, end)) is { Length: > 0 } line) yield return (number, line);
+                (rest, searched) = (rest.Slice(rest.GetPosition(1, end)), 0);
+            }
+
+            if (read.IsCompleted)
+            {
+                if (WithoutReturn(rest) is { Length: > 0 } last) yield return (number + 1, last);
+                yield break;
+            }
+
+            CheckLength(searched = rest.Length, $"Line {number + 1}");
+            reader.AdvanceTo(rest.Start, rest.End);
+        }
+    }
+
+    /// <summary>All of the input, byte for byte.</summary>
+    internal static async Task<byte[]> ReadAllAsync(Stream input, CancellationToken ct)
+    {
+        var reader = PipeReader.Create(input, Reading);
+        while (true)
+        {
+            var read = await NextAsync(reader, ct);
+            CheckLength(read.Buffer.Length, "The input");
+            if (read.IsCompleted) return read.Buffer.ToArray();
+            reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+        }
+    }
+
+    private static async Task<PipeReader> WithoutMarkAsync(PipeReader reader, CancellationToken ct)
+    {
+        while (true)
+        {
+            var read = await NextAsync(reader, ct);
+            var head = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, 4)).ToArray();
+            if (!read.IsCompleted && Array.Exists(Marked, encoding => encoding.Preamble.Length > head.Length && encoding.Preamble.StartsWith(head)))
+            {
+                reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+                continue;
+            }
+
+            var marked = Array.Find(Marked, encoding => head.AsSpan().StartsWith(encoding.Preamble));
+            if (marked is null && head is [not 0, 0, not 0, 0] or [0, not 0, 0, not 0]) throw NoText("Every second byte is zero, as in UTF-16 without a byte order mark.");
+            reader.AdvanceTo(read.Buffer.GetPosition(marked?.Preamble.Length ?? 0));
+            return marked is null or UTF8Encoding ? reader : PipeReader.Create(Encoding.CreateTranscodingStream(reader.AsStream(), marked, Encoding.UTF8), Reading);
+        }
+    }
+
+    /// <summary>A read from a terminal or a pipe cannot be cancelled, only left alone.</summary>
+    private static async Task<ReadResult> NextAsync(PipeReader reader, CancellationToken ct)
+    {
+        try
+        {
+            return await reader.ReadAsync(ct).AsTask().WaitAsync(ct);
+        }
+        catch (DecoderFallbackException)
+        {
+            throw NoText("It does not go on as its byte order mark says.");
+        }
+    }
+
+    private static byte[] WithoutReturn(ReadOnlySequence<byte> line) => line.ToArray() switch
+    {
+        [.. var text, (byte)'\r'] => text,
+        var text => text,
+    };
+
+    private static void CheckLength(long bytes, string what)
+    {
+        if (bytes > RecordBytesMax)
+            throw new CliException(ExitCode.Failed, $"{what} is too long for a record.", $"It has more than {Wording.Bytes(RecordBytesMax)}.", "Check that it is the right input.");
+    }
+
+    private static CliException NoText(string why) => new(ExitCode.Failed, "The input cannot be read as lines.", why, "Save it as UTF-8, or send it as it is with --format raw.");
+}

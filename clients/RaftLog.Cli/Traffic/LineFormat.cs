@@ -1,0 +1,49 @@
+using System.Globalization;
+
+namespace RaftLog.Cli.Traffic;
+
+/// <summary>Reads a record from a line that follows a template. A field ends at the first place where the text behind it stands.</summary>
+internal sealed class LineFormat
+{
+    private readonly List<(char Field, byte[] Text)> _parts;
+
+    /// <exception cref="FormatException">Lines cannot be cut by it.</exception>
+    internal LineFormat(string template)
+    {
+        // The line has lost its end by now.
+        _parts = [.. RecordTemplate.Parse(template.EndsWith(@"\n", StringComparison.Ordinal) ? template[..^2] : template.TrimEnd('\n'), "kvp").Parts];
+        if (_parts.Exists(static part => part.Text.Contains((byte)'\n'))) throw new FormatException("a template of one line");
+        if (_parts.Zip(_parts.Skip(1)).Any(static pair => pair.First.Field != '\0' && pair.Second.Field != '\0')) throw new FormatException("a template with text between its fields");
+    }
+
+    /// <summary>Without <c>%v</c> the record is a tombstone. An empty key is none.</summary>
+    /// <exception cref="FormatException">The line does not follow the template.</exception>
+    internal OutgoingRecord Read(byte[] line)
+    {
+        var record = default(OutgoingRecord);
+        ReadOnlySpan<byte> rest = line;
+        for (var i = 0; i < _parts.Count; i++)
+        {
+            var (field, text) = _parts[i];
+            if (field == '\0')
+            {
+                rest = rest.StartsWith(text) ? rest[text.Length..] : throw Lacks(text);
+                continue;
+            }
+
+            var length = i + 1 == _parts.Count ? rest.Length : i + 2 == _parts.Count ? rest.LastIndexOf(_parts[i + 1].Text) : rest.IndexOf(_parts[i + 1].Text);
+            if (length < 0) throw Lacks(_parts[i + 1].Text);
+            record = field switch
+            {
+                'k' => record with { Key = length == 0 ? null : rest[..length].ToArray() },
+                'v' => record with { Value = rest[..length].ToArray() },
+                _ => record with { Partition = int.TryParse(rest[..length], NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw new FormatException("Its partition is no number.") },
+            };
+            rest = rest[length..];
+        }
+
+        return rest.IsEmpty ? record : throw new FormatException("It goes on where the template ends.");
+    }
+
+    private static FormatException Lacks(byte[] text) => new($"It has no '{SafeText.Of(text, keepsLayout: false)}' where the template has one.");
+}

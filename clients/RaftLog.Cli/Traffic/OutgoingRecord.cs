@@ -1,0 +1,15 @@
+using RaftLog.Records;
+
+namespace RaftLog.Cli.Traffic;
+
+/// <summary>A record to be written.</summary>
+/// <param name="Key">Null for none.</param>
+/// <param name="Value">Null for a tombstone.</param>
+internal readonly record struct OutgoingRecord(byte[]? Key, byte[]? Value)
+{
+    internal int? Partition { get; init; }
+
+    internal DateTimeOffset? Timestamp { get; init; }
+
+    internal IReadOnlyList<RecordHeader>? Headers { get; init; }
+}

@@ -1,0 +1,98 @@
+using System.Text;
+using RaftLog.Records;
+
+namespace RaftLog.Cli.Traffic;
+
+/// <summary><c>raftlog produce</c></summary>
+internal sealed class Produce : Verb
+{
+    private const string FormatHelp =
+        @"lines: each is a value (the default). raw: all input is one value. json: each line is a record as consume -o jsonl prints it. Or a template of a line, such as '%k\t%v', "
+        + "with %k for the key, %v for the value and %p for the partition; without %v it makes tombstones.";
+
+    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
+    private readonly Option<string?> _key = Values.Text("--key", "KEY", "The key of records that have none of their own.", "-k");
+    private readonly Option<KeyValuePair<string, string>[]> _headers = Values.Many("--header", "NAME=VALUE", "A header for all records. May be given several times.", Values.ParsePair, "-H");
+    private readonly Option<int?> _partition = Values.Number("--partition", "Write all to this partition; by default the key decides.", 0, int.MaxValue, "-p");
+    private readonly Option<string?> _file = Values.Text("--file", "FILE", "Read this file instead of stdin.");
+    private readonly Option<InputFormat?> _format = Values.Of<InputFormat?>("--format", "FORMAT", FormatHelp, ParseFormat, "-f");
+    private readonly Option<CompressionCodec> _compression = RecordSink.CompressionOption();
+
+    public Produce()
+        : base(
+            "produce",
+            "Write records from stdin or a file, one for each line that is not empty.\nEach is written once and in order, and counts when the cluster has committed it.",
+            "echo hello | raftlog produce orders",
+            "echo 'k7:seven apples' | raftlog produce orders -f '%k:%v' -H source=shop",
+            """echo '{"key": "k8", "value": {"apples": 8}}' | raftlog produce orders -f json""")
+    {
+        Add(_topic, NameKind.Topic);
+        Add(_key);
+        Add(_headers);
+        Add(_partition);
+        Add(_file);
+        Add(_format);
+        Add(_compression);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var topic = run.Get(_topic);
+        await using var file = run.Get(_file) is { } path and not "-" ? UserFile.Open("--file", run.Surroundings.FullPath(path)) : null;
+        var client = await run.ConnectAsync();
+        if (file is null && run.Surroundings.IsInTerminal) run.Terminal.Note($"Type records, and end with {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}.");
+        var records = ReadAsync(run, file ?? run.Surroundings.In);
+        if (run.IsDryRun)
+        {
+            var count = await records.LongCountAsync(run.Token);
+            run.Output.Sentence("RecordsWritten", RecordSink.Planned(topic, count), $"Would write {Wording.Count(count, "record")} to topic {topic}.");
+            return;
+        }
+
+        await RecordSink.WriteAsync(run, client, topic, run.Get(_compression), records);
+    }
+
+    private static InputFormat ParseFormat(string text) => text switch
+    {
+        "lines" => InputFormat.Lines,
+        "raw" => new InputFormat(ReadLine: null),
+        "json" or "jsonl" => new InputFormat(RecordJson.Read),
+        _ when text.Contains('%') => new InputFormat(new LineFormat(text).Read),
+        _ => throw new FormatException(@"lines, raw, json, or a template such as '%k\t%v'"),
+    };
+
+    private async IAsyncEnumerable<OutgoingRecord> ReadAsync(Invocation run, Stream input)
+    {
+        var (key, partition) = (run.Get(_key) is { } text ? Encoding.UTF8.GetBytes(text) : null, run.Get(_partition));
+        RecordHeader[] headers = [.. run.Get(_headers).Select(static header => new RecordHeader(header.Key, Encoding.UTF8.GetBytes(header.Value)))];
+        if ((run.Get(_format) ?? InputFormat.Lines).ReadLine is not { } read)
+        {
+            yield return Complete(new OutgoingRecord(null, await InputLines.ReadAllAsync(input, run.Token)));
+            yield break;
+        }
+
+        await foreach (var (number, line) in InputLines.ReadAsync(input, run.Token))
+        {
+            OutgoingRecord record;
+            try
+            {
+                record = read(line);
+            }
+            catch (FormatException e)
+            {
+                throw new CliException(ExitCode.Failed, $"Line {number} of {run.Get(_file) ?? "the input"} is no record.", e.Message, "Correct it, and go on from that line. --dry-run checks without writing.");
+            }
+
+            yield return Complete(record);
+        }
+
+        OutgoingRecord Complete(OutgoingRecord own) =>
+            own with { Key = own.Key ?? key, Partition = partition ?? own.Partition, Headers = own.Headers is null ? headers : [.. own.Headers, .. headers] };
+    }
+
+    /// <param name="ReadLine">Makes a record of a line; null when all input is one value.</param>
+    private sealed record InputFormat(Func<byte[], OutgoingRecord>? ReadLine)
+    {
+        internal static InputFormat Lines { get; } = new(static line => new OutgoingRecord(null, line));
+    }
+}

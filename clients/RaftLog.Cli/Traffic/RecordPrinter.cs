@@ -1,0 +1,61 @@
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace RaftLog.Cli.Traffic;
+
+/// <summary>Prints the records that are wanted. A pipe or a file gets their bytes as they are; a terminal gets text that cannot give it orders.</summary>
+/// <param name="run">Where to print.</param>
+/// <param name="template">How people see a record; null for its value, or with <c>--output wide</c> for one line with all of it.</param>
+/// <param name="pattern">What key or value must match; null for all records.</param>
+/// <param name="limit">How many are wanted.</param>
+internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Regex? pattern, long limit)
+{
+    internal const string Fields = "tpokvhdT";
+
+    private static readonly RecordTemplate Plain = RecordTemplate.Parse(@"%v\n", Fields);
+    private static readonly RecordTemplate Wide = RecordTemplate.Parse(@"%t/%p@%o\t%d\t%k\t%h\t%v\n", Fields);
+
+    private readonly RecordTemplate _template = template ?? (run.Output.IsWide ? Wide : Plain);
+    private readonly bool _isOneLine = template is null && run.Output.IsWide;
+    private long _printed;
+
+    internal bool IsFull => _printed >= limit;
+
+    internal void Print(in ConsumedRecord<byte[], byte[]> record)
+    {
+        if (pattern is not null && !Matches(pattern, record.Key) && !Matches(pattern, record.Value)) return;
+        _printed++;
+        if (!run.Output.IsForPeople)
+        {
+            var row = new Row { { "topic", record.Topic }, { "partition", record.Partition }, { "offset", record.Offset }, { "timestamp", record.Timestamp } };
+            run.Output.Add(RecordJson.WithContent(row, record.Key, record.Value, record.Headers));
+            return;
+        }
+
+        foreach (var (field, text) in _template.Parts)
+        {
+            if (field == '\0') run.Output.Raw.Write(text);
+            else Write(BytesOf(field, record));
+        }
+    }
+
+    private static bool Matches(Regex pattern, byte[]? bytes) => bytes is not null && pattern.IsMatch(Encoding.UTF8.GetString(bytes));
+
+    private static byte[] BytesOf(char field, in ConsumedRecord<byte[], byte[]> record) => field switch
+    {
+        'k' => record.Key ?? [],
+        'v' => record.Value ?? [],
+        'h' => [.. record.Headers.SelectMany(static (header, i) => Encoding.UTF8.GetBytes($"{(i > 0 ? "," : "")}{header.Key}=").Concat(header.Value ?? []))],
+        't' => Encoding.UTF8.GetBytes(record.Topic),
+        'd' => Encoding.UTF8.GetBytes(Wording.Time(record.Timestamp)),
+        'p' => BytesOf(record.Partition),
+        'o' => BytesOf(record.Offset),
+        _ => BytesOf(record.Timestamp.ToUnixTimeMilliseconds()),
+    };
+
+    private static byte[] BytesOf(long number) => Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture));
+
+    private void Write(byte[] bytes) =>
+        run.Output.Raw.Write(_isOneLine || run.Surroundings.IsOutTerminal ? Encoding.UTF8.GetBytes(SafeText.Of(bytes, keepsLayout: !_isOneLine)) : bytes);
+}

@@ -1,0 +1,82 @@
+using RaftLog.Cli.Topics;
+using RaftLog.Records;
+
+namespace RaftLog.Cli.Traffic;
+
+/// <summary>Writes records to a topic, many at a time and in order, and prints where they went: also when it ends early, so that people know what not to repeat.</summary>
+internal sealed class RecordSink
+{
+    /// <summary>For what is under way at Ctrl-C.</summary>
+    private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(5);
+
+    private readonly Queue<Delivery> _underWay = new();
+    private readonly SortedDictionary<int, (long Records, long First, long Last)> _written = [];
+    private RaftLogException? _failure;
+    private long _records;
+
+    internal static Option<CompressionCodec> CompressionOption() => Values.Choice<CompressionCodec>("--compression", "How batches are compressed; by default not at all.", "-z");
+
+    /// <summary>The result of <c>--dry-run</c>.</summary>
+    internal static Row Planned(string topic, long records) => new() { { "topic", topic }, { "records", records }, { "partitions", Cell.Table([]) }, { "status", "planned" } };
+
+    /// <summary>Takes no more records once one has failed.</summary>
+    internal static async Task WriteAsync(Invocation run, RaftLogClient client, string topic, CompressionCodec compression, IAsyncEnumerable<OutgoingRecord> records)
+    {
+        var partitions = (await client.Metadata.GetTopicAsync(topic, mayCreate: true, run.Token)).Partitions.Length;
+        var sink = new RecordSink();
+        var isWhole = false;
+        var producer = client.CreateProducer(new ProducerOptions<byte[], byte[]> { Compression = compression, DeliveryTimeout = client.Options.CallTimeout, DisposeTimeout = LastChance });
+        try
+        {
+            var progress = () => $"{Wording.Count(sink._records, "record")} written";
+            await foreach (var record in records)
+            {
+                if (record.Partition is { } partition) Partitions.Check(topic, partition, partitions);
+
+                // A time before 1970 is Kafka's word for none.
+                var timestamp = record.Timestamp >= DateTimeOffset.UnixEpoch ? record.Timestamp : null;
+                var options = new RecordOptions { Partition = record.Partition, Timestamp = timestamp, Headers = record.Headers };
+                sink._underWay.Enqueue(await producer.EnqueueAsync(topic, record.Key!, record.Value!, options, run.Token)); // null is no key, and a tombstone
+                sink.TakeAnswers();
+                if (sink._failure is not null) throw sink._failure;
+                run.Terminal.Progress(progress);
+            }
+
+            await producer.FlushAsync(run.Token);
+            sink.TakeAnswers();
+            isWhole = true;
+        }
+        finally
+        {
+            await producer.DisposeAsync();
+            sink.TakeAnswers();
+            sink.Print(run, topic, isWhole);
+        }
+    }
+
+    private void TakeAnswers()
+    {
+        while (_underWay.TryPeek(out var delivery) && delivery.IsCompleted)
+        {
+            try
+            {
+                var (_, partition, offset) = _underWay.Dequeue().GetAwaiter().GetResult();
+                _written[partition] = _written.TryGetValue(partition, out var earlier) ? (earlier.Records + 1, earlier.First, offset) : (1, offset, offset);
+                _records++;
+            }
+            catch (RaftLogException e)
+            {
+                _failure ??= e;
+            }
+        }
+    }
+
+    private void Print(Invocation run, string topic, bool isWhole)
+    {
+        Row[] partitions = [.. _written.Select(static p => new Row { { "partition", p.Key }, { "records", p.Value.Records }, { "firstOffset", p.Value.First }, { "lastOffset", p.Value.Last } })];
+        var row = new Row { { "topic", topic }, { "records", _records }, { "partitions", Cell.Table(partitions) }, { "status", isWhole ? "done" : "failed" } };
+        var where = _records == 1 ? $", partition {_written.Keys.Single()}, offset {_written.Values.Single().First}" : "";
+        var lines = Table.Below(row, isWide: true).Where(_ => run.Output.IsWide).Prepend($"Wrote {Wording.Count(_records, "record")} to topic {topic}{where}.");
+        run.Output.Sentence("RecordsWritten", row, run.Terminal.IsQuiet ? [] : lines);
+    }
+}

@@ -1,0 +1,102 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
+
+namespace RaftLog.Cli.Tests;
+
+/// <summary><c>raftlog dev</c>, <c>broker run</c> and <c>broker config</c>.</summary>
+public partial class BrokerTests(LiveCluster live)
+{
+    [Fact]
+    public async Task The_lines_that_dev_prints_can_be_copied()
+    {
+        var shell = live.WithoutBroker();
+        var dev = shell.Start(["dev", "--ephemeral", .. Samples.FreePorts], Stream.Null);
+        var lines = (await dev.SaysAsync("consume greetings")).Split('\n').Where(static line => line.Contains("greetings", StringComparison.Ordinal)).ToArray();
+
+        (await Example.Of(lines[0]).Start(shell).Ended).Expect(ExitCode.Done);
+        var consumed = await Example.Of(lines[1]).Start(shell, "-n", "1").Ended;
+
+        Assert.Equal("hello\n", consumed.Out);
+        Assert.Matches(@"Console  http://localhost:\d+\n", (await dev.InterruptAsync()).Expect(ExitCode.Done).Out);
+        Assert.Empty(Directory.EnumerateFileSystemEntries(shell.Folder));
+    }
+
+    [Fact]
+    public async Task A_cluster_keeps_its_data_and_its_size()
+    {
+        var shell = live.WithoutBroker();
+        var (dev, client) = await Samples.StartDevAsync(live, shell, "--nodes", "3");
+        await client.DoAsync("produce kept", "one");
+        (await dev.InterruptAsync()).Expect(ExitCode.Done);
+
+        (await shell.RunAsync(["dev", "--nodes", "1", .. Samples.FreePorts])).Fails(ExitCode.Conflict, "has the data of 3");
+        (dev, client) = await Samples.StartDevAsync(live, shell);
+
+        Assert.Equal("one\n", (await client.DoAsync("consume kept -n 1")).Out);
+        Assert.StartsWith("kept 1 3 ", (await client.DoAsync("topic list")).Rows[1], StringComparison.Ordinal);
+        (await dev.InterruptAsync()).Expect(ExitCode.Done);
+        Assert.True(File.Exists(Path.Combine(shell.Folder, ".raftlog", ".gitignore")));
+    }
+
+    [Fact]
+    public async Task Dev_says_which_port_is_taken_and_opens_none_to_other_machines()
+    {
+        using var taken = new TcpListener(IPAddress.Loopback, 0);
+        taken.Start();
+        var (shell, port) = (live.WithoutBroker(), ((IPEndPoint)taken.LocalEndpoint).Port);
+
+        (await shell.RunAsync($"dev --ephemeral --admin-port 0 --port {port}")).Fails(ExitCode.Failed, $"{port}", "--port");
+        (await shell.RunAsync("dev --dry-run --set listeners.0.address=0.0.0.0")).Fails(ExitCode.WrongUse, "raftlog broker run");
+        (await shell.RunAsync("dev --dry-run --set topicDefaults.retention.mss=1")).Fails(ExitCode.WrongUse, "did you mean 'retention.ms'?");
+    }
+
+    [Fact]
+    public async Task Run_has_the_ready_line_and_the_exit_codes_of_the_broker()
+    {
+        var scene = new Scene(live);
+        await Samples.BrokerYamlAsync(scene);
+        var broker = scene.Shell.Start("broker run --set node.id=7");
+
+        var ready = ReadyLine().Match(await broker.SaysAsync("startup="));
+        await live.WithoutBroker().DoAsync($"topic list -b {ready.Groups[1].Value}");
+
+        (await broker.InterruptAsync()).Expect(ExitCode.Done);
+        Assert.Contains("--set node.id=x: ", (await scene.RunAsync("broker run --set node.id=x")).Expect(ExitCode.WrongUse).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Check_tells_all_mistakes_with_their_places()
+    {
+        var shell = live.WithoutBroker();
+        var file = shell.Write("broker.yaml", "node:\n  dataDri: x\n");
+        shell.Variables["RAFTLOG__ADMIN__PORT"] = "99999";
+
+        var outcome = (await shell.RunAsync("broker config check -o json")).Fails(ExitCode.WrongUse, "2 mistakes", "did you mean 'dataDir'?");
+
+        Assert.Equal([$"{file}:2:3", "RAFTLOG__ADMIN__PORT"], outcome.Items.Select(static finding => finding.GetProperty("source").GetString()));
+        (await shell.RunAsync("broker config check --config nowhere.yaml")).Fails(ExitCode.WrongUse, "no such file");
+    }
+
+    [Fact]
+    public async Task Show_says_where_each_value_comes_from_and_hides_the_password()
+    {
+        var shell = live.WithoutBroker();
+        var file = shell.Write("broker.yaml", "node:\n  id: 5\n  rack: a\nlisteners:\n  - security: saslPlaintext\nsecurity:\n  administrator: { name: me, password: hunter2-hunter2 }\n");
+        shell.Variables["RAFTLOG__NODE__RACK"] = "b";
+
+        var outcome = await shell.DoAsync("broker config show --all --set topicDefaults.retention.ms=1h --set cluster.seeds=5@127.0.0.1:19093");
+
+        Assert.Superset(
+            new HashSet<string>
+            {
+                $"node.id 5 {file}:2:3", "node.rack b RAFTLOG__NODE__RACK", "listeners.0.port 9092 default", "topicDefaults.retention.ms 3600000 --set",
+                "cluster.seeds.0.id 5 --set", $"security.administrator.password (hidden) {file}:7:30",
+            },
+            outcome.Rows.ToHashSet());
+        Assert.DoesNotContain("hunter2", (await shell.DoAsync("broker config show -v -o json --set security.administrator.password=hunter2-again")).ToString().Split("exit code")[1], StringComparison.Ordinal);
+    }
+
+    [GeneratedRegex(@"^RaftLog is ready: kafka=(\S+) admin=\S+ node=7 ")]
+    private static partial Regex ReadyLine();
+}

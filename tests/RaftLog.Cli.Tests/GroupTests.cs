@@ -1,0 +1,63 @@
+namespace RaftLog.Cli.Tests;
+
+/// <summary><c>raftlog group</c></summary>
+public class GroupTests(LiveCluster live)
+{
+    [Fact]
+    public async Task Lag_is_what_is_left_in_each_partition()
+    {
+        var scene = await Scene.SetAsync(live);
+        await scene.DoAsync("produce orders -p 2", "a\nb\n");
+
+        string[] expected = ["GROUP TOPIC PARTITION COMMITTED END LAG CLIENT", "billing orders 0 1 2 1 -", "billing orders 1 1 2 1 -", "billing orders 2 1 4 3 -"];
+        await scene.Shell.UntilAsync(scene.Own("group lag billing"), outcome => outcome.Rows.SequenceEqual(expected.Select(scene.Own)));
+        await scene.Shell.UntilAsync(scene.Own("group describe billing"), static outcome => outcome.Rows.Contains("LAG 5"));
+        Assert.Contains(scene.Billing, (await scene.DoAsync("group list -q")).Lines);
+        (await scene.RunAsync("group lag payments")).Fails(ExitCode.NotFound, "raftlog group list");
+    }
+
+    [Fact]
+    public async Task Seek_shows_its_effect_and_stays_within_the_partitions()
+    {
+        var scene = await Scene.SetAsync(live);
+
+        var preview = await scene.DoAsync($"group seek billing --to {Wording.Time(Scene.Dawn.AddHours(1))} --dry-run");
+        Assert.Equal(
+            ["Would move group billing in 3 partitions, so that it skips 0 records and reads 2 again.", "TOPIC PARTITION FROM TO SKIPPED REPEATED", "orders 0 1 1 0 0", "orders 1 1 0 0 1", "orders 2 1 0 0 1"],
+            preview.Rows.Select(row => row.Replace(scene.Billing, "billing", StringComparison.Ordinal).Replace(scene.Orders, "orders", StringComparison.Ordinal)));
+        await scene.DoAsync("group seek billing --by 9 -p 0 --yes");
+        await scene.DoAsync("group seek billing --by -9 -p 1 --yes");
+
+        Assert.Equal("2 0 1", await OffsetsAsync(scene.Billing));
+    }
+
+    [Fact]
+    public async Task Seek_makes_a_group_only_when_it_is_told_the_topic()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+
+        (await scene.RunAsync("group seek billing --to end --yes")).Fails(ExitCode.NotFound);
+        await scene.DoAsync("group seek billing --to end -t orders --yes");
+
+        Assert.Equal("2 2 2", await OffsetsAsync(scene.Billing));
+    }
+
+    [Fact]
+    public async Task A_group_with_a_member_is_neither_moved_nor_deleted_until_that_is_removed()
+    {
+        var scene = await Scene.SetAsync(live);
+        await Samples.WorkerAsync(scene);
+
+        Assert.Equal("worker-1", (await scene.DoAsync("group describe billing -o json")).Item.GetProperty("members")[0].GetProperty("instance").GetString());
+        (await scene.RunAsync("group seek billing --to end --yes")).Fails(ExitCode.Conflict, "It has 1 member.");
+        (await scene.RunAsync("group delete billing --yes")).Fails(ExitCode.Conflict, "NON_EMPTY_GROUP");
+        (await scene.RunAsync("group remove-member billing worker-2 --yes")).Fails(ExitCode.NotFound, "has no member worker-2");
+        await scene.DoAsync("group remove-member billing worker-1 --yes");
+        await scene.DoAsync("group delete billing --yes");
+
+        Assert.Empty(await OffsetsAsync(scene.Billing));
+    }
+
+    private async Task<string> OffsetsAsync(string group) =>
+        string.Join(' ', (await live.Client.Admin.ListGroupOffsetsAsync(group, TestContext.Current.CancellationToken)).OrderBy(static o => o.Key.Partition).Select(static o => o.Value));
+}

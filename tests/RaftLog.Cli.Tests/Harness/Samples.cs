@@ -1,0 +1,57 @@
+using System.Text.Json;
+
+namespace RaftLog.Cli.Tests;
+
+/// <summary>What some examples and tests need beside a <see cref="Scene"/>.</summary>
+internal static class Samples
+{
+    internal static readonly string[] FreePorts = ["--port", "0", "--admin-port", "0"];
+
+    internal static async Task<IAsyncDisposable?> PaymentsAsync(Scene scene)
+    {
+        await scene.CreateAsync(scene.Payments, partitions: 3);
+        return null;
+    }
+
+    /// <summary>A member of <c>billing</c> that is gone, and whose session goes on: one with an instance id does not leave.</summary>
+    internal static async Task<IAsyncDisposable?> WorkerAsync(Scene scene)
+    {
+        var options = new ConsumerOptions<byte[], byte[]> { GroupId = scene.Billing, Topics = [scene.Orders], InstanceId = "worker-1", AckMode = AckMode.Manual };
+        var consumer = scene.Live.Client.CreateConsumer(options);
+        await consumer.ReadAsync(TestContext.Current.CancellationToken).FirstAsync(TestContext.Current.CancellationToken);
+        await consumer.DisposeAsync();
+        return null;
+    }
+
+    internal static async Task<IAsyncDisposable?> StagingAsync(Scene scene)
+    {
+        await scene.Shell.DoAsync("profile add staging -b staging.example:9092");
+        return null;
+    }
+
+    internal static Task<IAsyncDisposable?> BrokerYamlAsync(Scene scene)
+    {
+        scene.Shell.Write("broker.yaml", "node: { dataDir: ':memory:' }\nlisteners: [{ port: 0 }]\nadmin: { port: 0 }\nlogging: { level: none }\n");
+        return Task.FromResult<IAsyncDisposable?>(null);
+    }
+
+    /// <summary>The data of a broker that has stopped, in <c>.raftlog/node-1</c>: <c>orders</c> has the records <c>one</c>, <c>two</c> and <c>three</c>, in a batch each.</summary>
+    internal static async Task<IAsyncDisposable?> DataAsync(Scene scene)
+    {
+        var (dev, client) = await StartDevAsync(scene.Live, scene.Shell);
+        foreach (var value in new[] { "one", "two", "three" }) await client.DoAsync($"produce {scene.Orders} -k key", value);
+        (await dev.InterruptAsync()).Expect(ExitCode.Done);
+        return null;
+    }
+
+    /// <summary>Starts <c>raftlog dev</c> in a shell; returns it, and another shell whose commands go there.</summary>
+    internal static async Task<(RunningCommand Dev, Shell Client)> StartDevAsync(LiveCluster live, Shell shell, params string[] words)
+    {
+        var dev = shell.Start(["dev", "-o", "jsonl", .. FreePorts, .. words], Stream.Null);
+        var ready = JsonElement.Parse((await dev.SaysAsync("}\n")).Split('\n')[0]);
+        var client = live.WithoutBroker();
+        client.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = ready.GetProperty("bootstrapServers").GetString()!;
+        client.Variables["RAFTLOG_ADMIN_URL"] = ready.GetProperty("consoleUrl").GetString()!;
+        return (dev, client);
+    }
+}

@@ -1,0 +1,69 @@
+#!/usr/bin/env bash
+# What only a real process shows of `raftlog`: pipes, signals, and completion in the shells that are installed. Its verbs are tested in tests/RaftLog.Cli.Tests.
+#   command.sh RAFTLOG
+# RAFTLOG is the executable (`dotnet publish clients/RaftLog.Cli -c Release -o DIR` makes DIR/raftlog).
+. "$(dirname "$0")/common.sh" "${1:?name the executable: raftlog}"
+PATH=$(cd "$(dirname "$1")" && pwd):$PATH
+export XDG_CONFIG_HOME=$work/config XDG_DATA_HOME=$work/share XDG_CACHE_HOME=$work/cache POWERSHELL_TELEMETRY_OPTOUT=1
+cd "$work" || exit 1
+
+raftlog dev --port 0 --admin-port 0 -q >dev.out 2>dev.err &
+dev=$!
+if ! await $dev dev.out '^localhost:'; then
+  fail "dev starts" dev.err
+  finish
+fi
+servers=$(cat dev.out)
+export RAFTLOG_BOOTSTRAP_SERVERS=$servers
+
+# ends PID CODE: SIGTERM ends the process with that exit code.
+ends() {
+  kill -TERM "$1"
+  wait "$1"
+  [ $? = "$2" ]
+}
+
+round_trip() { seq 100000 | raftlog produce numbers && raftlog consume numbers --until end | cmp - <(seq 100000); }
+reader_leaves() { (set -o pipefail; [ "$(timeout 60 raftlog consume numbers | head -1)" = 1 ]); }
+shares_a_file() { { echo 0; raftlog consume numbers -n 2; echo 3; } >shared && cmp shared <(seq 0 3); }
+disk_is_full() {
+  raftlog consume numbers -n 2 >/dev/full
+  [ $? = 1 ]
+}
+interrupted() {
+  raftlog consume numbers --from -1 -o json >interrupted &
+  await $! interrupted 100000 && ends $! 130 && [ "$(tail -1 interrupted)" = "}" ]
+}
+outlives_its_terminal() {
+  raftlog broker run --set node.dataDir=:memory: --set listeners.0.port=0 --set admin.port=0 >broker 2>&1 &
+  await $! broker '^RaftLog is ready' && kill -HUP $! && raftlog topic list -b "$(sed -n 's/^RaftLog is ready: kafka=\([^ ]*\) .*/\1/p' broker)" && ends $! 0
+}
+
+check "records go through pipes" round_trip
+check "consume ends when its reader has gone" reader_leaves
+check "output goes on where the shell's file is" shares_a_file
+check "output that cannot be written is a failure" disk_is_full
+check "a signal leaves whole JSON, and exit code 130" interrupted
+check "broker run outlives SIGHUP, and stops at SIGTERM" outlives_its_terminal
+
+# A slow machine needs more than half a second.
+line="raftlog --timeout 60s -b $servers topic describe num"
+in_bash() {
+  . <(raftlog completion bash)
+  COMP_LINE=$line COMP_POINT=${#line} _raftlog raftlog num describe
+  printf '%s\n' "${COMPREPLY[@]}"
+}
+in_zsh() {
+  # Outside its line editor zsh has nowhere to add them.
+  zsh -fc 'compdef() { :; }; compadd() { print -l ${(P)2}; }; . <(raftlog completion zsh); words=(${=1}); CURRENT=$#words PREFIX=num; _raftlog' zsh "$line"
+}
+in_fish() { fish --no-config -c 'raftlog completion fish | source; complete -C $argv[1]' "$line"; }
+in_pwsh() { pwsh -NoProfile -Command "raftlog completion pwsh | Out-String | Invoke-Expression; (TabExpansion2 '$line' ${#line}).CompletionMatches.CompletionText"; }
+completes() { diff <("in_$1") <(echo numbers); }
+for shell in bash zsh fish pwsh; do
+  if command -v $shell >/dev/null; then check "$shell completes a topic" completes $shell; else skip "completion: $shell is missing"; fi
+done
+
+check "dev stops at SIGTERM" ends $dev 0
+check "what it leaves is sound" raftlog broker storage verify .raftlog/node-1
+finish
