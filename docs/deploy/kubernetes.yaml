@@ -1,4 +1,4 @@
-# Three brokers on Kubernetes 1.28 or later. Make an image with the published executable, and the secret that the brokers share:
+# Three brokers on Kubernetes 1.28 or later. Push the image of docs/installing.md to your registry, and make the secret that the brokers share:
 #   kubectl create secret generic raftlog --from-literal=cluster.secret="$(openssl rand -hex 32)"
 
 apiVersion: v1
@@ -113,7 +113,7 @@ spec:
           readinessProbe:
             httpGet: { path: /readyz, port: admin }
             periodSeconds: 5
-          # An update or an emptied node waits until the other brokers can do without this one, for at most 300 s. The image needs a shell and curl for it.
+          # An update or an emptied node waits until the other brokers can do without this one, for at most 300 s.
           lifecycle:
             preStop:
               exec:

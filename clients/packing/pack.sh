@@ -1,0 +1,118 @@
+#!/usr/bin/env bash
+# Makes what people install (docs/installing.md), and SHA256SUMS of it.
+#   clients/packing/pack.sh [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]
+# Without a kind it makes all four. --broker and --cli name executables that `dotnet publish` has made; the others are published here.
+set -euo pipefail
+packing=$(cd "$(dirname "$0")" && pwd)
+repository=$(cd "$packing/../.." && pwd)
+export DOTNET_NOLOGO=1
+umask 022
+
+refuse() { echo "pack.sh: $1" >&2; exit 2; }
+
+broker="" cli=""
+while [[ ${1:-} == --* ]]; do
+  case $1 in
+    --broker) broker=${2:-} ;;
+    --cli) cli=${2:-} ;;
+    *) refuse "unknown option $1; there are --broker FILE and --cli FILE" ;;
+  esac
+  [ -f "${2:-}" ] && [ -x "$2" ] || refuse "$1 needs an executable, and '${2:-}' is none"
+  shift 2
+done
+[ $# -gt 0 ] || refuse "name the folder for the packages: pack.sh [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]"
+out=$(realpath -m "$1")
+shift
+[ $# -gt 0 ] || set -- archive deb image tool
+for kind; do [[ $kind =~ ^(archive|deb|image|tool)$ ]] || refuse "unknown kind '$kind'; there are archive, deb, image and tool"; done
+
+case $(uname -sm) in
+  "Linux x86_64") runtime=linux-x64 architecture=amd64 ;;
+  "Linux aarch64") runtime=linux-arm64 architecture=arm64 ;;
+  *) refuse "packages are made on Linux, for x64 or arm64, and this is $(uname -sm)" ;;
+esac
+version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$repository/Directory.Build.props")
+SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$repository" log -1 --format=%ct 2>/dev/null || date +%s)}
+export SOURCE_DATE_EPOCH
+
+work=$(mktemp -d)
+trap 'kill $(jobs -p) 2>/dev/null || true; rm -rf "$work"' EXIT
+mkdir -p "$out"
+
+# take NAME PROJECT FILE: the native executable NAME is in $work/bin afterwards. Without FILE it is published.
+take() {
+  local file=$3
+  [ ! -e "$work/bin/$1" ] || return 0
+  if [ -z "$file" ]; then
+    dotnet publish "$repository/$2" -c Release -o "$work/published" -v q
+    file=$work/published/$1
+  fi
+  [ ! -e "$file.dll" ] || refuse "$file needs .NET; publish it as native code, without -p:PublishAot=false"
+  install -D "$file" "$work/bin/$1"
+}
+
+# executables FOLDER
+executables() {
+  take raftlog-broker broker "$broker"
+  take raftlog clients/RaftLog.Cli "$cli"
+  install -D -t "$1" "$work"/bin/*
+}
+
+# manual FOLDER: messages of both programs refer to its pages.
+manual() {
+  install -D -m 644 -t "$1" "$repository/README.md" "$repository/LICENSE" "$repository/broker.schema.json"
+  cp -r --no-preserve=mode "$repository/docs" "$1"
+}
+
+# tarball FOLDER ENTRY: to the standard output. The same files give the same bytes.
+tarball() { tar -C "$1" --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner -c "$2"; }
+
+make_archive() {
+  local name=raftlog-$version-$runtime
+  executables "$work/$name"
+  manual "$work/$name"
+  install -m 644 "$repository/broker.yaml" "$work/$name"
+  tarball "$work" "$name" | gzip -n >"$out/$name.tar.gz"
+}
+
+make_deb() {
+  local root=$work/deb libc
+  executables "$root/usr/bin"
+  manual "$root/usr/share/doc/raftlog"
+  mv "$root/usr/share/doc/raftlog/"{LICENSE,copyright}
+  install -d "$root"/{DEBIAN,etc/raftlog,lib/systemd/system} "$root"/usr/share/{bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d}
+  sed '1s|=|=/usr/share/doc/raftlog/|' "$repository/broker.yaml" >"$root/etc/raftlog/broker.yaml"
+  # What comes before [Unit] tells how to install the unit by hand.
+  sed -n 's|/usr/local/bin/|/usr/bin/|; /^\[Unit\]/,$p' "$repository/docs/deploy/raftlog-broker.service" >"$root/lib/systemd/system/raftlog-broker.service"
+  "$work/bin/raftlog" completion bash >"$root/usr/share/bash-completion/completions/raftlog"
+  "$work/bin/raftlog" completion zsh >"$root/usr/share/zsh/vendor-completions/_raftlog"
+  "$work/bin/raftlog" completion fish >"$root/usr/share/fish/vendor_completions.d/raftlog.fish"
+
+  libc=$(objdump -p "$work"/bin/* | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -1)
+  # To dpkg, 1.0.0~rc.1 comes before 1.0.0.
+  sed "s/@VERSION@/${version/-/\~}/; s/@ARCHITECTURE@/$architecture/; s/@LIBC@/$libc/; s/@SIZE@/$(du -sk --apparent-size "$root" | cut -f 1)/" \
+    "$packing/debian/control" >"$root/DEBIAN/control"
+  install -t "$root/DEBIAN" "$packing"/debian/{postinst,prerm,postrm}
+  echo /etc/raftlog/broker.yaml >"$root/DEBIAN/conffiles"
+  (cd "$root" && find lib usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
+  dpkg-deb --root-owner-group -Zgzip --build "$root" "$out" >/dev/null
+}
+
+# The SDK takes a base from a registry only, so one on loopback serves it for this moment.
+make_image() {
+  local port
+  bash "$packing/image/base.sh" "$work/base.tar"
+  executables "$work/image"
+  exec 3< <(exec python3 "$packing/image/registry.py" "$work/base.tar" "$architecture")
+  read -r port <&3
+  TMPDIR=$work no_proxy=localhost dotnet msbuild "$packing/image/Image.proj" -t:PublishContainer -v:q -nodeReuse:false \
+    -p:PublishDir="$work/image/" -p:ContainerRuntimeIdentifier=$runtime -p:ContainerBaseImage="localhost:$port/base:latest" \
+    -p:ContainerArchiveOutputPath="$out/raftlog-$version-$runtime.image.tar"
+}
+
+make_tool() { dotnet pack "$repository/clients/RaftLog.Cli" -c Release -o "$out" -v q; }
+
+for kind; do "make_$kind"; done
+cd "$out"
+shopt -s nullglob
+sha256sum raftlog[-_]* RaftLog.Cli.* | tee SHA256SUMS

@@ -1,0 +1,164 @@
+#!/usr/bin/env bash
+# The archive, the Debian package, the container image and the .NET tool as their users get them: each is installed outside the checkout, starts a
+# broker, produces and consumes.
+#   tests/programs/packages.sh BROKER CLI
+# Both are native executables (`dotnet publish broker`, `dotnet publish clients/RaftLog.Cli`). Nothing is installed into this machine. What takes
+# root, and for the image also namespaces, is skipped without them.
+set -u
+. "$(dirname "$0")/common.sh"
+cli=${2:?name the command line: raftlog}
+repository=$(cd "$(dirname "$0")/../.." && pwd)
+packages=$work/packages
+needs dpkg objdump curl jq python3
+if [ -e "$broker.dll" ] || [ -e "$cli.dll" ]; then
+  skip "everything: the executables are not native"
+  finish
+fi
+check "the packages are made" bash "$repository/clients/packing/pack.sh" --broker "$broker" --cli "$cli" "$packages"
+[ "$failed" -eq 0 ] || finish
+cd "$packages" || exit 1
+check "SHA256SUMS has the sums of all four" test "$(sha256sum --check SHA256SUMS | grep -c ': OK$')" -eq 4
+cd "$work" || exit 1
+# No profile or variable of whoever runs this leads the command line elsewhere.
+export XDG_CONFIG_HOME=$work/settings
+unset "${!RAFTLOG_@}"
+
+# reads_back RAFTLOG...: that command line finds the record of round_trip at $servers.
+reads_back() { [ "$("$@" consume greetings -b "$servers" --from start -n 1 --timeout 60s)" = hello ]; }
+round_trip() { "$@" topic create greetings -b "$servers" && echo hello | "$@" produce greetings -b "$servers" && reads_back "$@"; }
+
+# start FOLDER COMMAND...: a broker, whose process is $pid.
+start() {
+  mkdir -p "$1"
+  : >"$work/broker"
+  (cd "$1" && exec "${@:2}") >"$work/broker" 2>&1 &
+  pid=$!
+  await_broker "$pid" "$work/broker"
+}
+stop() { kill "$pid" && wait "$pid"; }
+anywhere=(--set listeners.0.port=0 --set admin.port=0)
+
+archive() {
+  local folder=$work/archive
+  mkdir "$folder"
+  tar -xf "$packages"/*.tar.gz -C "$folder" --strip-components=1
+  start "$folder" ./raftlog-broker "${anywhere[@]}"
+  check "archive: start, produce, consume" round_trip "$folder/raftlog"
+  stop
+}
+
+tool() {
+  local package=("$packages"/RaftLog.Cli.*.nupkg) version
+  version=$(basename "${package[0]}" .nupkg)
+  echo "<configuration><packageSources><clear /><add key=\"packed\" value=\"$packages\" /></packageSources></configuration>" >"$work/nuget.config"
+  check "tool: installs" env NUGET_PACKAGES="$work/nuget" \
+    dotnet tool install RaftLog.Cli --version "${version#RaftLog.Cli.}" --tool-path "$work/tool" --configfile "$work/nuget.config"
+  start "$work/of-tool" "$work/tool/raftlog" broker run "${anywhere[@]}"
+  check "tool: start, produce, consume" round_trip "$work/tool/raftlog"
+  stop
+}
+
+# The root has no other packages, so it lacks what this one depends on; the executables find that in this machine.
+deb() {
+  local root=$work/root dpkg unit
+  dpkg=(dpkg --root="$root" --log="$work/dpkg.log" --force-script-chrootless --force-depends)
+  mkdir -p "$root"/{etc,var/lib/dpkg}
+  touch "$root"/etc/{passwd,group}
+  check "deb: installs" "${dpkg[@]}" --install "$packages"/*.deb
+  check "deb: makes the unit's user" grep "^$(sed -n 's/^User=//p' "$root"/lib/systemd/system/*.service):" "$root/etc/passwd"
+  read -r -a unit < <(sed -n "/^ExecStart=/ { s| /| $root/|g; s|^ExecStart=|$root|p }" "$root"/lib/systemd/system/*.service)
+  start "$root/var/lib/raftlog" "${unit[@]}" "${anywhere[@]}"
+  check "deb: start as the unit does, produce, consume" round_trip "$root/usr/bin/raftlog"
+  stop
+
+  echo "# mine" >>"$root/etc/raftlog/broker.yaml"
+  "${dpkg[@]}" --install "$packages"/*.deb >/dev/null 2>&1
+  check "deb: an upgrade keeps a changed configuration" grep -x "# mine" "$root/etc/raftlog/broker.yaml"
+  check "deb: is purged" "${dpkg[@]}" --purge raftlog
+  check "deb: leaves nothing but the data" test ! -e "$root/usr/bin/raftlog" -a ! -e "$root/etc/raftlog" -a -d "$root/var/lib/raftlog/data"
+  "${dpkg[@]}" --install "$packages"/*.deb >/dev/null 2>&1
+  start "$root/var/lib/raftlog" "${unit[@]}" "${anywhere[@]}"
+  check "deb: installed again, it has its records" reads_back "$root/usr/bin/raftlog"
+  stop
+}
+
+# create NAME: a container, which is the image's layers in a folder, and a network in which there is nothing else.
+declare -A network
+create() {
+  local layer
+  mkdir "$work/$1"
+  for layer in $(jq -r '.[0].Layers[]' "$work/image/manifest.json"); do tar -xpf "$work/image/$layer" -C "$work/$1" --numeric-owner; done
+  touch "$work/$1"/dev/{null,urandom}
+  { echo "127.0.0.1 localhost" && printf '192.0.2.%s raftlog-%s\n' 1 1 2 2 3 3; } >"$work/$1/etc/hosts"
+  unshare --net sh -c 'ip link set lo up && echo alone && exec sleep 3600' >"$work/network-$1" 2>&1 &
+  network[$1]=$!
+  await $! "$work/network-$1" '^alone$' || { fail "image: a network of its own" "$work/network-$1" && finish; }
+}
+
+# enter NAME [VARIABLE=VALUE]... COMMAND...: sets $entering to what runs the command in there, as the image's user and with its variables.
+enter() {
+  # shellcheck disable=SC2016
+  local mounting='mount -t proc proc "$0/proc" && for device in null urandom; do mount --bind /dev/$device "$0/dev/$device"; done && exec "$@"'
+  entering=(nsenter --target "${network[$1]}" --net unshare --mount sh -c "$mounting" "$work/$1"
+    chroot --userspec="$(jq -r .config.User "$settings")" "$work/$1" /usr/bin/env -i "${variables[@]}" "${@:2}")
+}
+inside() { enter "$@" && "${entering[@]}"; }
+
+image() {
+  mkdir "$work/image"
+  tar -xf "$packages"/*.image.tar -C "$work/image"
+  settings=$work/image/$(jq -r '.[0].Config' "$work/image/manifest.json")
+  mapfile -t variables < <(jq -r '.config.Env[]' "$settings")
+  mapfile -t entry < <(jq -r '.config.Entrypoint[]' "$settings")
+  check "image: is not root's, and names its volume and its ports" jq -e \
+    '.config | .User == "1000:1000" and (.Volumes | keys) == ["/var/lib/raftlog"] and (.ExposedPorts | keys) == ["9092/tcp", "9093/tcp", "9644/tcp"]' "$settings"
+  check "image: is the one that compose.yaml names" grep "image: $(jq -r '.[0].RepoTags[0]' "$work/image/manifest.json")\$" "$repository/docs/deploy/compose.yaml"
+
+  create alone
+  enter alone "${entry[@]}"
+  start "$work" "${entering[@]}"
+  check "image: start without a variable, produce, consume" round_trip inside alone raftlog
+  check "image: has what the preStop hook of kubernetes.yaml takes" inside alone timeout 60 sh -c 'sleep 0 && until curl -sf http://localhost:9644/restartz; do sleep 1; done'
+  check "image: the data is in the volume" test -d "$work/alone/var/lib/raftlog/data"
+  check "image: SIGTERM ends it with code 0" stop
+
+  enter alone KAFKA_LOG_DIRS=/var/lib/kafka/data KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:29092 KAFKA_HEAP_OPTS=-Xmx1G "${entry[@]}"
+  start "$work" "${entering[@]}"
+  check "image: start with Kafka's variables, produce, consume" round_trip inside alone raftlog
+  check "image: the log names what is ignored, once" test "$(grep -c 'ignored: KAFKA_HEAP_OPTS' "$work/broker")" -eq 1
+  stop
+}
+
+# Three containers at a bridge, with the variables that compose.yaml gives them.
+compose() {
+  local id own pids=() bridge=(nsenter --target "${network[alone]}" --net ip link)
+  "${bridge[@]}" add project up type bridge
+  for id in 1 2 3; do
+    create raftlog-$id
+    "${bridge[@]}" add to-$id master project up type veth peer name eth0 netns "${network[raftlog-$id]}"
+    nsenter --target "${network[raftlog-$id]}" --net sh -c "ip address add 192.0.2.$id/24 dev eth0 && ip link set eth0 up"
+    mapfile -t own < <(python3 -c '
+import sys, yaml
+for name, value in yaml.safe_load(sys.stdin)["services"][sys.argv[1]]["environment"].items(): print(f"{name}={value}")' raftlog-$id <"$repository/docs/deploy/compose.yaml")
+    enter raftlog-$id "${own[@]}" "${entry[@]}"
+    "${entering[@]}" >"$work/broker-$id" 2>&1 &
+    pids[id]=$!
+  done
+  for id in 1 2 3; do await_broker "${pids[id]}" "$work/broker-$id"; done
+  servers=raftlog-1:9092
+  check "compose.yaml: three brokers start, produce, consume" round_trip inside raftlog-2 raftlog
+  pid=${pids[1]} servers=raftlog-3:9092
+  stop
+  check "compose.yaml: two of them have the record" reads_back inside raftlog-2 raftlog
+}
+
+archive
+tool
+if [ "$(id -u)" -eq 0 ]; then deb; else skip "deb: takes root"; fi
+if [ "$(id -u)" -ne 0 ] || ! unshare --net --mount sh -c "ip link add project type bridge && mount -t proc proc '$packages'" 2>/dev/null; then
+  skip "image: takes root, namespaces and ip"
+else
+  image
+  if python3 -c 'import yaml' 2>/dev/null; then compose; else skip "compose.yaml: takes Python's yaml"; fi
+fi
+finish
