@@ -11,7 +11,9 @@ public partial class PackageTests
     [Fact]
     public void Packages_depend_on_what_the_projects_inside_them_need()
     {
-        var missing = Packages.SelectMany(static package => Needs(package)
+        // A tool carries all that it needs.
+        var libraries = Packages.Where(static package => !Repository.Read(package).Contains("<PackAsTool>true<", StringComparison.Ordinal));
+        var missing = libraries.SelectMany(static package => Needs(package)
             .Except(Brings(package))
             .Select(need => $"{package} lacks {need}"));
 

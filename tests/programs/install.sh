@@ -58,7 +58,8 @@ if ! dotnet pack "$clone" -o "$work/packages" -p:Version="$version" -v q >"$work
   finish
 fi
 
-for package in $packages; do printf '%s\n' "$package.$version.nupkg" "$package.$version.snupkg"; done | sort >"$work/wanted"
+# The tool is installed by packages.sh.
+{ echo "RaftLog.Cli.$version.nupkg" && for package in $packages; do printf '%s\n' "$package.$version.nupkg" "$package.$version.snupkg"; done; } | sort >"$work/wanted"
 ls "$work/packages" | sort | diff "$work/wanted" - >"$work/diff" && pass "dotnet pack makes the packages and nothing else" || fail "dotnet pack makes the packages and nothing else" "$work/diff"
 
 # What packages depend on was restored for the packing. So nothing but that folder and the new packages is asked, and all are installed into a folder of
