@@ -25,12 +25,15 @@ await inBatches(groups, 200, (batch) =>
 const tab = await openTab(await launch(), cluster.origin());
 
 await tab.addInitScript(() => {
-    window.shown = (selector) =>
-        new Promise((done) => {
-            const look = () => (document.querySelector(selector) ? setTimeout(() => done(performance.now())) : requestAnimationFrame(look));
-            requestAnimationFrame(look);
-        });
-    window.firstContent = window.shown('main :is(.health, tbody tr)');
+    window.timeUntil = async (selector, since) => {
+        do await new Promise(requestAnimationFrame);
+        while (!document.querySelector(selector));
+        await new Promise((painted) => setTimeout(painted));
+        const total = performance.now() - since;
+        const asked = performance.getEntriesByType('resource').filter((one) => one.name.includes('/api/') && one.startTime >= since);
+        return { total, broker: Math.max(0, ...asked.map((one) => one.responseStart - one.requestStart)) };
+    };
+    window.firstContent = window.timeUntil('main :is(.health, tbody tr)', 0);
 });
 await tab.go('');
 await seesHealth(tab);
@@ -61,8 +64,9 @@ function interaction(name, address, act) {
         await tab.go(address);
         await settled(tab);
         await tab.evaluate(() => {
+            performance.clearResourceTimings();
             window.took = new Promise((done) => {
-                const begin = async ({ timeStamp }) => done((await window.shown('[aria-busy=false] tbody')) - timeStamp);
+                const begin = ({ timeStamp }) => done(window.timeUntil('[aria-busy=false] tbody', timeStamp));
                 for (const type of ['input', 'click']) addEventListener(type, begin, { once: true });
             });
         });
@@ -73,9 +77,10 @@ function interaction(name, address, act) {
 
 async function measure(name, take) {
     const times = [];
-    while (times.length < runs) times.push(Math.round(await take()));
-    times.sort((a, b) => a - b);
-    results[name] = { 'median ms': times[runs >> 1], 'slowest ms': times.at(-1) };
+    while (times.length < runs) times.push(await take());
+    const sorted = (part) => times.map((time) => Math.round(time[part])).sort((a, b) => a - b);
+    const median = (part) => sorted(part)[runs >> 1];
+    results[name] = { 'median ms': median('total'), 'slowest ms': sorted('total').at(-1), "the broker's answer": median('broker') };
 }
 
 async function inBatches(count, size, run) {
