@@ -32,4 +32,7 @@ public sealed class EmbeddedBrokerOptions
 
     /// <summary>Has the last word on each broker's options, for tests of logins and permissions.</summary>
     internal Action<BrokerOptions>? Alter { get; set; }
+
+    /// <summary>How long a broker of a cluster may be silent before it is fenced; null for a few seconds.</summary>
+    internal TimeSpan? SessionTimeout { get; set; }
 }

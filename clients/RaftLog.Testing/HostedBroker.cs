@@ -43,6 +43,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     private readonly BrokerOptions _options;
     private readonly ILoggerFactory? _loggers;
     private readonly ClusterPlace? _place;
+    private readonly SessionOptions _sessions;
     private MemoryDisk? _memory;
     private BrokerServer? _server;
     private HeldPort? _port;
@@ -54,6 +55,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     internal HostedBroker(EmbeddedBrokerOptions options, ClusterPlace? place = null)
     {
         _place = place;
+        _sessions = options.SessionTimeout is { } timeout ? Sessions with { Timeout = timeout, DuplicatePatience = timeout * 2 } : Sessions;
         _loggers = options.LoggerFactory;
         _memory = options.DataDirectory is null ? new MemoryDisk(canLosePower: true) : null;
         _options = new BrokerOptions
@@ -190,6 +192,6 @@ internal sealed class HostedBroker : IAsyncDisposable
         BootId = _memory is null ? null : string.Create(CultureInfo.InvariantCulture, $"boot-{_boots}"),
         DiskThreads = _memory is null ? null : DiskThreads,
         OpenPeerNetwork = _place is { } place ? self => place.Network.Open(self) : null,
-        Sessions = _place is null ? null : Sessions,
+        Sessions = _place is null ? null : _sessions,
     };
 }

@@ -28,6 +28,7 @@ public class ConsumeTests(LiveCluster live)
     [InlineData("-f %x", "%t %p %o %k %v")]
     [InlineData("-f %v -o yaml", "leave one out")]
     [InlineData("-g a --until end", "reading without one")]
+    [InlineData("-g a --grep b", "would lose the records")]
     [InlineData("-g a --from @3", "raftlog group seek")]
     public async Task What_could_mean_two_things_is_refused(string words, string reason) => (await live.WithoutBroker().RunAsync($"consume a {words}")).Fails(ExitCode.WrongUse, reason);
 

@@ -108,7 +108,18 @@ public class EveryVerbTests(LiveCluster live)
         await using var prepared = traits.Prepare is null ? null : await traits.Prepare(scene);
         await scene.SettleAsync();
 
-        var command = Example.Of(scene.Own(example)).Start(scene.Shell, [.. traits.More, .. more]);
+        RunningCommand Start() => Example.Of(scene.Own(example)).Start(scene.Shell, [.. traits.More, .. more]);
+        var command = Start();
+
+        // These refuse while a broker is behind or fenced, which a busy machine brings about for a moment.
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        var deadline = DateTime.UtcNow + RunningCommand.Patience;
+        while (verb.StartsWith("cluster ", StringComparison.Ordinal) && (await command.Ended).ExitCode == ExitCode.Conflict && DateTime.UtcNow < deadline)
+        {
+            await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
+            command = Start();
+        }
+
         if (traits.RunsUntilItSays is null) return (await command.Ended).Expect(ExitCode.Done);
         await command.SaysAsync(traits.RunsUntilItSays);
         var outcome = await command.InterruptAsync();

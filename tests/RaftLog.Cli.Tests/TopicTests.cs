@@ -49,10 +49,11 @@ public class TopicTests(LiveCluster live)
     {
         var scene = await Scene.SetAsync(live, hasGroup: false);
 
-        (await scene.RunAsync("topic config set orders max.message.bytes=2MiB retention.ms=soon")).Fails(ExitCode.Failed, "INVALID_CONFIG");
+        (await scene.RunAsync("topic config set orders retention.ms=1s")).Fails(ExitCode.WrongUse, "may delete records", "--yes");
+        (await scene.RunAsync("topic config set orders max.message.bytes=2MiB retention.ms=soon --yes")).Fails(ExitCode.Failed, "INVALID_CONFIG");
         Assert.Empty((await scene.DoAsync("topic config get orders")).Out);
-        Assert.Contains("retention.ms 604800000 2592000000", (await scene.DoAsync("topic config set orders retention.ms=30d")).Rows);
-        await scene.DoAsync("topic config unset orders retention.ms");
+        Assert.Contains("retention.ms 604800000 2592000000", (await scene.DoAsync("topic config set orders retention.ms=30d --yes")).Rows);
+        await scene.DoAsync("topic config unset orders retention.ms --yes");
 
         Assert.Equal("604800000", (await scene.DoAsync("topic config get orders retention.ms -o json")).Items.Single().GetProperty("value").GetString());
         (await scene.RunAsync("topic config get orders retention.mss")).Fails(ExitCode.NotFound, "The nearest is retention.ms");

@@ -3,6 +3,9 @@ namespace RaftLog.Cli.Topics;
 /// <summary>What <c>topic config set</c> and <c>unset</c> share: all configs change together, or none.</summary>
 internal abstract class TopicConfigChange : Verb
 {
+    /// <summary>By these, brokers delete records.</summary>
+    private static readonly string[] Deleting = ["retention.ms", "retention.bytes", "cleanup.policy"];
+
     private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
 
     protected TopicConfigChange(string name, string description, string example)
@@ -23,7 +26,10 @@ internal abstract class TopicConfigChange : Verb
         });
         var what = $"{Wording.Count(changes.Count, "config")} of topic {topic}";
         var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
-        await run.ApplyAsync("TopicConfigChange", new Change($"change {what}", $"Changed {what}.", row, () => admin.AlterTopicConfigAsync(topic, changes, run.Token)));
+        var mayDelete = Deleting.Any(changes.ContainsKey);
+        var plan = mayDelete ? $"change {what}, which may delete records for good" : $"change {what}";
+        var all = new Change(plan, $"Changed {what}.", row, () => admin.AlterTopicConfigAsync(topic, changes, run.Token));
+        await (mayDelete ? run.ConfirmAndApplyAsync("TopicConfigChange", all) : run.ApplyAsync("TopicConfigChange", all));
     }
 
     /// <summary>The new values by name; null for the cluster's.</summary>

@@ -22,7 +22,10 @@ internal sealed class TopicTrim : Verb
         var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
 
         // What is shown is what is deleted, however long the answer takes and whatever is written meanwhile.
-        var offsets = await before.FindAsync(admin, topic, run.Get(_partitions), run.Token);
+        // The ends come first: a time without a later record means the end, and by then one may have arrived.
+        var ends = await admin.ListOffsetsAsync(topic, Position.End, run.Token);
+        var found = await before.FindAsync(admin, topic, run.Get(_partitions), run.Token);
+        var offsets = found.ToDictionary(static cut => cut.Key, cut => Math.Min(cut.Value, ends.GetValueOrDefault(cut.Key)));
         var cuts = offsets.Select(cut => (Partition: cut.Key, Start: starts.GetValueOrDefault(cut.Key), Before: cut.Value)).ToList();
         var rows = cuts.Select(static cut => new Row { { "partition", cut.Partition }, { "start", cut.Start }, { "newStart", cut.Before }, { "records", cut.Before - cut.Start } });
         var records = cuts.Sum(static cut => cut.Before - cut.Start);

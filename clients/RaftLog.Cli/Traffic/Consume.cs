@@ -49,6 +49,8 @@ internal sealed class Consume : Verb
         if (run.Has(_format) && !run.Output.IsForPeople) throw run.WrongUse("--format and --output both say how records are printed: leave one out.");
         if (group is not null && (run.Has(_until) || run.Has(_partitions)))
             throw run.WrongUse("A group gives its members partitions, and takes them away: --until and --partition are for reading without one. --count ends both.");
+        if (group is not null && run.Has(_grep) && !run.IsDryRun)
+            throw run.WrongUse("The group would lose the records that --grep leaves out. To search what it has yet to read, add --dry-run.");
         if (group is not null && from.Position is null) throw run.WrongUse("For a group, --from is start, end or a time. To move it to offsets: raftlog group seek");
 
         var client = await run.ConnectAsync();

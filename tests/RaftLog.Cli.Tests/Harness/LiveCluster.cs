@@ -24,6 +24,9 @@ public sealed class LiveCluster : IAsyncLifetime
 
     private int _nodes = 3;
 
+    /// <summary>No broker of the shared cluster ever stops, so a machine that stalls must not look like that.</summary>
+    private bool _isShared = true;
+
     internal TestCluster Cluster { get; private set; } = null!;
 
     /// <summary>The administrator's.</summary>
@@ -36,7 +39,7 @@ public sealed class LiveCluster : IAsyncLifetime
 
     internal static async Task<LiveCluster> StartAsync(int nodes)
     {
-        var live = new LiveCluster { _nodes = nodes };
+        var live = new LiveCluster { _nodes = nodes, _isShared = false };
         await live.InitializeAsync();
         return live;
     }
@@ -46,7 +49,8 @@ public sealed class LiveCluster : IAsyncLifetime
         _nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var token = Path.Combine(_folder.FullName, "token");
         await File.WriteAllTextAsync(token, "a-token-that-makes-the-admin-endpoint-want-logins");
-        Cluster = await TestCluster.StartAsync(_nodes, new EmbeddedBrokerOptions { AutoCreateTopics = false, Alter = options => Secure(options, token) });
+        var sessionTimeout = _isShared ? TimeSpan.FromMinutes(1) : (TimeSpan?)null;
+        Cluster = await TestCluster.StartAsync(_nodes, new EmbeddedBrokerOptions { AutoCreateTopics = false, SessionTimeout = sessionTimeout, Alter = options => Alter(options, token) });
         LoginServers = string.Join(',', Cluster.Brokers.Select(static broker => broker.Server!.KafkaEndpoints[1]));
         AdminUrl = $"http://{Cluster[1].Server!.AdminEndpoint}";
         Client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = LoginServers, Sasl = new SaslOptions { Username = User, Password = Password } });
@@ -79,8 +83,9 @@ public sealed class LiveCluster : IAsyncLifetime
         Variables = { ["RAFTLOG_BOOTSTRAP_SERVERS"] = servers, ["RAFTLOG_ADMIN_URL"] = adminUrl },
     };
 
-    private static void Secure(BrokerOptions options, string tokenFile)
+    private void Alter(BrokerOptions options, string tokenFile)
     {
+        if (_isShared) options.Cluster.ElectionTimeout = TimeSpan.FromSeconds(3);
         options.Listeners.Add(new ListenerOptions { Name = "logins", Address = "127.0.0.1", Port = 0, Security = ListenerSecurity.SaslPlaintext });
         options.Security = new SecurityOptions { Authorizer = AuthorizerKind.Acl, Administrator = { Name = User, Password = Password } };
         options.Admin.TokenFile = tokenFile;
