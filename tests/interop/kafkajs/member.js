@@ -25,15 +25,20 @@ function say(kind, ...words) {
 
 // What the newest generation gave. A batch that was fetched before may still wait when the next generation has begun, and its commit would
 // count: kafkajs sends it with the generation of the moment.
-let held = new Set()
+let held = null
 
+// Null between two generations.
 function hold(partitions) {
-  held = new Set(partitions)
-  say('A', partitions.join(','))
+  held = partitions && new Set(partitions)
+  say('A', (partitions ?? []).join(','))
 }
 
 async function consumeBatch({ batch, resolveOffset, heartbeat, commitOffsetsIfNecessary, isStale, isRunning }) {
-  if (isStale() || !isRunning() || batch.messages.length === 0 || !held.has(batch.partition)) return
+  if (isStale() || !isRunning() || batch.messages.length === 0) return
+  // When joining again fails by an error that may pass, as at a coordinator that loads, kafkajs repeats the fetching and not the joining. Its
+  // heartbeats go on, so nobody else would get its partitions. This error makes it join.
+  if (!held) throw Object.assign(new Error('records came before the group was joined again'), { type: 'REBALANCE_IN_PROGRESS' })
+  if (!held.has(batch.partition)) return
   const from = Number(batch.messages[0].offset)
   const to = Number(batch.messages[batch.messages.length - 1].offset) + 1
   if (to - from !== batch.messages.length) throw new Error(`offsets ${from} to ${to} in ${batch.messages.length} records`)
@@ -70,10 +75,10 @@ async function main() {
   let isLeaving = false
   const run = () => consumer.run({ autoCommit: false, eachBatchAutoResolve: false, eachBatch: consumeBatch })
   consumer.on(consumer.events.GROUP_JOIN, event => hold(event.payload.memberAssignment[topic] || []))
-  consumer.on(consumer.events.REBALANCING, () => hold([]))
+  consumer.on(consumer.events.REBALANCING, () => hold(null))
   consumer.on(consumer.events.CRASH, event => {
     // It has left the group. What kafkajs takes for final is not: whoever uses it begins anew here.
-    hold([])
+    hold(null)
     say('R')
     write(`E ${event.payload.error}, restarts by itself: ${event.payload.restart}`)
     if (!event.payload.restart) setTimeout(() => isLeaving || run().catch(fail), 100)
