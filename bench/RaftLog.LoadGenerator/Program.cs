@@ -22,7 +22,8 @@ if (args is ["group-commits", var broker, var brokers, var groups, var connectio
 
 if (args is ["witness-cost", var third, var measuring]) return await WitnessProgram.RunAsync(third, TimeSpan.FromSeconds(Parse(measuring)));
 
-if (args is ["fairness", var shared, var turns, var each, var durability]) return await FairnessProgram.RunAsync(shared, Parse(turns), TimeSpan.FromSeconds(Parse(each)), durability);
+if (args is ["fairness", var shared, var turns, var each, var durability, .. { Length: <= 1 } linger])
+    return await FairnessProgram.RunAsync(shared, Parse(turns), TimeSpan.FromSeconds(Parse(each)), durability, linger is [var ms] ? Parse(ms) : 0);
 
 if (args is ["compaction", var compacting, var kafka, var records, var keys, var repeats, var codec])
     return await CompactionProgram.RunAsync(compacting, kafka, Parse(records), Parse(keys), Parse(repeats), codec);

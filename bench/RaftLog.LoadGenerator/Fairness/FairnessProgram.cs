@@ -6,8 +6,8 @@ using RaftLog.LoadGenerator.Wire;
 namespace RaftLog.LoadGenerator.Fairness;
 
 /// <summary>
-/// Whether a greedy client spoils a modest one: the time from producer to consumer of a client that sends little, alone and beside clients that take all
-/// they can get, in turn.
+/// Whether a greedy client spoils a modest one: the time from producer to consumer of a client that sends little, in turn alone and beside a client that
+/// takes all it can get.
 /// </summary>
 internal static class FairnessProgram
 {
@@ -15,11 +15,13 @@ internal static class FairnessProgram
     private const double RatioMax = 2;
 
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
     private static readonly Workload Modest = new() { Driver = Driver.OpenLoop, RatePerSecond = 200, Partitions = 4 };
-    private static readonly (string Name, string? Greedy)[] Neighbours =
-        [("alone", null), ("beside a greedy producer", GreedyClient.Produces), ("beside a greedy consumer", GreedyClient.Consumes)];
 
-    internal static async Task<int> RunAsync(string executable, int rounds, TimeSpan duration, string durability)
+    /// <summary>The producer comes last: a disk may be busy with what that has written for long afterwards.</summary>
+    private static readonly (string Name, string Kind)[] Neighbours = [("a greedy consumer", GreedyClient.Consumes), ("a greedy producer", GreedyClient.Produces)];
+
+    internal static async Task<int> RunAsync(string executable, int rounds, TimeSpan duration, string durability, int lingerMs)
     {
         var modest = Modest with { Configs = new Dictionary<string, string> { ["raftlog.durability"] = durability }, Level = durability };
         var work = Directory.CreateTempSubdirectory("raftlog-fairness-").FullName;
@@ -27,18 +29,18 @@ internal static class FairnessProgram
         {
             await using var cluster = await RaftLogCluster.StartAsync(executable, 1, work);
             using var topic = await Topic.CreateAsync(cluster.Bootstrap, new TopicOptions(modest.Partitions, modest.Configs));
-            await using var load = new OpenLoop(modest, cluster, topic);
-            Console.WriteLine(modest.Name);
-            Console.WriteLine("| The modest client is | p50 ms | p99 ms | p99.9 ms | its neighbour has MB/s |");
-            Console.WriteLine("|---|---|---|---|---|");
-            var percentiles = Neighbours.ToDictionary(static neighbour => neighbour.Name, static _ => new List<double>());
-            for (var round = 0; round < rounds; round++)
+            await using var load = new OpenLoop(modest, cluster, topic, lingerMs);
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"1 KiB at {modest.RatePerSecond}/s, end to end, linger {lingerMs}, {durability}"));
+            await load.DriveAsync(WarmUp);
+            var isFair = true;
+            foreach (var (name, kind) in Neighbours)
             {
-                foreach (var (name, greedy) in Neighbours) percentiles[name].Add(await MeasureAsync(cluster.Bootstrap, load, name, greedy, duration));
+                await using var neighbour = await GreedyClient.StartAsync(kind, cluster.Bootstrap);
+                isFair &= await CompareAsync(load, neighbour, name, rounds, duration);
             }
 
             await load.VerifyAsync();
-            return Judge(percentiles) ? 0 : 1;
+            return isFair ? 0 : 1;
         }
         finally
         {
@@ -46,32 +48,42 @@ internal static class FairnessProgram
         }
     }
 
-    private static async Task<double> MeasureAsync(string bootstrap, OpenLoop load, string name, string? greedy, TimeSpan duration)
+    private static async Task<bool> CompareAsync(OpenLoop load, GreedyClient neighbour, string name, int rounds, TimeSpan duration)
     {
-        await using var neighbour = greedy is null ? null : await GreedyClient.StartAsync(greedy, bootstrap);
-        await load.DriveAsync(WarmUp);
-        await load.DriveAsync(duration);
-        var times = load.Latencies.Histogram;
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"| {name} | {Ms(50):F2} | {Ms(99):F2} | {Ms(99.9):F2} | {neighbour?.MegaBytesPerSecond ?? 0:F0} |"));
-        return Ms(99);
-
-        double Ms(double percentile) => times.GetValueAtPercentile(percentile) / 1000.0;
-    }
-
-    private static bool Judge(Dictionary<string, List<double>> percentiles)
-    {
-        var alone = Median(percentiles[Neighbours[0].Name]);
-        var isFair = true;
-        foreach (var (name, _) in Neighbours.Skip(1))
+        Console.WriteLine($"\n| alone: p50, p99 ms | beside {name}: p50, p99 ms | the neighbour's MB/s |\n|---|---|---|");
+        List<(Times Alone, Times Beside)> all = [];
+        for (var round = 0; round < rounds; round++)
         {
-            var ratio = Median(percentiles[name]) / alone;
-            isFair &= ratio <= RatioMax;
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{name}: {ratio:F1} times the p99 alone, at most {RatioMax:F0} is wanted"));
+            neighbour.Freeze(true);
+            var alone = await MeasureAsync(load, duration);
+            neighbour.Freeze(false);
+            all.Add((alone, await MeasureAsync(load, duration)));
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"| {alone} | {all[^1].Beside} | {neighbour.MegaBytesPerSecond:F0} |"));
         }
 
-        return isFair;
+        var (without, with) = (Median(all.Select(static round => round.Alone.P99)), Median(all.Select(static round => round.Beside.P99)));
+        Console.WriteLine(string.Create(
+            CultureInfo.InvariantCulture, $"median p99 beside {name}: {with:F2} ms, {with / without:F2} times the {without:F2} ms alone; at most {RatioMax:F0} is wanted"));
+        return with <= RatioMax * without;
     }
 
-    private static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
+    private static async Task<Times> MeasureAsync(OpenLoop load, TimeSpan duration)
+    {
+        await load.DriveAsync(Settling);
+        await load.DriveAsync(duration);
+        var times = load.Latencies.Histogram;
+        return new Times(times.GetValueAtPercentile(50) / 1000.0, times.GetValueAtPercentile(99) / 1000.0);
+    }
+
+    private static double Median(IEnumerable<double> values)
+    {
+        var ordered = values.Order().ToList();
+        return ordered[ordered.Count / 2];
+    }
+
+    /// <summary>In milliseconds.</summary>
+    private readonly record struct Times(double P50, double P99)
+    {
+        public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{P50:F2}, {P99:F2}");
+    }
 }

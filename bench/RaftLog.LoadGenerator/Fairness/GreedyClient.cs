@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using RaftLog.LoadGenerator.Load;
+using RaftLog.LoadGenerator.Measuring;
 using RaftLog.LoadGenerator.Systems;
 using RaftLog.LoadGenerator.Wire;
 
@@ -31,8 +32,11 @@ internal sealed class GreedyClient : IAsyncDisposable
         return client;
     }
 
-    /// <summary>Megabytes a second, since it began.</summary>
+    /// <summary>Megabytes in its last second at work.</summary>
     internal double MegaBytesPerSecond => double.Parse(_process.LastLines().Split('\n')[^1].Split(' ')[^1], CultureInfo.InvariantCulture);
+
+    /// <summary>Has it stand still with its connections open, or go on.</summary>
+    internal void Freeze(bool isFrozen) => Native.Freeze(_process.Id, isFrozen);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _process.DisposeAsync();
@@ -47,10 +51,16 @@ internal sealed class GreedyClient : IAsyncDisposable
 
         // In one go: between two the broker would run dry.
         var driving = load.DriveAsync(TimeSpan.FromDays(1));
-        var clock = Stopwatch.StartNew();
+        var (clock, before) = (Stopwatch.StartNew(), 0L);
         using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));
         while (await seconds.WaitForNextTickAsync() && !driving.IsCompleted)
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Ready} {load.Records * workload.RecordBytes / MegaByte / clock.Elapsed.TotalSeconds:F0}"));
+        {
+            var records = load.Records;
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Ready} {(records - before) * workload.RecordBytes / MegaByte / clock.Elapsed.TotalSeconds:F0}"));
+            clock.Restart();
+            before = records;
+        }
+
         await driving;
         return 1;
     }

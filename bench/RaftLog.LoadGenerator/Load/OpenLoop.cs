@@ -7,7 +7,7 @@ namespace RaftLog.LoadGenerator.Load;
 
 /// <summary>
 /// Produces single records at fixed times, whatever became of those before, and consumes them: the latency is from the time at which a record
-/// should have been sent to the time at which a consumer has it. Clients are Confluent.Kafka with linger 0, one record per request.
+/// should have been sent to the time at which a consumer has it. Clients are Confluent.Kafka; without a linger, each record is a request.
 /// </summary>
 internal sealed class OpenLoop : ILoad
 {
@@ -27,7 +27,7 @@ internal sealed class OpenLoop : ILoad
     private volatile Latencies _latencies = new();
     private volatile string? _failure;
 
-    internal OpenLoop(Workload workload, ISystemUnderTest system, Wire.Topic topic)
+    internal OpenLoop(Workload workload, ISystemUnderTest system, Wire.Topic topic, int lingerMs = 0)
     {
         (_workload, _topic, _values) = (workload, topic, new RecordValues(workload.RecordBytes));
         (_sent, _received) = (new long[topic.Partitions], new long[topic.Partitions]);
@@ -35,8 +35,8 @@ internal sealed class OpenLoop : ILoad
         {
             Acks = (Acks)workload.Acks,
             EnableIdempotence = workload.Acks == -1,
-            LingerMs = 0,
-            BatchNumMessages = 1,
+            LingerMs = lingerMs,
+            BatchNumMessages = lingerMs == 0 ? 1 : null,
         }).SetLogHandler(static (_, _) => { }).Build();
         _consumer = new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig(Brokers.Of(system)) { GroupId = "unused", EnableAutoCommit = false })
             .SetLogHandler(static (_, _) => { }).Build();

@@ -9,6 +9,8 @@ internal static partial class Native
     private const int AbsoluteTime = 1;
     private const int AdviseHugePages = 14;
     private const int SetTimerSlack = 29;
+    private const int ContinueSignal = 18;
+    private const int StopSignal = 19;
     private const long NanosecondsPerSecond = 1_000_000_000;
 
     /// <summary>Writes back everything that is dirty, so that the next run does not pay for the one before.</summary>
@@ -30,6 +32,9 @@ internal static partial class Native
 
     /// <summary>Makes this thread's sleeps end within a microsecond instead of 50.</summary>
     internal static void SleepPrecisely() => _ = prctl(SetTimerSlack, 1000, 0, 0, 0);
+
+    /// <summary>Has a process stand still, or go on.</summary>
+    internal static void Freeze(int process, bool isFrozen) => _ = kill(process, isFrozen ? StopSignal : ContinueSignal);
 
     /// <summary>
     /// Touches as much memory as a run will fill with pages of files. Where the host takes free memory back after seconds, the first touch costs
@@ -61,6 +66,9 @@ internal static partial class Native
 
     [LibraryImport("libc")]
     private static partial int madvise(nint address, nuint length, int advice);
+
+    [LibraryImport("libc")]
+    private static partial int kill(int process, int signal);
 
     private struct TimeSpec
     {
