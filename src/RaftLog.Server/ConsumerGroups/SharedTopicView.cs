@@ -15,7 +15,7 @@ internal sealed class SharedTopicView
     internal TopicView Of(MetadataImage image)
     {
         var seen = _seen;
-        if (ReferenceEquals(seen.Image.TopicsByName, image.TopicsByName)) return seen.View;
+        if (ReferenceEquals(seen.Image.TopicsByName, image.TopicsByName) && ReferenceEquals(seen.Image.AccessRules, image.AccessRules)) return seen.View;
 
         // Two that do this at once come to equal views; a group that sees both compares its topics once more.
         var view = seen.View.Next(image);
