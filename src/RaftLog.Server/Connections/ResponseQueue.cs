@@ -300,8 +300,11 @@ internal sealed class ResponseQueue : IResponseQueue
                 return true;
             }
 
+            // Answers that describe the cluster are put together only now, which is most of their work.
+            var started = _services.Quotas.AreSet ? _services.Time.GetTimestamp() : (long?)null;
             if (request.Response is { } response)
             {
+                if (started is { } since) _services.Quotas.Spent(request, _services.Time.GetElapsedTime(since));
                 _mute?.Tell(response);
                 if (request.IsRawToken) FrameEncoder.WriteToken(_output, ((SaslAuthenticateResponse)response).AuthBytes.Span);
                 else FrameEncoder.WriteResponse(_output, request.Api, request.Version, request.CorrelationId, response);

@@ -12,9 +12,10 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     private static readonly QuotaEntity Everybody = new(null, QuotaName.Default, null);
 
     private readonly FakeTimeProvider _time = new();
+    private readonly RecordingAuthorizer _authorizer = new();
     private TestBroker _broker = null!; // started before each test
 
-    public async ValueTask InitializeAsync() => _broker = await TestBroker.StartAsync(new TestBrokerOptions { ConnectionTime = _time });
+    public async ValueTask InitializeAsync() => _broker = await TestBroker.StartAsync(new TestBrokerOptions { ConnectionTime = _time, Authorizer = _authorizer });
 
     public ValueTask DisposeAsync() => _broker.DisposeAsync();
 
@@ -70,6 +71,27 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
         Assert.Equal((ErrorCode.None, 0, 30), (nothing.Only().ErrorCode, nothing.Only().Records.Length, (int)nothing.Only().HighWatermark));
         Assert.Equal(next.ThrottleTimeMs, nothing.ThrottleTimeMs);
         await AssertMutedForAsync(other, TimeSpan.FromMilliseconds(nothing.ThrottleTimeMs));
+    }
+
+    [Fact]
+    public async Task A_client_whose_requests_take_more_than_its_share_of_a_thread_is_paused_until_it_has_made_up_for_it()
+    {
+        using var client = await ConnectAsync("t");
+        await SetAsync(Everybody, QuotaKeys.RequestPercentage, 10);
+
+        // A tenth of ten seconds is free. The 50 ms beyond it are a tenth of 500.
+        var left = TimeSpan.FromMilliseconds(1050);
+        _authorizer.Forbids = (_, _) =>
+        {
+            _time.Advance(left);
+            left = TimeSpan.Zero;
+            return false;
+        };
+        var slow = await client.AskAsync<MetadataRequest, MetadataResponse>(new() { Topics = [new() { Name = "t" }] }, 9);
+
+        // The clock is not moved again: that would count as the time of sending this answer.
+        Assert.InRange(slow.ThrottleTimeMs, 500, 501);
+        Assert.Contains((QuotaKeys.RequestPercentage, TimeSpan.FromMilliseconds(slow.ThrottleTimeMs)), _broker.Metrics.Pauses);
     }
 
     [Fact]
