@@ -1,8 +1,11 @@
 using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Tests.Transactions;
 
 namespace RaftLog.Server.Tests.Clusters;
 
@@ -36,5 +39,27 @@ public sealed class CompactionTests
         Assert.Equal(new CleanerOptions { Interval = TimeSpan.Zero, KeyMapBytes = 1 << 20, BytesPerSecond = 1.5e6 }, cluster[1].Node.Host.Cleaner.Options);
 
         Partition? Replica() => cluster[1].Node.Host.Partitions.SingleOrDefault();
+    }
+
+    [Fact]
+    public async Task The_transactions_topic_is_compacted_and_its_coordinator_knows_everything_after_a_restart()
+    {
+        await using var cluster = await TransactionCluster.StartAsync(1);
+        await cluster.CreateAsync("t", 1);
+        var (idle, open) = (await RawProducer.StartAsync(cluster, isV2: true, "idle"), await RawProducer.StartAsync(cluster, isV2: true, "open"));
+        await open.SendAsync("t", "1");
+
+        // Each start is a record with the id for its key: together more than a segment.
+        var busy = await RawProducer.StartAsync(cluster, isV2: true, new string('b', 30_000));
+        for (var i = 0; i < 150; i++) await busy.InitAsync();
+        await TestCluster.EventuallyAsync(() => cluster.Nodes[1].Node.Host.Partitions.Single(static p => p.Name.Topic == TopicNames.TransactionState).SizeInBytes < 2 << 20);
+        await cluster.Nodes.KillAsync(1);
+        await cluster.StartBrokerAsync(1);
+
+        await open.EndAsync(commits: true);
+        await idle.SendAsync("t", "2");
+        await idle.EndAsync(commits: true);
+        Assert.Equal("1 2", await cluster.SettledAsync("t"));
+        Assert.Equal(busy.Identity.Epoch, (await busy.UntilAsync(TransactionStatus.Empty)).ProducerEpoch);
     }
 }
