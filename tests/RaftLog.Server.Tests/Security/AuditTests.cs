@@ -37,22 +37,34 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public async Task Offsets_that_are_set_from_outside_are_noted_once_for_each_topic_and_group()
+    public void Offsets_that_are_set_from_outside_are_noted_once_for_each_topic_group_and_outcome()
     {
-        using var log = new RecordedLog();
-        await using var broker = await StartAsync(log, ListenerSecurity.Plaintext);
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-        await client.CreateTopicAsync("t");
+        using var bench = new LoginBench();
+        var audit = new AuditTrail(bench.Log, bench.Time);
 
-        for (var i = 0; i < 6; i++)
+        foreach (var (group, outcome) in ((string, ErrorCode)[])[("a", ErrorCode.NotCoordinator), ("a", ErrorCode.None), ("b", ErrorCode.None), ("a", ErrorCode.None)])
         {
-            var topic = new OffsetCommitRequest.Topic { Name = "t", Partitions = [new() { PartitionIndex = 0, CommittedOffset = i }] };
-            await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(
-                new() { GroupId = $"g{i % 2}", GenerationIdOrMemberEpoch = -1, MemberId = i < 3 ? "" : "x", Topics = [topic] }, 8);
+            Answer(
+                audit,
+                bench,
+                new OffsetCommitRequest { GroupId = group, GenerationIdOrMemberEpoch = -1 },
+                new OffsetCommitResponse { Topics = [new() { Name = "t", Partitions = [new() { ErrorCode = outcome }] }] });
         }
 
-        Assert.Single(Audited(log), static line => line.Contains(": OffsetCommit group g0 (offsets of t): ", StringComparison.Ordinal));
-        Assert.Single(Audited(log), static line => line.Contains(": OffsetCommit group g1 (offsets of t): ", StringComparison.Ordinal));
+        Assert.Equal(
+            ["a (offsets of t): NotCoordinator", "a (offsets of t): None", "b (offsets of t): None"],
+            Audited(bench.Log).Select(static line => line.Split(" group ")[1].TrimEnd()));
+    }
+
+    [Fact]
+    public void Changes_that_their_client_did_not_wait_for_are_all_named()
+    {
+        using var bench = new LoginBench();
+        var late = Enumerable.Range(0, 100).Select(static i => new DeleteTopicsResponse.DeletableTopicResult { Name = $"t{i}", ErrorCode = ErrorCode.RequestTimedOut });
+
+        Answer(new AuditTrail(bench.Log, bench.Time), bench, new DeleteTopicsRequest(), new DeleteTopicsResponse { Responses = [.. late] });
+
+        Assert.Equal(100, Audited(bench.Log).Count(static line => line.Contains(" topic t", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -234,6 +246,13 @@ public sealed class AuditTests
         };
         if (security == ListenerSecurity.SaslPlaintext) options.Listeners[0].Sasl.Mechanisms = [ListenerSaslMechanism.Plain];
         return BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = log }, TestContext.Current.CancellationToken);
+    }
+
+    private static void Answer(AuditTrail audit, LoginBench bench, IWireMessage request, IWireMessage response)
+    {
+        var context = new RequestContext(new Attempt(), bench.Client, new RequestHeader { ClientId = "tool" }, bench.Time);
+        audit.Watch(context, request);
+        context.Answered?.Invoke(response);
     }
 
     private static List<string> Audited(RecordedLog log) => [.. log.Lines.Where(static line => line.StartsWith(AuditTrail.Category, StringComparison.Ordinal))];

@@ -100,8 +100,8 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
         foreach (var (resource, change, error) in response is null ? [] : AuditedChanges.Of(request, response))
         {
             rows++;
-            if (IsRefusal(error) || (error != ErrorCode.None && ++errors > ErrorsMax)) continue;
-            if (request is OffsetCommitRequest && !IsNews(context.Client, context.ClientId, context.Client.Principal, change, resource, LoginInterval)) continue;
+            if (IsRefusal(error) || (!MayBeMade(error) && ++errors > ErrorsMax)) continue;
+            if (request is OffsetCommitRequest && !IsNews(context.Client, context.ClientId, context.Client.Principal, $"{error} {change}", resource, LoginInterval)) continue;
             Tell(context, resource, change, error);
         }
 
@@ -125,6 +125,9 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
             told.Principal, told.Address, told.Listener, told.ClientId, told.Action, told.Resource, told.Change, told.Outcome);
         Topic?.Add(told, isChange);
     }
+
+    /// <summary>A change goes on when its client stops waiting, and the client chooses how long that is.</summary>
+    private static bool MayBeMade(ErrorCode error) => error is ErrorCode.None or ErrorCode.RequestTimedOut;
 
     /// <summary>The authorizer has noted what was missing.</summary>
     private static bool IsRefusal(ErrorCode error) => error is ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed
