@@ -21,6 +21,12 @@ public sealed class ListenerTlsOptions
     public string? Ca { get; set; }
 
     /// <summary>
+    /// A PEM file with certificates, or revocation lists, that are not believed although an authority in <see cref="Ca"/> has issued them; it may be empty.
+    /// Connections that came in with one of them are closed within seconds. Null for none.
+    /// </summary>
+    public string? Withdrawn { get; set; }
+
+    /// <summary>
     /// Kafka's <c>ssl.principal.mapping.rules</c>, which make a client's name from its certificate's subject: <c>RULE:CN=(.*?),.*/$1/L,DEFAULT</c>.
     /// Null takes the whole subject.
     /// </summary>

@@ -132,6 +132,8 @@ internal static class BrokerKeys
             "Whether clients are asked for a certificate of their own. `request` also takes clients that have none."),
         new ValueKey<ListenerTlsOptions, string?>("ca", new OptionalText(new Text("a file")), o => o.Ca, (o, v) => o.Ca = v,
             "The authorities whose certificates clients may show, PEM. Required with `clientAuth`."),
+        new ValueKey<ListenerTlsOptions, string?>("withdrawn", new OptionalText(new Text("a file")), o => o.Withdrawn, (o, v) => o.Withdrawn = v,
+            "Certificates of clients that are not believed any more, or revocation lists, PEM. The file may be empty; what is added closes open connections, too."),
         new ValueKey<ListenerTlsOptions, string?>("principalRules", new OptionalText(new Text("a list of rules")), o => o.PrincipalRules, (o, v) => o.PrincipalRules = v,
             "Who a client with a certificate is, written as Kafka's `ssl.principal.mapping.rules`. Null takes the whole subject: `User:CN=billing,O=Acme`."));
 

@@ -47,7 +47,7 @@ internal static class ListenerTlsChecks
             return false;
         }
 
-        foreach (var (name, value) in (ReadOnlySpan<(string, string?)>)[("ca", tls.Ca), ("principalRules", tls.PrincipalRules)])
+        foreach (var (name, value) in (ReadOnlySpan<(string, string?)>)[("ca", tls.Ca), ("withdrawn", tls.Withdrawn), ("principalRules", tls.PrincipalRules)])
         {
             if (isAsked || value is null) continue;
             errors.Add($"{section}.{name}", $"has no effect while {section}.clientAuth is none; set that to request or require, or leave this out");
@@ -67,7 +67,8 @@ internal static class ListenerTlsChecks
     }
 
     internal static bool IsSet(ListenerTlsOptions tls) =>
-        tls.ClientAuth != TlsClientAuth.None || new[] { tls.Certificate, tls.Key, tls.PasswordFile, tls.Ca, tls.PrincipalRules }.Any(static value => value is not null);
+        tls.ClientAuth != TlsClientAuth.None
+        || new[] { tls.Certificate, tls.Key, tls.PasswordFile, tls.Ca, tls.Withdrawn, tls.PrincipalRules }.Any(static value => value is not null);
 
     private static string Word(ListenerSecurity security) => BrokerKeys.Security.Format(security);
 }

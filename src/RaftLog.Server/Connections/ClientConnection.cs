@@ -24,6 +24,7 @@ internal sealed class ClientConnection
     private readonly FrameCollector _frames;
     private readonly PipeWriter _output;
     private readonly ResponseQueue _answers;
+    private readonly IBelievedCertificate? _certificate;
     private long _lastActivityTimestamp;
     private long _frameStartedTimestamp;
     private long _requestsRead;
@@ -39,6 +40,7 @@ internal sealed class ClientConnection
         _frames = new FrameCollector(services.Payloads, services.Options.RequestBytesMax);
         _output = services.Writers.WriterOf(transport);
         _answers = new ResponseQueue(_output, services, this);
+        _certificate = transport.Features.Get<IBelievedCertificate>();
         Client = client;
         _lastActivityTimestamp = services.Time.GetTimestamp();
     }
@@ -103,6 +105,14 @@ internal sealed class ClientConnection
     {
         End(ConnectionEnd.Drained);
         _answers.Hurry();
+    }
+
+    /// <summary>Cuts the connection off when the certificate that it came in with has been withdrawn. Any thread.</summary>
+    internal void CheckCertificate()
+    {
+        if (_certificate?.Problem() is not { } problem) return;
+        Log.CertificateWithdrawn(_services.Logger, Client, Client.Listener, problem);
+        Abort(ConnectionEnd.LoginFailed);
     }
 
     /// <summary>Ends the connection when the client takes longer than it may. Any thread.</summary>

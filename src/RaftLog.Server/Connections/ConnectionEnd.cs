@@ -15,7 +15,7 @@ internal enum ConnectionEnd : byte
     /// <summary>A request failed in a way its API can only answer by closing, such as acks=0.</summary>
     RequestFailed,
 
-    /// <summary>The client could not log in.</summary>
+    /// <summary>The client could not log in, or its certificate was withdrawn.</summary>
     LoginFailed,
 
     /// <summary>The broker is stopping.</summary>

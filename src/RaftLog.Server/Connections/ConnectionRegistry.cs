@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Server.Connections;
 
 /// <summary>
-/// The open connections: looks at their timeouts, one timer for all, and lets them finish when the broker stops. The timer runs only
-/// while there are connections.
+/// The open connections: looks at their timeouts and certificates, one timer for all, and lets them finish when the broker stops. The timer
+/// runs only while there are connections.
 /// </summary>
 internal sealed class ConnectionRegistry : IDisposable
 {
@@ -102,7 +102,11 @@ internal sealed class ConnectionRegistry : IDisposable
 
     private void Sweep()
     {
-        foreach (var connection in Snapshot()) connection.CheckTimeouts();
+        foreach (var connection in Snapshot())
+        {
+            connection.CheckTimeouts();
+            connection.CheckCertificate();
+        }
     }
 
     private ClientConnection[] Snapshot()

@@ -25,6 +25,9 @@ internal static partial class Log
     [LoggerMessage(5011, LogLevel.Warning, "Closed {Client} on listener {Listener}: its TLS handshake failed. {Problem}")]
     internal static partial void HandshakeFailed(ILogger logger, ClientIdentity client, string listener, string problem);
 
+    [LoggerMessage(5014, LogLevel.Warning, "Closed {Client} on listener {Listener}: its certificate is withdrawn. {Problem}")]
+    internal static partial void CertificateWithdrawn(ILogger logger, ClientIdentity client, string listener, string problem);
+
     [LoggerMessage(5012, LogLevel.Debug, "{Client} is {Principal} on listener {Listener}, by {Mechanism}.")]
     internal static partial void LoggedIn(ILogger logger, ClientIdentity client, string principal, string listener, string mechanism);
 

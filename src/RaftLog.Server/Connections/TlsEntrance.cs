@@ -11,7 +11,7 @@ namespace RaftLog.Server.Connections;
 /// <param name="services">What all connections share.</param>
 internal sealed class TlsEntrance(IClientTls tls, ConnectionServices services)
 {
-    /// <summary>Puts the connection under TLS.</summary>
+    /// <summary>Puts the connection under TLS. A certificate that the client shows becomes its feature <see cref="IBelievedCertificate"/>.</summary>
     /// <returns>Its new transport; or null and why the connection is to end.</returns>
     internal async Task<(TlsTransport? Secured, ConnectionEnd End)> EnterAsync(ConnectionContext connection, ClientIdentity client)
     {
@@ -27,7 +27,8 @@ internal sealed class TlsEntrance(IClientTls tls, ConnectionServices services)
                 return (null, ConnectionEnd.Protocol);
             }
 
-            return (await TlsTransport.AcceptAsync(connection, tls.ForAccepting(why => refused = why), any.Token), ConnectionEnd.ByClient);
+            var options = tls.ForAccepting(why => refused = why, connection.Features.Set<IBelievedCertificate>);
+            return (await TlsTransport.AcceptAsync(connection, options, any.Token), ConnectionEnd.ByClient);
         }
         catch (AuthenticationException e)
         {

@@ -13,8 +13,8 @@ namespace RaftLog.Server.Hosting;
 /// <summary>TLS of one listener for clients, from the files of its <c>tls</c> section. Any thread.</summary>
 internal sealed class ListenerTls : IClientTls, IDisposable
 {
-    /// <summary>Clients connect too often to look at the files each time.</summary>
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
+    /// <summary>Clients connect too often to look at the files each time. With the look at open connections, a withdrawal takes 3 s at most.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
     private readonly TlsIdentity _identity;
     private readonly PrincipalRules _rules;
@@ -70,7 +70,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
     internal bool IsFor(string host) => _identity.Latest.Own.TargetCertificate.MatchesHostname(host);
 
     /// <inheritdoc/>
-    public SslServerAuthenticationOptions ForAccepting(Action<string> refuse)
+    public SslServerAuthenticationOptions ForAccepting(Action<string> refuse, Action<IBelievedCertificate> believe)
     {
         var credentials = _identity.Latest;
         var options = new SslServerAuthenticationOptions
@@ -88,6 +88,8 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         {
             var problem = ProblemWith(certificate, chain, errors, authorities);
             if (problem is not null) refuse(problem);
+            else if (certificate is not null && chain is not null)
+                believe(new BelievedCertificate(_identity, authorities, Array.ConvertAll(authorities.Anchored(chain), static c => c.RawData)));
             return problem is null;
         };
         return options;
@@ -100,6 +102,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         new(section, options.Certificate ?? "", options.Key, options.ClientAuth == TlsClientAuth.None ? null : options.Ca)
         {
             PasswordFile = options.PasswordFile,
+            Withdrawn = options.Withdrawn,
             IsForClients = true,
         };
 

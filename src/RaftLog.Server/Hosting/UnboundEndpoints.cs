@@ -2,7 +2,9 @@ using System.Net;
 using System.Net.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
@@ -177,8 +179,15 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         }
     }
 
+    /// <summary>A connection whose certificate is withdrawn ends at Kestrel's next heartbeat; the log says why when its client comes again.</summary>
     private SslServerAuthenticationOptions Show(ListenerTls tls, ConnectionContext connection) => tls.ForAccepting(
-        why => Log.AdminHandshakeFailed(_loggers.CreateLogger("RaftLog.Server"), connection.RemoteEndPoint, why));
+        why => Log.AdminHandshakeFailed(_loggers.CreateLogger("RaftLog.Server"), connection.RemoteEndPoint, why),
+        certificate => connection.Features.GetRequiredFeature<IConnectionHeartbeatFeature>().OnHeartbeat(
+            _ =>
+            {
+                if (certificate.Problem() is not null) connection.Abort();
+            },
+            connection));
 
     /// <summary>Completes when clients are served; null when this one has left before, as many do again and again while a broker waits for its cluster.</summary>
     private async Task<ConnectionServices?> OpenedAsync(ConnectionContext connection)

@@ -44,6 +44,19 @@ internal sealed class TestAuthority : IDisposable
         return (Sign(_certificate, request, from, until, [1, ++_serial]), key.ExportPkcs8PrivateKeyPem());
     }
 
+    /// <summary>A revocation list that names these certificates, as PEM.</summary>
+    internal string Revoke(params string[] certificates)
+    {
+        var list = new CertificateRevocationListBuilder();
+        foreach (var pem in certificates)
+        {
+            using var certificate = X509Certificate2.CreateFromPem(pem);
+            list.AddEntry(certificate);
+        }
+
+        return PemEncoding.WriteString("X509 CRL", list.Build(_certificate, 1, DateTimeOffset.UtcNow.AddDays(1), HashAlgorithmName.SHA256));
+    }
+
     /// <summary>What somebody makes who has a certificate and its key, whether or not it may issue others.</summary>
     internal static (string Certificate, string Key) IssueWith((string Certificate, string Key) issuer, string name)
     {

@@ -18,6 +18,9 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     /// <summary>A file with the password of the key; null for none.</summary>
     internal string? PasswordFile { get; init; }
 
+    /// <summary>A file with certificates that are not believed any more; null for none.</summary>
+    internal string? Withdrawn { get; init; }
+
     /// <summary>True for the certificate of clients, who believe whom they like; false for that of other brokers, who believe the authorities here.</summary>
     internal bool IsForClients { get; init; }
 
@@ -29,7 +32,8 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     internal byte[] Digest()
     {
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        foreach (var (name, path) in (ReadOnlySpan<(string, string?)>)[("certificate", certificate), ("key", key), ("passwordFile", PasswordFile), ("ca", ca)])
+        ReadOnlySpan<(string, string?)> all = [("certificate", certificate), ("key", key), ("passwordFile", PasswordFile), ("ca", ca), ("withdrawn", Withdrawn)];
+        foreach (var (name, path) in all)
         {
             if (path is not null) digest.AppendData(Reading(name, path, File.ReadAllBytes));
         }
@@ -50,7 +54,8 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
 
     private TlsCredentials Read(DateTimeOffset now, bool areDatesChecked)
     {
-        var authorities = ca is null ? null : new TrustedAuthorities(ca, Reading("ca", ca, CertificateReader.ReadPem));
+        var withdrawn = Withdrawn is null ? null : Reading("withdrawn", Withdrawn, WithdrawnCertificates.Read);
+        var authorities = ca is null ? null : new TrustedAuthorities(ca, Reading("ca", ca, CertificateReader.ReadPem), withdrawn);
         var (own, chain) = ReadOwn();
         var (problem, firstToExpire) = IsForClients || authorities is null
             ? (OwnCertificate.ProblemForClients(own, areDatesChecked ? now : null), own)

@@ -10,7 +10,8 @@ namespace RaftLog.Server.Hosting.Tls;
 /// </remarks>
 /// <param name="file">Where they are, for messages.</param>
 /// <param name="certificates">The authorities.</param>
-internal sealed class TrustedAuthorities(string file, X509Certificate2Collection certificates)
+/// <param name="withdrawn">What they have issued and is not believed; null for nothing.</param>
+internal sealed class TrustedAuthorities(string file, X509Certificate2Collection certificates, WithdrawnCertificates? withdrawn)
 {
     private const X509ChainStatusFlags LeadsNowhere = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
 
@@ -51,10 +52,23 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
     /// <param name="isSound">What building it returned.</param>
     internal string? ProblemWith(X509Chain chain, bool isSound)
     {
-        if (Anchored(chain).Length == 0) return $"it leads to {chain.ChainElements.LastOrDefault()?.Certificate.Issuer}, which is no authority in {file}";
+        var path = Anchored(chain);
+        if (path.Length == 0) return $"it leads to {chain.ChainElements.LastOrDefault()?.Certificate.Issuer}, which is no authority in {file}";
+        if (withdrawn is not null && Array.Find(path, withdrawn.Contains) is { } named) return $"{withdrawn.File} withdraws the certificate of {named.Subject}";
         if (isSound) return null;
         var reasons = chain.ChainStatus.Where(static s => (s.Status & LeadsNowhere) == 0).Select(static s => s.StatusInformation.Trim());
         return string.Join(", ", reasons.Distinct());
+    }
+
+    /// <summary>Why a connection that other authorities have let in is to end; null when it may stay. One that has only grown old stays, as with Kafka.</summary>
+    /// <param name="path">What <see cref="Anchored"/> gave then, encoded.</param>
+    internal string? ProblemWithOpen(byte[][] path)
+    {
+        var shown = Array.ConvertAll(path, X509CertificateLoader.LoadCertificate);
+        using var chain = new X509Chain { ChainPolicy = Policy() };
+        chain.ChainPolicy.VerificationFlags |= X509VerificationFlags.IgnoreNotTimeValid;
+        chain.ChainPolicy.ExtraStore.AddRange(shown[1..]);
+        return ProblemWith(chain, chain.Build(shown[0])) is { } why ? $"{shown[0].Subject} is not believed: {why}" : null;
     }
 
     /// <summary>To .NET two certificates are equal that have the same issuer and serial number, which anybody can write into one.</summary>
