@@ -21,7 +21,10 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         string? token = null;
         foreach (var api in cluster.All)
         {
-            var page = await api.UntilAsync<Page<GroupSummary>>($"groups?topic=listed&sort=lag&limit=3&pageToken={token}", static p => p.Items.All(static g => g.Lag is not null));
+            // A group whose lag is not known in time sorts elsewhere for that moment.
+            var due = Enumerable.Range(4, 7).Skip(groups.Count).Take(3).Select(static lag => (long?)lag);
+            var page = await api.UntilAsync<Page<GroupSummary>>(
+                $"groups?topic=listed&sort=lag&limit=3&pageToken={token}", p => p.Items.Select(static g => g.Lag).SequenceEqual(due));
             Assert.Equal(7, page.Total);
             groups.AddRange(page.Items);
             token = page.NextPageToken;
