@@ -88,18 +88,22 @@ public sealed class ApiAccessTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false, HttpStatusCode.Unauthorized)]
-    [InlineData(true, HttpStatusCode.OK)]
-    public async Task A_certificate_counts_only_where_a_listener_would_take_it(bool isTakenByListener, HttpStatusCode expected)
+    [InlineData("logins", HttpStatusCode.Unauthorized)]
+    [InlineData("certificates", HttpStatusCode.OK)]
+    [InlineData("other certificates", HttpStatusCode.Unauthorized)]
+    public async Task A_certificate_counts_only_where_a_listener_would_take_it(string listenerTakes, HttpStatusCode expected)
     {
+        var (certificate, key) = _authority.Issue("prometheus");
         await using var broker = await StartAsync(options =>
         {
             options.Admin.Tls = _folder.WriteForClients("broker", _authority);
             (options.Admin.Tls.ClientAuth, options.Admin.Tls.Ca) = (TlsClientAuth.Require, Write("ca", _authority.Pem));
-            if (isTakenByListener) options.Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.Tls, Tls = options.Admin.Tls }];
-            else WithLogins(options);
+            var tls = _folder.WriteForClients("listener", _authority);
+            (tls.ClientAuth, tls.Ca) = (TlsClientAuth.Require, options.Admin.Tls.Ca);
+            if (listenerTakes == "other certificates") tls.Withdrawn = Write("withdrawn", certificate);
+            if (listenerTakes == "logins") WithLogins(options);
+            else options.Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.Tls, Tls = tls }];
         });
-        var (certificate, key) = _authority.Issue("prometheus");
         using var own = X509Certificate2.CreateFromPem(certificate, key);
         using var handler = new SocketsHttpHandler { UseProxy = false };
         handler.SslOptions.RemoteCertificateValidationCallback = static (_, shown, _, _) => shown?.Subject == "CN=broker";
