@@ -25,7 +25,8 @@ public class ClusterTests(LiveCluster live)
     {
         var scene = await Scene.SetAsync(live, hasGroup: false);
 
-        (await scene.RunAsync("cluster node remove 3 --yes")).Fails(ExitCode.Conflict, "raftlog cluster node drain 3");
+        var removal = await scene.Shell.UntilAsync("cluster node remove 3 --yes", static outcome => !outcome.Error.Contains("raftlog cluster health", StringComparison.Ordinal));
+        removal.Fails(ExitCode.Conflict, "raftlog cluster node drain 3");
         (await scene.RunAsync("cluster node drain 9 --yes")).Fails(ExitCode.NotFound, "The cluster has 1, 2, 3.");
         (await scene.RunAsync("cluster node drain three")).Fails(ExitCode.WrongUse, "a whole number");
         (await scene.RunAsync("cluster rebalance --replicas 2")).Fails(ExitCode.WrongUse, "needs a --topic");

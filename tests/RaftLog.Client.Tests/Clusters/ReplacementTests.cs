@@ -22,8 +22,11 @@ public class ReplacementTests
 
         await admin.ReassignPartitionsAsync(new Dictionary<TopicPartition, IReadOnlyList<int>> { [Partition] = [4, 1, 2] }, Ct);
         await Waiting.UntilAsync(async () => (await admin.ListReassignmentsAsync(Ct)).Count == 0);
-        await admin.ElectPreferredLeadersAsync([Partition], Ct);
-        await Waiting.UntilAsync(async () => (await admin.DescribeTopicAsync("t", Ct)).Partitions[0] is { Leader: 4, Replicas: [4, 1, 2] });
+        await Waiting.UntilAsync(async () =>
+        {
+            await admin.ElectPreferredLeadersAsync([Partition], Ct);
+            return (await admin.DescribeTopicAsync("t", Ct)).Partitions[0] is { Leader: 4, Replicas: [4, 1, 2] };
+        });
 
         await Waiting.UntilAsync(async () => (await admin.DescribeQuorumAsync(Ct)).Observers.Count == 1);
         var quorum = await admin.DescribeQuorumAsync(Ct);
@@ -43,7 +46,7 @@ public class ReplacementTests
         await using var cluster = await TestCluster.FormedAsync(3);
         await using var client = new RaftLogClient(string.Join(',', cluster.Brokers.Select(static b => b.BootstrapServers)));
         await client.Admin.CreateTopicAsync(new("t") { Partitions = 1, ReplicationFactor = 1 }, ct: Ct);
-        var home = (await client.Admin.DescribeTopicAsync("t", Ct)).Partitions[0].Leader;
+        var home = (await client.Admin.DescribeTopicAsync("t", Ct)).Partitions[0].Replicas[0];
         var away = (home % 3) + 1;
         await cluster.StopAsync(away);
 
