@@ -57,9 +57,11 @@ internal sealed record ClusterSurvey(
         ExitCode.Conflict, "Nothing was changed.", $"No leader of the metadata has answered within {Wording.Duration(Patience)}.", "raftlog cluster health");
 
     /// <summary>Metadata leaves out, without a word, the topics that a user may not describe. The brokers' disks give them away.</summary>
-    /// <exception cref="CliException">There are such topics.</exception>
+    /// <exception cref="CliException">There are such topics, or a broker that runs has not said what it holds.</exception>
     internal void RequireAllTopics()
     {
+        if (Running.FirstOrDefault(broker => !LogDirs.ContainsKey(broker.Id)) is { } silent)
+            throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Broker {silent.Id} has not said within {Wording.Duration(Patience)} what it holds.", "raftlog cluster health");
         var hidden = LogDirs.Values.SelectMany(static all => all).SelectMany(static directory => directory.Replicas.Keys).Select(static name => name.Topic)
             .Except(Topics.Select(static topic => topic.Name)).Count();
         if (hidden == 0) return;

@@ -4,6 +4,7 @@ namespace RaftLog.Cli.Transactions;
 internal sealed class TxnAbort : Verb
 {
     private const string Kind = "TransactionAbort";
+    private const string StateTopic = "__transaction_state";
 
     private readonly Argument<string[]> _ids = Values.Names("id", "Transactional ids. Their producers are fenced, and have to be started again.", isOptional: true);
     private readonly Option<string?> _hangingIn = Values.Text("--hanging-in", "TOPIC", "Abort what is open in this topic and no coordinator is going to end.");
@@ -50,7 +51,9 @@ internal sealed class TxnAbort : Verb
 
     private static async Task<List<Change>> AbortHangingAsync(AdminClient admin, string topic, TimeSpan? silence, CancellationToken ct)
     {
-        return [.. (await OpenTransaction.FindAsync(admin, topic, silence, ct)).Where(static open => open.Hangs).Select(Abort)];
+        var hanging = (await OpenTransaction.FindAsync(admin, topic, silence, ct)).FindAll(static open => open.Hangs);
+        if (hanging.Exists(static open => open.Known is null)) await RequireCoordinatorsAsync(admin, ct);
+        return hanging.ConvertAll(Abort);
 
         Change Abort(OpenTransaction open)
         {
@@ -58,5 +61,13 @@ internal sealed class TxnAbort : Verb
             var doubt = open.Known is null ? ", which belongs to no transactional id that you may see" : "";
             return new Change($"abort {what}{doubt}", $"Aborted {what}.", open.ToRow(), () => admin.AbortTransactionAsync(open.Partition, open.Producer, ct));
         }
+    }
+
+    /// <summary>The ids of a coordinator that is missing are left out of every list without a word, and its live transactions would pass for lost ones.</summary>
+    private static async Task RequireCoordinatorsAsync(AdminClient admin, CancellationToken ct)
+    {
+        if (!await admin.DescribeTopicsAsync(ct).AnyAsync(static topic => topic.Name == StateTopic && topic.Partitions.Any(static p => p.Leader < 0), ct)) return;
+        throw new CliException(
+            ExitCode.Conflict, "Nothing was aborted.", $"A partition of {StateTopic} has no leader, so a transaction that is unknown may still go on.", "raftlog cluster health");
     }
 }
