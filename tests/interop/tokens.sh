@@ -37,7 +37,7 @@ bootstrap=127.0.0.1:$port
 refusal_of() { # CLIENT
   case $1 in
     kafka-python) echo AuthenticationFailedError ;;
-    kafkajs) echo 'KafkaJSNumberOfRetriesExceeded: (Closed connection|Connection error)' ;;
+    kafkajs) echo 'KafkaJS[A-Za-z]*Error: SASL Authentication failed' ;;
     Confluent.Kafka) echo 'Local_Authentication: .*"status":"invalid_token"' ;;
     Java) echo '.*\.SaslAuthenticationException: .*"status":"invalid_token"' ;;
   esac
@@ -48,15 +48,11 @@ for client in "${clients[@]}"; do
   attempt "$client" "writes after a login with a token of the issuer" written "$bootstrap" OAUTHBEARER billing "$issuer/token/nothing"
   for flaw in expired issuer audience key unsigned; do
     [ "$client $flaw" != "Java unsigned" ] || continue # it does not send one
-    [ "$client" != kafkajs ] || [ $flaw = expired ] || continue # each of its many tries makes the others wait
     attempt "$client" "a token is refused that is wrong in this: $flaw" "$(refusal_of "$client")" "$bootstrap" OAUTHBEARER "$flaw" "$issuer/token/$flaw"
   done
 done
 start_attempts
 judge_attempts
-if [ -e "$work/kafkajs.said" ]; then
-  skip "kafkajs is told why its token is refused" "it overlooks the broker's answer, and its next request ends the connection without an error code"
-fi
 
 an_unsigned_token_is_refused() {
   ! echo hello | timeout 60 kcat -b "$bootstrap" -X security.protocol=SASL_SSL -X ssl.ca.location="$work/ca.crt" -X sasl.mechanisms=OAUTHBEARER \

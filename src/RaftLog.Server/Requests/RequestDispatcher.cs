@@ -23,7 +23,8 @@ internal static class RequestDispatcher
         if (status is DecodeStatus.Done or DecodeStatus.UnsupportedVersion && services.Apis.TryGet(header.RequestApiKey, out var api))
         {
             if (status == DecodeStatus.Done) connection.Client.NoteId(header.ClientId);
-            if (connection.Client.Login?.Judge(header.RequestApiKey) is { } refusal)
+            var isUnaware = connection.Client.Login is { IsRefusalUnheard: true } && header.RequestApiKey == ApiKey.Metadata && status == DecodeStatus.Done;
+            if (!isUnaware && connection.Client.Login?.Judge(header.RequestApiKey) is { } refusal)
             {
                 services.RequestMemory.Return(connection, chargedBytes);
                 return refusal;
@@ -37,6 +38,7 @@ internal static class RequestDispatcher
                 IsExclusive = api.Order == RequestOrder.Exclusive,
                 Fault = status == DecodeStatus.Done ? services.Faults?.Next(header.RequestApiKey) : null,
             };
+            if (isUnaware) return RepeatRefusal(answers, context, frame.Memory, header, bodyOffset);
             if (status == DecodeStatus.Done) return Dispatch(services, answers, api, context, frame.Memory, header, bodyOffset);
             if (header.RequestApiKey == ApiKey.ApiVersions)
             {
@@ -66,6 +68,22 @@ internal static class RequestDispatcher
         };
         answers.Enter(context);
         Handle(services, answers, api, context, new SaslAuthenticateRequest { AuthBytes = frame.Memory }, frame.Memory.Length);
+        return null;
+    }
+
+    /// <summary>
+    /// kafkajs overlooks that its token was refused and asks for metadata. A closed connection it would try again until it gives up, so each topic gets the
+    /// error. No handler is asked: the answer says nothing of the cluster.
+    /// </summary>
+    private static Refusal? RepeatRefusal(ResponseQueue answers, RequestContext context, ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset)
+    {
+        const ErrorCode Error = ErrorCode.SaslAuthenticationFailed;
+        answers.Enter(context);
+        var isRead = RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out _) == DecodeStatus.Done;
+        var asked = isRead ? (request as MetadataRequest)?.Topics : null;
+        context.EndsWith = ConnectionEnd.LoginFailed;
+        context.Note(Error);
+        context.Respond(new MetadataResponse { Topics = asked?.ConvertAll(static topic => new MetadataResponse.Topic { Name = topic.Name ?? "", ErrorCode = Error }) ?? [] });
         return null;
     }
 

@@ -42,6 +42,9 @@ internal sealed class Login(LoginServices services, LoginRules rules, ClientIden
     /// <summary>True when the next frame is a token and no request: a client that begins with version 0 of SaslHandshake wants it so.</summary>
     internal bool ExpectsRawToken => _state == State.RawTokens;
 
+    /// <summary>True while a first login has been refused in a token and not by an error, and the client has not said that it has heard.</summary>
+    internal bool IsRefusalUnheard => _hasFailed && _state == State.Tokens && !_isLoggedIn;
+
     /// <summary>What the listener offers.</summary>
     internal IReadOnlyList<string> Mechanisms => rules.Mechanisms;
 
@@ -53,7 +56,7 @@ internal sealed class Login(LoginServices services, LoginRules rules, ClientIden
     {
         if (_state == State.Failed) return Refusal.AfterFailedLogin(api);
         if (api is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate) return null;
-        if (!_isLoggedIn) return Refusal.BeforeLogin(api, client);
+        if (!_isLoggedIn) return _hasFailed ? Refusal.AfterFailedLogin(api) : Refusal.BeforeLogin(api, client);
         return _lifetime is { } lifetime && services.Time.GetElapsedTime(_loggedInTimestamp) > lifetime ? Refusal.SessionOver(api) : null;
     }
 
