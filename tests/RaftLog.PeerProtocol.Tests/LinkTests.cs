@@ -252,10 +252,8 @@ public class LinkTests
         await using var b = await TestPeer.StartAsync(2, configure: Quick);
         await TestPeer.ConnectAsync(a, b);
 
-        // The bytes of a pong are counted after it.
-        await a.Pulse.UntilAsync(() => a.Status is { RoundTrip: not null, BytesReceived: > 0 }, "a pong");
-
-        Assert.True(a.Status.RoundTrip > TimeSpan.Zero);
-        Assert.True(a.Status.BytesSent > 0 && a.Status.Version == 1);
+        // Bytes are counted once they are read or written, and a pong can overtake both counts. The next pong is a reason to look again.
+        await a.Pulse.UntilAsync(
+            () => a.Status is { RoundTrip.Ticks: > 0, BytesReceived: > 0, BytesSent: > 0, Version: 1 }, "a pong, and the bytes that it took");
     }
 }
