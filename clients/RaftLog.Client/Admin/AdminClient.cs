@@ -251,6 +251,17 @@ public sealed class AdminClient
     public async Task<IReadOnlyDictionary<string, ConfigValue>> DescribeBrokerConfigAsync(int broker, CancellationToken ct = default) =>
         await _configs.DescribeBrokerAsync(broker, ct).ConfigureAwait(false);
 
+    /// <summary>Changes configs that brokers take while they run, and leaves the others as they are.</summary>
+    /// <param name="broker">One broker; null for the values of all that have none of their own.</param>
+    /// <param name="changes">The new values by Kafka's names; null takes one back.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">There is no such broker or config, or a value is wrong. Nothing is changed then.</exception>
+    public Task AlterBrokerConfigAsync(int? broker, IReadOnlyDictionary<string, string?> changes, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(changes);
+        return _configs.AlterBrokerAsync(broker, changes, ct);
+    }
+
     /// <summary>Says what a broker's replicas take on its disks, and what is free there.</summary>
     /// <exception cref="RaftLogException">There is no such broker, or it does not answer.</exception>
     public async Task<IReadOnlyList<LogDirDescription>> DescribeLogDirsAsync(int broker, CancellationToken ct = default) =>

@@ -25,21 +25,33 @@ internal sealed class ConfigAdmin(AdminCalls calls)
         return ValuesOf(response, ConfigSource.Broker);
     }
 
-    internal Task AlterTopicAsync(string topic, IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
+    internal Task AlterTopicAsync(string topic, IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
+        calls.AskAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+            calls.Begin($"Changing the config of topic {topic}"), RequestFor(TopicResource, topic, changes), static (response, _) => Judge(response), ct);
+
+    /// <summary>Apache Kafka has a broker check its own configs.</summary>
+    internal Task AlterBrokerAsync(int? broker, IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
     {
-        var resource = new IncrementalAlterConfigsRequest.AlterConfigsResource { ResourceType = TopicResource, ResourceName = topic };
+        var request = RequestFor(BrokerResource, broker?.ToString(CultureInfo.InvariantCulture) ?? "", changes);
+        return broker is { } id
+            ? calls.ReadBrokerAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>($"Changing the config of broker {id}", id, request, Judge, ct)
+            : calls.AskAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+                calls.Begin("Changing the config of all brokers"), request, static (response, _) => Judge(response), ct);
+    }
+
+    private static IncrementalAlterConfigsRequest RequestFor(sbyte type, string resourceName, IReadOnlyDictionary<string, string?> changes)
+    {
+        var resource = new IncrementalAlterConfigsRequest.AlterConfigsResource { ResourceType = type, ResourceName = resourceName };
         foreach (var (name, value) in changes)
         {
             resource.Configs.Add(new IncrementalAlterConfigsRequest.AlterableConfig
             { Name = name, Value = value, ConfigOperation = value is null ? DeleteOperation : SetOperation });
         }
 
-        return calls.AskAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-            calls.Begin($"Changing the config of topic {topic}"),
-            new IncrementalAlterConfigsRequest { Resources = [resource] },
-            static (response, _) => AdminCalls.ProblemOf(response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage),
-            ct);
+        return new IncrementalAlterConfigsRequest { Resources = [resource] };
     }
+
+    private static Problem? Judge(IncrementalAlterConfigsResponse response) => AdminCalls.ProblemOf(response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage);
 
     private static DescribeConfigsRequest RequestFor(sbyte resource, string name) =>
         new() { Resources = [new DescribeConfigsRequest.DescribeConfigsResource { ResourceType = resource, ResourceName = name, ConfigurationKeys = null }] };

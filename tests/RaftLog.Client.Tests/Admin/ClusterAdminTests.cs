@@ -42,6 +42,25 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task A_broker_s_own_config_counts_before_that_of_all()
+    {
+        const string Rate = "leader.replication.throttled.rate";
+        await using var client = broker.Connect();
+        var id = (await client.Admin.DescribeClusterAsync(Ct)).Brokers[0].Id;
+
+        await SetAsync(null, "1000", static rate => rate == "1000");
+        await SetAsync(id, "2000", static rate => rate == "2000");
+        await SetAsync(id, null, static rate => rate == "1000");
+        await SetAsync(null, null, static rate => rate != "1000");
+
+        async Task SetAsync(int? of, string? value, Func<string?, bool> shows)
+        {
+            await client.Admin.AlterBrokerConfigAsync(of, new Dictionary<string, string?> { [Rate] = value }, Ct);
+            await Waiting.UntilAsync(async () => shows((await client.Admin.DescribeBrokerConfigAsync(id, Ct)).GetValueOrDefault(Rate).Value));
+        }
+    }
+
+    [Fact]
     public async Task A_broker_that_the_cluster_does_not_have_is_named()
     {
         await using var client = broker.Connect(static o => o.CallTimeout = TimeSpan.FromMinutes(10));
