@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace RaftLog.Cli;
+namespace RaftLog.Server;
 
 /// <summary>Numbers as people read them.</summary>
 internal static class Wording
@@ -8,7 +8,8 @@ internal static class Wording
     private static readonly string[] Sizes = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 
     /// <summary><c>1 record</c>, <c>1,200 records</c></summary>
-    internal static string Count(long count, string noun) => string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? "" : "s")}");
+    internal static string Count(long count, string noun, string? plural = null) =>
+        string.Create(CultureInfo.InvariantCulture, $"{count:N0} {(count == 1 ? noun : plural ?? noun + "s")}");
 
     /// <summary><c>512 B</c>, <c>1.5 MiB</c></summary>
     internal static string Bytes(long bytes)
