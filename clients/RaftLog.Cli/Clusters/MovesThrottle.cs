@@ -1,0 +1,45 @@
+using System.Globalization;
+
+namespace RaftLog.Cli.Clusters;
+
+/// <summary><c>raftlog cluster moves throttle</c></summary>
+internal sealed class MovesThrottle : Verb
+{
+    private const string Config = "leader.replication.throttled.rate";
+
+    private readonly Argument<long> _rate = Values.One("rate", "Bytes per second that each broker sends to new replicas, such as 200MiB; or default.", Parse);
+
+    public MovesThrottle()
+        : base(
+            "throttle",
+            "Say how fast replicas are copied, for all brokers.\nBrokers that run lose a rate of their own. Apache Kafka heeds it only for topics that have leader.replication.throttled.replicas.",
+            "raftlog cluster moves throttle 200MiB",
+            "raftlog cluster moves throttle default") => Add(_rate);
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var admin = (await run.ConnectAsync()).Admin;
+        long? rate = run.Get(_rate) is > 0 and var given ? given : null;
+        var brokers = (await admin.DescribeClusterAsync(run.Token)).Brokers;
+        var words = rate is { } bytes ? $"{Wording.Bytes(bytes)} a second" : "its default";
+        await run.ApplyAsync("MoveThrottle", new Change(
+            $"set the throttle of moves to {words}",
+            $"The throttle of moves is {words}.",
+            new Row { { "perSecondBytes", Cell.Bytes(rate) } },
+            async () =>
+            {
+                await admin.AlterBrokerConfigAsync(null, new Dictionary<string, string?> { [Config] = rate?.ToString(CultureInfo.InvariantCulture) }, run.Token);
+
+                // A broker's own value, as kafka-reassign-partitions sets it, would count before that of all.
+                foreach (var broker in brokers.Where(static broker => !broker.IsFenced))
+                    await admin.AlterBrokerConfigAsync(broker.Id, new Dictionary<string, string?> { [Config] = null }, run.Token);
+            }));
+    }
+
+    /// <returns>0 for the default.</returns>
+    private static long Parse(string text)
+    {
+        if (text == "default") return 0;
+        return Values.ParseSize(text) is > 0 and var rate ? rate : throw new FormatException("above zero");
+    }
+}
