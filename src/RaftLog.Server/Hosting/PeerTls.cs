@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RaftLog.PeerProtocol;
@@ -50,7 +51,7 @@ internal sealed class PeerTls : IDisposable
             ClientCertificateRequired = true,
             CertificateChainPolicy = authorities.Policy(),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                IsBroker("a broker that connects", authorities, certificate, chain, errors),
+                ProblemWith("a broker that connects", authorities, certificate, chain, errors) is null,
         };
     }
 
@@ -64,15 +65,18 @@ internal sealed class PeerTls : IDisposable
             TargetHost = address.Host,
             ClientCertificateContext = credentials.Own,
             CertificateChainPolicy = authorities.Policy(),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                IsBroker($"{address}", authorities, certificate, chain, errors),
+
+            // Thrown, the reason becomes that of the failed connection, which is what operators are shown.
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) => ProblemWith($"{address}", authorities, certificate, chain, errors) is { } problem
+                ? throw new AuthenticationException($"its certificate is refused: {problem}")
+                : true,
         };
     }
 
-    private bool IsBroker(string who, TrustedAuthorities authorities, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private string? ProblemWith(string who, TrustedAuthorities authorities, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (authorities.ProblemWithOther(certificate, chain, errors) is not { } problem) return true;
-        Log.PeerCertificateRefused(_logger, who, problem);
-        return false;
+        var problem = authorities.ProblemWithOther(certificate, chain, errors);
+        if (problem is not null) Log.PeerCertificateRefused(_logger, who, problem);
+        return problem;
     }
 }
