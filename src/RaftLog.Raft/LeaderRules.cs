@@ -93,6 +93,9 @@ internal sealed class LeaderRules
         return ProposeResult.Accepted;
     }
 
+    /// <summary>True for a learner that gets nothing more of what it lacks before a later tick.</summary>
+    public bool IsOutOfBudget(Progress peer) => !peer.IsVoter && !peer.IsWitness && _learnerBudgetBytes <= 0;
+
     public void Tick()
     {
         Clock.TickBegins(_state.Now);

@@ -26,6 +26,9 @@ public readonly record struct PeerProgress(
     Member Member, bool IsVoter, LogIndex MatchIndex, LogIndex AckableIndex, bool IsActive, bool IsInSync, bool IsReceivingSnapshot,
     bool LostAcknowledgedTail, int LagTicks, bool IsSuspect = false)
 {
+    /// <summary>True for a learner while the leader has used up <see cref="RaftNode.LearnerBytesPerTick"/>.</summary>
+    public bool IsHeldBack { get; init; }
+
     /// <summary>True for a witness (ADR 0012): it votes, and is no copy of the log.</summary>
     public bool IsWitness => Member.IsWitness;
 

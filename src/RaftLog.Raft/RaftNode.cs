@@ -481,11 +481,11 @@ public sealed class RaftNode
     private PeerProgress Describe(Progress peer)
     {
         var ackable = peer.IsSelf ? AckableIndex : peer.Ackable;
-        var match = peer.IsSelf ? LastIndex : peer.Match;
+        var lagTicks = peer.IsSelf ? 0 : (int)Math.Min(_state.Now - peer.CaughtUpAt, int.MaxValue);
         return new PeerProgress(
-            peer.Member, peer.IsVoter, match, ackable, _leader.IsActive(peer), _leader.IsInSync(peer),
-            peer.State == ProgressState.Snapshot, peer.HasLostTail,
-            peer.IsSelf ? 0 : (int)Math.Min(_state.Now - peer.CaughtUpAt, int.MaxValue), peer.SaysItIsSuspect);
+            peer.Member, peer.IsVoter, peer.IsSelf ? LastIndex : peer.Match, ackable, _leader.IsActive(peer), _leader.IsInSync(peer),
+            peer.State == ProgressState.Snapshot, peer.HasLostTail, lagTicks, peer.SaysItIsSuspect)
+        { IsHeldBack = _leader.IsOutOfBudget(peer) };
     }
 
     private bool IsForThisReplica(in RaftMessage message) =>

@@ -18,6 +18,7 @@ namespace RaftLog.Replication.Partitions;
 /// </remarks>
 public sealed class Partition : IReplicaListener
 {
+    private readonly ReplicationServices _services;
     private readonly PartitionLog _log;
     private readonly PartitionState _state;
     private readonly ProduceQueue _produces;
@@ -49,6 +50,7 @@ public sealed class Partition : IReplicaListener
         InitialVoters = initialVoters;
         Name = name;
         _settings = settings;
+        _services = services;
         _log = recovered.Log;
         _state = state;
         Replica = new RaftReplica(id, groupSettings, services, recovered, state, this);
@@ -117,6 +119,9 @@ public sealed class Partition : IReplicaListener
     /// acks=all where the default is two.
     /// </summary>
     public int InSyncReplicasMin => Math.Min(Settings.MinInSyncReplicas, _reporter.ReplicaCount);
+
+    /// <summary>True while this replica leads, and refuses acks=all because too few are in sync.</summary>
+    public bool LacksInSyncReplicas => Status.CanServe && InSyncCount < InSyncReplicasMin;
 
     /// <summary>How far this replica has compacted its log.</summary>
     public CompactionProgress CompactionProgress => Compaction.Progress;
@@ -234,6 +239,9 @@ public sealed class Partition : IReplicaListener
 
     /// <summary>The members' progress as the leader knows it, itself included; empty when this replica does not lead.</summary>
     public Task<IReadOnlyList<PeerProgress>> DescribeReplicasAsync() => Replica.Members.DescribeAsync();
+
+    /// <summary>How this replica does, as of a moment on the pump.</summary>
+    public Task<ReplicaInspection> InspectAsync() => ReplicaInspection.TakeAsync(Replica, _services);
 
     /// <summary>
     /// Says who should vote; null when the present members should stay, which ends a move where it is: newcomers that do not vote yet are taken

@@ -27,8 +27,13 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     /// <summary>True when nothing was appended, because the batch had been before.</summary>
     internal bool IsDuplicate { get; private set; }
 
-    /// <summary>When it was appended, by the monotonic clock; for metrics.</summary>
+    /// <summary>When it was posted, by the monotonic clock; for metrics.</summary>
+    internal long PostedAt { get; set; }
+
+    /// <summary>When it was appended, likewise.</summary>
     internal long AppendedAt { get; set; }
+
+    internal ProduceTimes Times { get; set; }
 
     /// <summary>The term in which its coordinator has allowed it to open a transaction; null when it has not.</summary>
     internal Term? VerifiedIn { get; set; }
@@ -45,6 +50,7 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
         BaseOffset = new Offset(-1);
         IsDuplicate = false;
         VerifiedIn = null;
+        Times = default;
         LogAppendTimeMs = -1;
         IsAnswered = false;
         _payload = batch.Payload;

@@ -17,4 +17,8 @@ public readonly record struct ProduceOutcome(
     Offset LogStartOffset,
     NodeId Leader,
     Term LeaderEpoch,
-    bool IsDuplicate = false);
+    bool IsDuplicate = false)
+{
+    /// <summary>Where its time went; zero for a batch that was not appended, and without an <see cref="IReplicationObserver"/>.</summary>
+    public ProduceTimes Times { get; init; }
+}

@@ -38,6 +38,8 @@ internal sealed class ProduceQueue
     // After it.
     private readonly Queue<PendingProduce> _parked = new();
     private readonly List<PendingProduce> _parkedDuplicates = [];
+    private readonly OwnSyncs _syncs;
+    private LogIndex _lastParked;
     private int _diskFullTicks;
 
     // Appended and not committed when this replica stepped down for its successor: their fate is unknown.
@@ -50,6 +52,7 @@ internal sealed class ProduceQueue
         (_partition, _replica, _node, _producers, _services) = (partition, replica, replica.Node, state.Producers, services);
         _idempotence = new IdempotenceCheck(replica, state.Producers, services);
         _guard = new VerificationGuard(partition, this, state.Producers);
+        _syncs = new OwnSyncs(services.Time);
     }
 
     /// <summary>True when nothing waits here.</summary>
@@ -63,6 +66,7 @@ internal sealed class ProduceQueue
     {
         if (!_idle.TryDequeue(out var produce)) produce = new PendingProduce(this);
         produce.Start(batch, acks, observer, slot);
+        if (_services.Observer is not null) produce.PostedAt = _services.Time.GetTimestamp();
         _replica.Post(produce);
     }
 
@@ -112,7 +116,10 @@ internal sealed class ProduceQueue
     internal void ReleaseThrew() => _released?.Threw(_replica);
 
     internal void Answer(PendingProduce produce, ProduceStatus status) => produce.Answer(_replica, new ProduceOutcome(
-        status, produce.BaseOffset, produce.LogAppendTimeMs, _partition.LogStartOffset, _node.LeaderId, _node.Term, produce.IsDuplicate));
+        status, produce.BaseOffset, produce.LogAppendTimeMs, _partition.LogStartOffset, _node.LeaderId, _node.Term, produce.IsDuplicate)
+    {
+        Times = produce.Times,
+    });
 
     /// <summary>
     /// Answers what is committed. Only a leader has parked batches, and it fails them all when its term ends: what is parked here was appended in the
@@ -123,7 +130,7 @@ internal sealed class ProduceQueue
         while (_parked.TryPeek(out var produce) && produce.Index <= commitIndex && HasEnoughReplicas(produce.Index))
         {
             _parked.Dequeue();
-            if (_services.Observer is { } observer) observer.Committed(_services.Time.GetElapsedTime(produce.AppendedAt));
+            if (_services.Observer is { } observer) TimeCommit(produce, observer);
             Answer(produce, ProduceStatus.Ok);
         }
 
@@ -173,6 +180,7 @@ internal sealed class ProduceQueue
     {
         // When a replica beyond the majority catches up, the commit does not move. But min.insync.replicas may wait for it.
         if (_partition.Settings.MinInSyncReplicas > 1 && _node.IsLeader) Committed(_replica.CommitIndex);
+        if (_services.Observer is not null) _syncs.RoundEnded(_node.AckableIndex, _parked.Count > 0 ? _lastParked : null);
         CountUncommitted();
         FollowHandover();
         if (_isBetweenLeaders) return;
@@ -234,9 +242,29 @@ internal sealed class ProduceQueue
 
         produce.Appended(entry);
         if (batch.Marker is { } request) _guard.MarkerAppended(request.Marker, request.Kind);
-        if (_services.Observer is not null) produce.AppendedAt = _services.Time.GetTimestamp();
-        if (produce.Acks == AckLevel.Quorum) _parked.Enqueue(produce);
+        if (_services.Observer is not null) TimeAppend(produce);
+        if (produce.Acks == AckLevel.Quorum) Park(produce);
         else Answer(produce, ProduceStatus.Ok);
+    }
+
+    private void Park(PendingProduce produce)
+    {
+        _parked.Enqueue(produce);
+        _lastParked = produce.Index;
+    }
+
+    private void TimeAppend(PendingProduce produce)
+    {
+        produce.AppendedAt = _services.Time.GetTimestamp();
+        produce.Times = new ProduceTimes(_services.Time.GetElapsedTime(produce.PostedAt, produce.AppendedAt), TimeSpan.Zero, TimeSpan.Zero);
+    }
+
+    private void TimeCommit(PendingProduce produce, IReplicationObserver observer)
+    {
+        var whole = _services.Time.GetElapsedTime(produce.AppendedAt);
+        var disk = _syncs.TakeUpTo(produce.Index) is { } syncedAt ? _services.Time.GetElapsedTime(produce.AppendedAt, syncedAt) : whole;
+        produce.Times = produce.Times with { Disk = disk, Followers = whole - disk };
+        observer.Committed(whole);
     }
 
     private ProduceStatus Refusal(PendingProduce produce)
