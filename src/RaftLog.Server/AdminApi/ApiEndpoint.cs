@@ -58,8 +58,8 @@ internal sealed class ApiEndpoint(ApiGate gate, ILogger logger)
     {
         var services = _services ?? throw ApiException.Of(ErrorCode.BrokerNotAvailable, "This broker is starting", "it answers once it has joined its cluster.");
         var caller = await gate.AdmitAsync(context, services);
-        var (route, name) = Find(context);
-        var request = new ApiRequest(context, route, name, caller, services);
+        var (route, names) = Find(context);
+        var request = new ApiRequest(context, route, names, caller, services);
         request.CheckQuery();
         var body = JsonSerializer.SerializeToUtf8Bytes(await route.AnswerAsync(request), route.Answer);
         if (route.IsTagged)
@@ -71,7 +71,7 @@ internal sealed class ApiEndpoint(ApiGate gate, ILogger logger)
         await HttpAnswer.WriteAsync(context, "application/json; charset=utf-8", body);
     }
 
-    private static (ApiRoute Route, string Name) Find(HttpContext context)
+    private static (ApiRoute Route, List<string> Names) Find(HttpContext context)
     {
         var target = context.Features.Get<IHttpRequestFeature>()?.RawTarget;
         var path = target is ['/', ..] ? target.Split('?', 2)[0] : context.Request.Path.ToUriComponent();
@@ -80,8 +80,8 @@ internal sealed class ApiEndpoint(ApiGate gate, ILogger logger)
         List<string> others = [];
         foreach (var route in ApiRoutes.All)
         {
-            if (!route.Matches(segments, out var name)) continue;
-            if (route.Method == method) return (route, name);
+            if (!route.Matches(segments, out var names)) continue;
+            if (route.Method == method) return (route, names);
             others.Add(route.Method);
         }
 

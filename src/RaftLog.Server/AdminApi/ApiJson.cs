@@ -29,6 +29,9 @@ namespace RaftLog.Server.AdminApi;
 [JsonSerializable(typeof(MoveEffect))]
 [JsonSerializable(typeof(RaftOverview))]
 [JsonSerializable(typeof(Page<ClusterEvent>))]
+[JsonSerializable(typeof(Explanation<ReplicaLook>))]
+[JsonSerializable(typeof(Explanation<PositionTrend>))]
+[JsonSerializable(typeof(Explanation<ProduceTime>))]
 [JsonSerializable(typeof(ReportQuestion))]
 [JsonSerializable(typeof(BrokerReport))]
 internal sealed partial class ApiJson : JsonSerializerContext;

@@ -11,15 +11,21 @@ namespace RaftLog.Server.AdminApi;
 /// <summary>A request that was let in and has found its route.</summary>
 /// <param name="http">The request.</param>
 /// <param name="route">Its route.</param>
-/// <param name="name">The name in its path.</param>
+/// <param name="names">The names in its path.</param>
 /// <param name="caller">Who asks.</param>
 /// <param name="services">What it is answered from.</param>
-internal sealed class ApiRequest(HttpContext http, ApiRoute route, string name, Caller caller, ApiServices services)
+internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList<string> names, Caller caller, ApiServices services)
 {
     private const int BodyBytesMax = 8 << 20;
 
     /// <summary>The topic, group or broker that the path names.</summary>
-    internal string Name => name;
+    internal string Name => names[0];
+
+    /// <summary>The partition that the path names behind its topic.</summary>
+    /// <exception cref="ApiException">It is no number.</exception>
+    internal int Partition => int.TryParse(names[1], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+        ? partition
+        : throw ApiException.Invalid($"The partition is '{names[1]}'. It takes a whole number from 0 on.");
 
     internal Caller Caller => caller;
 

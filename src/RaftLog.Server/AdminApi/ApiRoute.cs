@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>One row of <see cref="ApiRoutes"/>.</summary>
-/// <param name="Path">Below <c>/api/v1/</c>. One segment may be a name: <c>topics/{topic}</c>.</param>
+/// <param name="Path">Below <c>/api/v1/</c>. Segments may be names: <c>topics/{topic}</c>.</param>
 /// <param name="Operation">Its name in the OpenAPI document.</param>
 /// <param name="Summary">What it does.</param>
 /// <param name="Answer">The shape of its answer.</param>
@@ -32,15 +32,15 @@ internal sealed record ApiRoute(string Path, string Operation, string Summary, J
         string path, string operation, string summary, JsonTypeInfo<TBody> body, JsonTypeInfo<TAnswer> shape, Func<ApiRequest, TBody, Task<TAnswer>> answer)
         where TAnswer : class => new(path, operation, summary, shape, async request => await answer(request, await request.ReadBodyAsync(body))) { Body = body };
 
-    /// <summary>Whether a path is this route's, and the name in it; empty when there is none.</summary>
-    internal bool Matches(IReadOnlyList<string> segments, out string name)
+    /// <summary>Whether a path is this route's, and the names in it.</summary>
+    internal bool Matches(IReadOnlyList<string> segments, out List<string> names)
     {
-        name = "";
+        names = [];
         var own = Path.Split('/');
         if (own.Length != segments.Count) return false;
         for (var i = 0; i < own.Length; i++)
         {
-            if (own[i][0] == '{') name = segments[i];
+            if (own[i][0] == '{') names.Add(segments[i]);
             else if (own[i] != segments[i]) return false;
         }
 

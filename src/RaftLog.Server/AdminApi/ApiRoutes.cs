@@ -26,5 +26,10 @@ internal static class ApiRoutes
         ApiRoute.Post("groups/{group}/offsets", "moveOffsets", "Moves a group's offsets, or says what that would do", json.OffsetMove, json.MoveEffect, OffsetMover.MoveAsync),
         ApiRoute.Get("raft", "getRaft", "Terms, leaders, and who follows how far behind", json.RaftOverview, RaftResource.GetAsync, RaftResource.Parameters),
         ApiRoute.Get("events", "listEvents", "What happened lately, newest first", json.PageClusterEvent, EventResource.ListAsync, EventResource.Parameters),
+        ApiRoute.Get(
+            "explain/partitions/{topic}/{partition}", "explainPartition", "Why a partition has no leader, refuses produces, or does not finish its move",
+            json.ExplanationReplicaLook, ExplainResource.OfPartitionAsync, ExplainResource.Watch),
+        ApiRoute.Get("explain/groups/{group}", "explainGroup", "Why a consumer group lags", json.ExplanationPositionTrend, ExplainResource.OfGroupAsync, ExplainResource.GroupWatch),
+        ApiRoute.Get("explain/slow", "explainSlow", "Where produces spend their time", json.ExplanationProduceTime, ExplainResource.OfProducesAsync, ExplainResource.Watch, ExplainResource.Topic),
     ];
 }

@@ -11,6 +11,9 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// <summary>The other brokers that are connected, in no particular order.</summary>
     IReadOnlyCollection<NodeId> Connected { get; }
 
+    /// <summary>What is known of the way to other brokers. One that is not named is not reached.</summary>
+    IReadOnlyList<LinkStatus> Links => [.. Connected.Select(static broker => new LinkStatus(broker.Value, IsUp: true, RoundTrip: null, Failure: null))];
+
     /// <summary>Messages that were dropped since the start, for want of a connection or of room.</summary>
     long MessagesDropped { get; }
 

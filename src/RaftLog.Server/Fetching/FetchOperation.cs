@@ -4,6 +4,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Time;
+using RaftLog.Server.Connections;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Requests;
 
@@ -239,6 +240,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         if (!ReferenceEquals(_rules, _services.Cluster.Image.AccessRules)) AuthorizeAgain();
         var answer = new FetchAnswer(_services, _context.Client.Listener, _context.Version, _onlyStable);
         long bytes = 0;
+        if (_services.Taps.AreOpen) Tap();
         foreach (var target in _plan.Targets)
         {
             if (_plan.IsIncremental && !target.HasNews) continue;
@@ -253,6 +255,15 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         if (_services.Quotas.AreSet) _services.Quotas.Fetched(_context, bytes);
         Leave(readFrom);
         answer.GiveTo(_context);
+    }
+
+    private void Tap()
+    {
+        var client = ClientName.Of(_context);
+        foreach (var target in _plan.Targets)
+        {
+            if (target.Group is { } group) _services.Taps.Fetched(client, group, target.Query.FetchOffset, target.Bytes > 0);
+        }
     }
 
     /// <summary>The request may have waited for long, and what its client had the permission for is not to reach it afterwards.</summary>

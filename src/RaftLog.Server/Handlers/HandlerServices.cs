@@ -8,6 +8,7 @@ using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Quotas;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Audit;
+using RaftLog.Server.Taps;
 using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers;
@@ -54,6 +55,9 @@ internal sealed record HandlerServices
 
     /// <summary>Notes which topics clients create by asking for them; null for nobody.</summary>
     public AuditTrail? Audit { get; init; }
+
+    /// <summary>Who watches produces and fetches.</summary>
+    public TrafficTaps Taps { get; } = new();
 
     /// <summary>Cap on what a produced batch may decompress to (<see cref="Records.BatchValidationRules.DecompressedBytesMax"/>).</summary>
     public int DecompressedBytesMax { get; init; } = 64 << 20;

@@ -74,11 +74,16 @@ internal static class Leadership
     {
         if (!partition.State.IsReported) return false;
         if (services.Partitions.TryGet(topic.GroupOf(partition.Index), out var replica) && !replica.Status.Leader.IsNone) return false;
-        var voters = partition.State.Voters;
+        return partition.State.Voters.Count(image.IsInUse) < VotesNeeded(partition);
+    }
 
+    /// <summary>With fewer of the voters that were last reported, nobody can lead.</summary>
+    internal static int VotesNeeded(PartitionImage partition)
+    {
         // In a joint phase both the outgoing and the incoming are named: half of all may be a majority of each.
-        var isJoint = voters.Length > Math.Max(partition.Assignment.Length, partition.Target.Length);
-        return voters.Count(image.IsInUse) < (isJoint ? voters.Length / 2 : (voters.Length / 2) + 1);
+        var voters = partition.State.Voters.Length;
+        var isJoint = voters > Math.Max(partition.Assignment.Length, partition.Target.Length);
+        return (voters / 2) + (isJoint ? 0 : 1);
     }
 
     private static bool HasSuccessor(MetadataImage image, PartitionImage? partition, NodeId lost)

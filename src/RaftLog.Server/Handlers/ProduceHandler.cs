@@ -60,6 +60,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
                 var refusal = RefusalOf(context, request, topic, image, out var found);
                 foreach (var partition in topic.PartitionData)
                 {
+                    if (found is not null && (uint)partition.Index < (uint)found.Partitions.Length) answers.Locate(slot, found.GroupOf(partition.Index));
                     if (refusal is not null) operation.Refused(slot, refusal);
                     else Post(context, found!, partition, acks, verifier, operation, answers, slot, nowMs); // not refused, so found
                     slot++;
@@ -128,7 +129,6 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
         }
 
         var group = topic.GroupOf(asked.Index);
-        answers.Locate(slot, group);
         if (!TryFind(group, asked, out var partition))
         {
             operation.Refused(slot, NotLeader);

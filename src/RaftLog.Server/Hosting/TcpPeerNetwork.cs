@@ -46,6 +46,10 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         _transport is { } transport ? [.. transport.ListPeers().Where(static p => p.IsConnected).Select(static p => p.Node)] : [];
 
     /// <inheritdoc/>
+    public IReadOnlyList<LinkStatus> Links =>
+        [.. (_transport?.ListPeers() ?? []).Select(static p => new LinkStatus(p.Node.Value, p.IsConnected, p.RoundTrip, p.IsConnected ? null : p.LastFailure))];
+
+    /// <inheritdoc/>
     public long MessagesDropped => _transport?.ListPeers().Sum(static p => p.MessagesDropped) ?? 0;
 
     /// <inheritdoc/>

@@ -59,8 +59,8 @@ public sealed class RequestMetrics
     /// <param name="seconds">How much longer than it already had to.</param>
     public void Throttled(string quota, double seconds) => _throttled.WithLabels(quota).Inc(seconds);
 
-    /// <summary>How many requests of an API were answered and how long they took; and the same of their waits.</summary>
-    internal ((long Count, double Seconds) Whole, (long Count, double Seconds) Waiting) TotalsOf(short apiKey) => SeriesOf(apiKey).Totals();
+    /// <summary>How many requests of an API were answered, and how long they took: in all, or in one phase.</summary>
+    internal (long Count, double Seconds) TotalOf(short apiKey, RequestPhase? phase = null) => SeriesOf(apiKey).Total(phase);
 
     private ApiSeries SeriesOf(short apiKey) => (uint)apiKey < (uint)_apis.Length ? _apis[apiKey] ?? _unknown : _unknown;
 
@@ -95,7 +95,7 @@ public sealed class RequestMetrics
         }
 
         /// <summary>Makes no series: who only looks is no caller of the API.</summary>
-        public ((long, double), (long, double)) Totals() => (TotalOf(_duration), TotalOf(_phaseChildren[(int)RequestPhase.Wait]));
+        public (long, double) Total(RequestPhase? phase) => (phase is { } one ? _phaseChildren[(int)one] : _duration) is { } series ? (series.Count, series.Sum) : default;
 
         public Histogram.Child Duration() => _duration ??= owner._durations.WithLabels(api);
 
@@ -106,8 +106,6 @@ public sealed class RequestMetrics
             var place = code is >= -1 and < ErrorPlaces - 2 ? code + 1 : ErrorPlaces - 1;
             return _errorChildren[place] ??= owner._errors.WithLabels(api, place == ErrorPlaces - 1 ? "other" : owner._names.ErrorName(code));
         }
-
-        private static (long, double) TotalOf(Histogram.Child? series) => series is null ? default : (series.Count, series.Sum);
     }
 }
 

@@ -54,8 +54,11 @@ internal sealed class ProduceAnswers
     /// <summary>The first error in it.</summary>
     internal ErrorCode FirstError { get; private set; }
 
-    /// <summary>Notes which partition a slot belongs to, so that a client at the wrong broker can be told the right one.</summary>
+    /// <summary>Notes which partition a slot belongs to, so that a client at the wrong broker can be told the right one, and for those who watch.</summary>
     internal void Locate(int slot, RaftGroupId group) => _groups[slot] = group;
+
+    /// <summary>The partition of a slot; null when there is none such.</summary>
+    internal RaftGroupId? GroupOf(int slot) => _groups[slot];
 
     /// <summary>A batch was appended to the level asked for, or not.</summary>
     internal void Produced(int slot, in ProduceOutcome outcome)
@@ -95,6 +98,15 @@ internal sealed class ProduceAnswers
     {
         if (_misdirected is null || _version < LeaderHintsFromVersion) context.Respond(Response);
         else context.RespondInTurn(ResponseWithHints);
+    }
+
+    /// <summary>Tells those who watch what has failed.</summary>
+    internal void TapRefusals()
+    {
+        for (var slot = 0; slot < _slots.Count; slot++)
+        {
+            if (_slots[slot] is { ErrorCode: not ErrorCode.None } row && _groups[slot] is { } group) _services.Taps.Refused(group, row.ErrorCode, row.ErrorMessage);
+        }
     }
 
     /// <summary>The client's patience ended.</summary>

@@ -67,6 +67,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
             // Whether or not anybody still waits for its answer.
             ref readonly var batch = ref _batches[slot];
             _services.Metrics.Received(batch.Topic, batch.Bytes, batch.Records);
+            if (_services.Taps.AreOpen && _answers.GroupOf(slot) is { } group) _services.Taps.Produced(group, batch.Bytes, outcome.Times);
         }
 
         lock (_lock)
@@ -146,6 +147,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     private void Answer()
     {
         _context.Note(_answers.FirstError);
+        if (_services.Taps.AreOpen) _answers.TapRefusals();
         if (_acks != AckLevel.None) _answers.GiveTo(_context);
         else if (_answers.FirstError == ErrorCode.None) _context.RespondNothing();
 

@@ -21,6 +21,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     private static readonly TimeSpan RequestTimePauseMax = TimeSpan.FromSeconds(1);
 
     private readonly QuotaBuckets _buckets = new();
+    private readonly PauseBook _pauses = new();
     private readonly long _startTimestamp = time.GetTimestamp();
     private ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>>? _source;
     private volatile QuotaTable? _table;
@@ -38,11 +39,15 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
         if (ReferenceEquals(_source, image.Quotas)) return false;
         _source = image.Quotas;
         _table = QuotaTable.Of(image.Quotas);
+        _pauses.Clear();
         var replaced = _replaced;
         _replaced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         replaced.SetResult();
         return true;
     }
+
+    /// <summary>Who has been kept waiting since the quotas last changed: by which rate, and for how long up to now.</summary>
+    internal Dictionary<PauseBook.Paused, (double Rate, TimeSpan Waited)> ReadPauses() => _pauses.Read(Now);
 
     /// <summary>Counts the bytes of a Produce. Before it is handled, since its answer may leave at once and has to tell of the pause.</summary>
     internal void Received(RequestContext request, int bytes)
@@ -65,7 +70,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
         if (Find(request, ClientQuota.Fetched) is not { } share) return asked;
         var left = BucketOf(ClientQuota.Fetched, share).Take(0, share.Rate, Now);
         if (left >= 0) return (int)Math.Min(asked, Math.Max(Math.Max(left, share.Rate), 1));
-        Pause(request, ClientQuota.Fetched, -left / share.Rate);
+        PayOff(request, ClientQuota.Fetched, -left, share.Rate);
         return 0;
     }
 
@@ -114,6 +119,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
         // Other quotas let in whoever waits for these.
         var turn = replaced.Task.WaitAsync(pause, time, gone);
         metrics.Throttled(ClientQuota.Connections.Name(), pause);
+        _pauses.Add(new(ClientQuota.Connections, "", new ClientName("", key.ToString())), rate, pause, Now);
         try
         {
             await turn;
@@ -135,13 +141,14 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     {
         if (Find(request, quota) is not { } share) return;
         var left = BucketOf(quota, share).Take(amount, share.Rate, Now);
-        if (left < 0) Pause(request, quota, -left / share.Rate);
+        if (left < 0) PayOff(request, quota, -left, share.Rate);
     }
 
-    private void Pause(RequestContext request, ClientQuota quota, double seconds)
+    private void PayOff(RequestContext request, ClientQuota quota, double debt, double rate)
     {
-        var pause = PauseOf(seconds);
+        var pause = PauseOf(debt / rate);
         if (quota == ClientQuota.RequestTime && pause > RequestTimePauseMax) pause = RequestTimePauseMax;
+        _pauses.Add(new(quota, request.Client.Principal, ClientName.Of(request)), rate, pause, Now);
         Pause(request, quota, pause);
     }
 

@@ -1,10 +1,12 @@
 using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
 
 namespace RaftLog.Server.AdminApi.Asking;
 
 /// <summary>A broker's answer to a <see cref="ReportQuestion"/>. What was not asked for is null.</summary>
 internal sealed record BrokerReport(
-    int Broker, BrokerVitals? Vitals = null, IReadOnlyList<ReplicaFigures>? Replicas = null, GroupShare? Groups = null, Page<ClusterEvent>? Events = null);
+    int Broker, BrokerVitals? Vitals = null, IReadOnlyList<ReplicaFigures>? Replicas = null, GroupShare? Groups = null, Page<ClusterEvent>? Events = null,
+    BrokerWatch? Watch = null);
 
 /// <summary>What a broker knows of itself.</summary>
 /// <param name="Version">Its release.</param>
@@ -19,10 +21,6 @@ internal sealed record BrokerReport(
 internal sealed record BrokerVitals(
     string Version, Traffic Traffic, DiskUse Disk, ElectionCounts Elections, IReadOnlyList<BrokerCheck> Checks, IReadOnlyList<FollowerLag> Followers,
     string? UnderMinInSync, int MetadataTerm, long MetadataLastIndex);
-
-/// <summary>What a replica knows of itself. <c>Trouble</c> is null while it is sound; then only its leader knows whether it keeps up.</summary>
-internal sealed record ReplicaFigures(
-    Guid Topic, int Partition, ReplicaCondition? Trouble, int Term, long Start, long HighWatermark, long Stable, long End, long Bytes);
 
 /// <summary>A broker's share of a page of consumer groups.</summary>
 /// <param name="Items">Those that could be on the page.</param>

@@ -28,18 +28,18 @@ internal sealed class BrokerReports
     {
         var client = request.Caller.Client;
         var bytes = JsonSerializer.SerializeToUtf8Bytes(question with { Principal = client.Principal, Address = client.Address.Address.ToString() }, ApiJson.Default.ReportQuestion);
-        var answers = await Task.WhenAll(request.Image.Brokers.Values.Select(broker => AskAsync(broker, bytes, request.Aborted)));
+        var answers = await Task.WhenAll(request.Image.Brokers.Values.Select(broker => AskAsync(broker, bytes, question.Watch?.Duration, request.Aborted)));
         return ([.. answers.OfType<BrokerReport>()], [.. answers.OfType<Gap>()]);
     }
 
     /// <returns>A report or a gap.</returns>
-    private async Task<object> AskAsync(BrokerImage broker, byte[] question, CancellationToken cancellationToken)
+    private async Task<object> AskAsync(BrokerImage broker, byte[] question, TimeSpan? watch, CancellationToken cancellationToken)
     {
-        // One that hangs would cost every request its whole patience, for as long as it hangs.
-        if (broker.IsFenced && broker.Id != _services.Cluster.SelfId) return new Gap(broker.Id.Value, $"Broker {broker.Id} is down.");
+        // One that hangs would cost every request its whole patience, for as long as it hangs. Who looks for a fault has that time.
+        if (watch is null && broker.IsFenced && broker.Id != _services.Cluster.SelfId) return new Gap(broker.Id.Value, $"Broker {broker.Id} is down.");
         try
         {
-            var answer = await _question.AskAsync(broker.Id, question, Patience, cancellationToken);
+            var answer = await _question.AskAsync(broker.Id, question, Patience + watch.GetValueOrDefault(), cancellationToken);
             return JsonSerializer.Deserialize(answer.Span, ApiJson.Default.BrokerReport) ?? throw new JsonException();
         }
         catch (ApiException e)

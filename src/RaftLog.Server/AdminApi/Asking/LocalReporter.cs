@@ -1,12 +1,13 @@
 using System.Net;
-using RaftLog.Replication.Partitions;
 using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Connections;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Security;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.AdminApi.Asking;
 
@@ -22,38 +23,29 @@ internal sealed class LocalReporter(
     {
         var client = new ClientIdentity(AdminAccess.Listener, new IPEndPoint(IPAddress.Parse(question.Address), 0)) { Principal = question.Principal };
         var caller = new Caller(client, services);
+        var watch = question.Watch is { } wanted ? await new LocalWatch(node, member, services, metrics).WatchAsync(wanted, Disk) : null;
         return new BrokerReport(
             Self,
             question.Vitals ? Vitals() : null,
             question.Topics is { } topics ? Replicas([.. topics]) : null,
             question.Groups is { } groups ? await new LocalGroups(services, ends, caller).ListAsync(groups) : null,
-            question.Events is { } events ? new LocalEvents(services.Cluster, metrics.History, caller).List(events) : null);
+            question.Events is { } events ? new LocalEvents(services.Cluster, metrics.History, caller).List(events) : null,
+            watch);
     }
-
-    private static Durations Of((long Count, double Seconds) total) => new(total.Count, total.Seconds);
-
-    private static ReplicaCondition? TroubleOf(Partition partition, PartitionHealth state) => state switch
-    {
-        PartitionHealth.DiskFull => ReplicaCondition.DiskFull,
-        PartitionHealth.Failed => ReplicaCondition.Failed,
-        PartitionHealth.Damaged => ReplicaCondition.Damaged,
-        PartitionHealth.Closed => ReplicaCondition.Offline,
-        _ when partition.IsRefilling => ReplicaCondition.Refilling,
-        _ => partition.Damage is null ? null : ReplicaCondition.Damaged,
-    };
 
     private BrokerVitals Vitals()
     {
         var (recordsIn, bytesIn, bytesOut) = metrics.Topics.Sample().All;
-        var (produce, produceWait) = metrics.Requests.TotalsOf((short)Protocol.ApiKey.Produce);
+        var produce = metrics.Requests.TotalOf((short)Protocol.ApiKey.Produce);
+        var produceWait = metrics.Requests.TotalOf((short)Protocol.ApiKey.Produce, RequestPhase.Wait);
         var (won, lost, leaderChanges) = metrics.Raft.Elections;
-        List<string> belowMin = [.. node.Host.Partitions.Where(static each => each.Status.CanServe && each.InSyncCount < each.InSyncReplicasMin).Select(static each => $"{each.Name}")];
+        List<string> belowMin = [.. node.Host.Partitions.Where(static each => each.LacksInSyncReplicas).Select(static each => $"{each.Name}")];
         var metadata = services.Quorum.Status;
         return new BrokerVitals(
             BuildIdentity.Version,
             new Traffic(
                 Self, metrics.History.StartedAtMs, services.Time.GetUtcNow().ToUnixTimeMilliseconds(), (long)bytesIn, (long)bytesOut, (long)recordsIn,
-                Of(produce), Of(produceWait), Of(metrics.Raft.Commits), Of(metrics.Storage.Syncs)),
+                Durations.Of(produce), Durations.Of(produceWait), Durations.Of(metrics.Raft.Commits), Durations.Of(metrics.Storage.Syncs)),
             Disk(),
             new ElectionCounts(Self, won, lost, leaderChanges),
             [.. health.Checks().Select(static check => new BrokerCheck(check.Name, check.IsPassed, check.Detail))],
@@ -67,25 +59,16 @@ internal sealed class LocalReporter(
     {
         List<ReplicaSize> sizes = [.. node.Host.Partitions.Select(static each => new ReplicaSize(each.Name.Topic, each.Name.Partition, each.SizeInBytes))];
         var space = node.Options.Node.IsInMemory ? null : node.Host.Space;
+        var reserve = new DiskSpaceMonitor(node.Options.Storage.MinFreeDisk).RefuseBelow(space?.Total ?? long.MaxValue);
         return new DiskUse(
-            Self, node.Partitions.Path, space?.Total, space?.Free, node.Options.Storage.MinFreeDisk, sizes.Sum(static size => size.Bytes),
+            Self, node.Partitions.Path, space?.Total, space?.Free, reserve, sizes.Sum(static size => size.Bytes),
             new ReplicaCensus(node, member).IsDiskFull(),
             [.. sizes.OrderByDescending(static size => size.Bytes).ThenBy(static size => size.Topic, StringComparer.Ordinal).ThenBy(static size => size.Partition).Take(LargestCount)]);
     }
 
-    private List<ReplicaFigures> Replicas(HashSet<Guid> topics)
-    {
-        List<ReplicaFigures> replicas = [];
-        foreach (var partition in node.Host.Partitions.Where(each => topics.Contains(each.Id.TopicId)))
-        {
-            var status = partition.Status;
-            replicas.Add(new ReplicaFigures(
-                partition.Id.TopicId, partition.Id.Partition, TroubleOf(partition, status.Health), status.LeaderEpoch.Value, status.LogStartOffset.Value,
-                status.HighWatermark.Value, status.LastStableOffset.Value, status.LogEndOffset.Value, partition.SizeInBytes));
-        }
-
-        foreach (var (group, _, _) in member.Unopened.Where(each => topics.Contains(each.Group.TopicId)))
-            replicas.Add(new ReplicaFigures(group.TopicId, group.Partition, ReplicaCondition.Failed, 0, 0, 0, 0, 0, 0));
-        return replicas;
-    }
+    private List<ReplicaFigures> Replicas(HashSet<Guid> topics) =>
+    [
+        .. node.Host.Partitions.Where(each => topics.Contains(each.Id.TopicId)).Select(ReplicaFigures.Of),
+        .. member.Unopened.Where(each => topics.Contains(each.Group.TopicId)).Select(static each => ReplicaFigures.OfUnopened(each.Group)),
+    ];
 }

@@ -1,4 +1,5 @@
 using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.AdminApi.Asking;
@@ -13,8 +14,10 @@ namespace RaftLog.Server.AdminApi.Asking;
 /// <param name="Topics">Its replicas of these topics.</param>
 /// <param name="Groups">The groups it coordinates.</param>
 /// <param name="Events">What happened to it lately.</param>
+/// <param name="Watch">What it is to watch before it answers.</param>
 internal sealed record ReportQuestion(
-    string Principal = "", string Address = "", bool Vitals = false, IReadOnlyList<Guid>? Topics = null, GroupQuestion? Groups = null, EventQuestion? Events = null);
+    string Principal = "", string Address = "", bool Vitals = false, IReadOnlyList<Guid>? Topics = null, GroupQuestion? Groups = null, EventQuestion? Events = null,
+    WatchQuestion? Watch = null);
 
 /// <summary>Which consumer groups are wanted.</summary>
 internal sealed record GroupQuestion(string? Search, string? State, string? Topic, Paging Paging)

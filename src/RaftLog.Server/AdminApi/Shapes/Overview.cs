@@ -60,4 +60,12 @@ internal sealed record Traffic(
 /// <summary>How often something happened, and how long it took.</summary>
 /// <param name="Count">How often.</param>
 /// <param name="Seconds">How long, all together.</param>
-internal sealed record Durations(long Count, double Seconds);
+internal sealed record Durations(long Count, double Seconds)
+{
+    /// <summary>Null when it never happened.</summary>
+    internal TimeSpan? Mean => Count > 0 ? TimeSpan.FromSeconds(Math.Max(0, Seconds) / Count) : null;
+
+    public static Durations operator -(Durations later, Durations earlier) => new(later.Count - earlier.Count, later.Seconds - earlier.Seconds);
+
+    internal static Durations Of((long Count, double Seconds) total) => new(total.Count, total.Seconds);
+}

@@ -1,0 +1,30 @@
+using RaftLog.Primitives;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Server.AdminApi.Asking;
+
+/// <summary>What a replica knows of itself. <c>Trouble</c> is null while it is sound; then only its leader knows whether it keeps up.</summary>
+internal sealed record ReplicaFigures(
+    Guid Topic, int Partition, ReplicaCondition? Trouble, int Term, long Start, long HighWatermark, long Stable, long End, long Bytes)
+{
+    internal static ReplicaFigures Of(Partition partition)
+    {
+        var status = partition.Status;
+        return new ReplicaFigures(
+            partition.Id.TopicId, partition.Id.Partition, TroubleOf(partition, status.Health), status.LeaderEpoch.Value, status.LogStartOffset.Value,
+            status.HighWatermark.Value, status.LastStableOffset.Value, status.LogEndOffset.Value, partition.SizeInBytes);
+    }
+
+    internal static ReplicaFigures OfUnopened(RaftGroupId group) => new(group.TopicId, group.Partition, ReplicaCondition.Failed, 0, 0, 0, 0, 0, 0);
+
+    private static ReplicaCondition? TroubleOf(Partition partition, PartitionHealth state) => state switch
+    {
+        PartitionHealth.DiskFull => ReplicaCondition.DiskFull,
+        PartitionHealth.Failed => ReplicaCondition.Failed,
+        PartitionHealth.Damaged => ReplicaCondition.Damaged,
+        PartitionHealth.Closed => ReplicaCondition.Offline,
+        _ when partition.IsRefilling => ReplicaCondition.Refilling,
+        _ => partition.Damage is null ? null : ReplicaCondition.Damaged,
+    };
+}

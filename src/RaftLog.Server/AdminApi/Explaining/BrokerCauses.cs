@@ -1,0 +1,132 @@
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Hosting.Control;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+using static RaftLog.Server.Wording;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>
+/// What can be wrong with a broker, whatever the question is. Messages have no figures, so that two looks at the same fault are known as one; those are in
+/// the evidence.
+/// </summary>
+internal static class BrokerCauses
+{
+    /// <summary>From here on a sync, a round trip or a wait is worth a word. A spinning disk takes half of it.</summary>
+    internal static readonly TimeSpan Long = TimeSpan.FromMilliseconds(25);
+
+    private const int SyncsMin = 3;
+    private const string PeerSection = "cluster.listener.tls";
+
+    /// <summary>What is wrong with some brokers and between them, their disks aside.</summary>
+    internal static IEnumerable<Cause> Of(Inquiry inquiry, IReadOnlyCollection<int> brokers) =>
+    [
+        .. brokers.SelectMany(broker => Certificates(inquiry, broker)),
+        .. brokers.Select(broker => Absence(inquiry, broker)).OfType<Cause>(),
+        .. brokers.SelectMany(broker => BrokenLinks(inquiry, broker, brokers)),
+        .. brokers.SelectMany(broker => Clock(inquiry, broker)),
+    ];
+
+    internal static Cause DiskFull(int broker, DiskUse disk, Severity severity, IEnumerable<string> more)
+    {
+        List<string> evidence = disk is { FreeBytes: { } free, TotalBytes: { } total }
+            ? [$"{Bytes(free)} of {Bytes(total)} are free at {disk.Path}, and produces are refused below {Bytes(disk.ReserveBytes)} (storage.minFreeDisk). Replicas take {Bytes(disk.LogBytes)}."]
+            : [];
+        if (disk.Largest.Count > 0) evidence.Add($"The largest: {List(disk.Largest.Take(3).Select(static size => $"{size.Topic}/{size.Partition} ({Bytes(size.Bytes)})"))}.");
+        return new Cause(
+            severity, "diskFull", $"The disk of broker {broker} is full.", [.. evidence, .. more],
+            "Make room: enlarge the volume, shorten the retention of a large topic, or trim it. Produces go on by themselves then.", "raftlog topic list", broker);
+    }
+
+    /// <summary>Null for a disk that is quick, or had nothing to do.</summary>
+    /// <param name="inquiry">What was seen.</param>
+    /// <param name="broker">Whose disk.</param>
+    /// <param name="isStalled">True when a replica there has waited for it all the time.</param>
+    internal static Cause? SlowDisk(Inquiry inquiry, int broker, bool isStalled = false)
+    {
+        if (!inquiry.Watches.TryGetValue(broker, out var watch)) return null;
+
+        // A sync or two are late now and then on any disk.
+        var isSlow = watch.MeanSync >= (watch.Syncs.Count >= SyncsMin ? Long : Long * 10);
+        if (!isSlow && !isStalled) return null;
+        List<string> evidence = isStalled ? [$"Records have waited for it for all of {Duration(inquiry.Duration)}."] : [];
+        if (watch.MeanSync is { } mean) evidence.Add($"A sync takes {Duration(mean)} there, over {Count(watch.Syncs.Count, "sync")}.");
+        var others = inquiry.Watches.Where(other => other.Key != broker && other.Value.MeanSync is not null).ToList();
+        if (others.Count > 0) evidence.Add($"Elsewhere it takes {List(others.Select(static other => $"{Duration(other.Value.MeanSync.GetValueOrDefault())} on broker {other.Key}"))}.");
+        return new Cause(
+            Severity.Warning, "slowDisk", $"The disk of broker {broker} is slow.", evidence,
+            $"Look at the device of {watch.Disk.Path} on that machine: who else uses it, whether a volume has used up its IOPS, whether it is failing.", "iostat -x 1", broker);
+    }
+
+    private static Cause? Absence(Inquiry inquiry, int broker)
+    {
+        if (inquiry.Watches.ContainsKey(broker) || inquiry.Unwatched.Contains(broker)) return null;
+        var links = inquiry.LinksTo(broker).ToList();
+        List<string> evidence = [.. links.Where(static each => !each.Link.IsUp).GroupBy(static each => each.Link.Failure, static each => each.From)
+            .Select(static same => Ended($"{Capital(Brokers(same))} cannot reach it{(same.Key is null ? "" : $": {same.Key}")}"))];
+        if (inquiry.IsFenced(broker)) evidence.Add("The controller does not hear it, and has fenced it.");
+        if (links.Exists(static each => IsAboutCertificate(each.Link.Failure))) return Distrust(broker, evidence);
+        if (broker != inquiry.Self && !links.Exists(static each => each.Link.IsUp))
+        {
+            return new Cause(
+                Severity.Warning, "brokerDown", $"Broker {broker} is down, or cut off.", evidence,
+                $"Start broker {broker}. If it runs, look at its log and at the network between brokers. If it is gone for good, drain it.", "raftlog cluster nodes", broker);
+        }
+
+        return new Cause(
+            Severity.Warning, "brokerSilent", $"Broker {broker} runs, and does not answer.",
+            [.. inquiry.Missing.Where(gap => gap.Broker == broker).Select(static gap => Ended(gap.Reason)), .. evidence],
+            "It may be starting, frozen, or out of processor time or memory. Look at its machine, and ask its /readyz?verbose.", Broker: broker);
+    }
+
+    /// <summary>Of two brokers that both answer. The way back breaks with the way there, and is not told again.</summary>
+    private static IEnumerable<Cause> BrokenLinks(Inquiry inquiry, int broker, IReadOnlyCollection<int> brokers)
+    {
+        if (!inquiry.Watches.ContainsKey(broker)) yield break;
+        foreach (var (from, link) in inquiry.LinksTo(broker).Where(each => !each.Link.IsUp && brokers.Contains(each.From)))
+        {
+            string[] evidence = link.Failure is { } failure ? [Ended($"Broker {from} cannot reach broker {broker}: {failure}")] : [];
+            yield return IsAboutCertificate(link.Failure) ? Distrust(broker, evidence) : new Cause(
+                Severity.Warning, "linkDown", $"{Capital(Brokers([from, broker]))} both run, and do not reach each other.", evidence,
+                "Look at the network and the firewalls between the two, and at the addresses of cluster.listener.");
+        }
+    }
+
+    private static bool IsAboutCertificate(string? failure) => failure?.Contains("certificate", StringComparison.OrdinalIgnoreCase) == true;
+
+    private static Cause Distrust(int broker, IReadOnlyList<string> evidence) => new(
+        Severity.Warning, "certificate", $"Broker {broker} is shut out, because of a certificate.", evidence,
+        $"Give it a valid certificate of the cluster's authority, in the files of {PeerSection}, and check the clocks. No restart is needed.", Broker: broker);
+
+    private static IEnumerable<Cause> Certificates(Inquiry inquiry, int broker)
+    {
+        if (!inquiry.Watches.TryGetValue(broker, out var watch)) yield break;
+        foreach (var (section, end) in watch.Certificates.Where(each => each.At <= watch.Clock))
+        {
+            var who = section == PeerSection ? "other brokers" : "clients";
+            yield return new Cause(
+                Severity.Error, "certificate", $"The certificate of broker {broker} for {who} has expired: they refuse new connections.",
+                [$"That of {section} was good until {Time(end)}, and the broker's clock shows {Time(watch.Clock)}."],
+                $"Put a renewed certificate into the files of {section}. No restart is needed.", Broker: broker);
+        }
+    }
+
+    private static IEnumerable<Cause> Clock(Inquiry inquiry, int broker)
+    {
+        const string Advice = "Have all machines follow a time server. Timestamps, retention, timeouts of transactions and certificates go by the clock.";
+        if (!inquiry.Watches.TryGetValue(broker, out var watch)) yield break;
+        var (usual, reference) = inquiry.Watches.OrderBy(static each => each.Value.Clock).ElementAt((inquiry.Watches.Count - 1) / 2);
+        var ahead = watch.Clock - reference.Clock;
+        if (ahead.Duration() > BrokerClocks.DifferenceMax)
+        {
+            yield return new Cause(
+                Severity.Warning, "clock", $"The clock of broker {broker} is {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} that of broker {usual}.",
+                [$"It shows {Time(watch.Clock)}, which is off by {Duration(ahead.Duration())}."], Advice, Broker: broker);
+        }
+        else if (!watch.IsClockSteady)
+        {
+            yield return new Cause(
+                Severity.Warning, "clock", $"The clock of broker {broker} has jumped, or its machine has slept.",
+                ["It deletes nothing by age until its clock has been steady for 10 minutes, or for a day after a leap of more than a day."], Advice, Broker: broker);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+using static RaftLog.Server.Wording;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>How a consumer group has got on between two looks.</summary>
+internal sealed class GroupCase
+{
+    internal GroupCase(Inquiry inquiry, GroupDetail before, GroupDetail after, TimeSpan between)
+    {
+        (Inquiry, Group) = (inquiry, after);
+        var earlier = before.Positions.ToDictionary(static each => (each.Topic, each.Partition));
+        var members = after.Members.ToDictionary(static member => member.Id);
+        var watched = inquiry.Partitions.ToHashSet();
+        Positions = [.. after.Positions.Select(position => new Position(
+            earlier.GetValueOrDefault((position.Topic, position.Partition), position), position, position.Member is { } id ? members[id] : null, CaseOf(position), between.TotalSeconds))];
+        IsUnsettled = !before.Members.Select(static member => member.Id).ToHashSet().SetEquals(members.Keys) || !IsSettled(before) || !IsSettled(after);
+
+        PartitionCase? CaseOf(GroupPosition position) =>
+            inquiry.Image.TryGetTopic(position.Topic, out var topic) && new PartitionId(topic.Id, position.Partition) is var id && watched.Contains(id) ? PartitionCase.Of(inquiry, id) : null;
+    }
+
+    internal Inquiry Inquiry { get; }
+
+    /// <summary>At the second look.</summary>
+    internal GroupDetail Group { get; }
+
+    internal List<Position> Positions { get; }
+
+    /// <summary>True when members have come or gone, or partitions are being handed round.</summary>
+    internal bool IsUnsettled { get; }
+
+    internal string Answer(List<Cause> causes)
+    {
+        var name = $"Group '{Group.Id}'";
+        if (Positions.Count == 0) return $"{name} has {Count(Group.Members.Count, "member")}, and neither offsets nor partitions that you may see.";
+        var (lag, read, written) = (Positions.Sum(static each => each.Lag), Positions.Sum(static each => each.Read), Positions.Sum(static each => each.Written));
+        var rates = $"In {Duration(Inquiry.Duration)} it committed {Number(read)} records a second, and {Number(written)} were written.";
+        var behind = Positions.Count(static each => each.Progress is not (Progress.KeepsUp or Progress.Unknown or Progress.NeverCommitted));
+        var unknown = Positions.Count(static each => each.Progress is Progress.Unknown or Progress.NeverCommitted) is > 0 and var count ? $" The lag is not known in {Count(count, "partition")}." : "";
+        if (behind > 0) return $"{name} is behind in {behind} of {Count(Positions.Count, "partition")}, with a lag of {RecordCount(lag)}. {rates}{unknown}";
+        if (unknown.Length > 0) return $"{name} is not seen to be behind, with a lag of {RecordCount(lag)}.{unknown}";
+        if (written > 0) return $"{name} keeps up, with a lag of {RecordCount(lag)}. {rates}";
+        return $"{name} has read all there is.{(lag > 0 && causes.Count == 0 ? $" Its lag of {lag} counts offsets that no consumer is given, such as the markers of transactions." : "")}";
+    }
+
+    private static bool IsSettled(GroupDetail group) => group.State is "Stable" or "Empty";
+}

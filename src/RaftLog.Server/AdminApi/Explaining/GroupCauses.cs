@@ -1,0 +1,94 @@
+using RaftLog.Server.AdminApi.Shapes;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+using static RaftLog.Server.Wording;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>Why a consumer group lags, where its members are not to blame.</summary>
+internal static class GroupCauses
+{
+    /// <param name="group">What was seen of it.</param>
+    /// <param name="coordinator">The partition that keeps its offsets.</param>
+    internal static List<Cause> Of(GroupCase group, PartitionCase? coordinator)
+    {
+        var by = group.Positions.ToLookup(static each => each.Progress);
+        List<int> leaders = [.. group.Positions.Select(static each => each.Partition?.Leader).Append(coordinator?.Leader).OfType<int>().Distinct().Order()];
+        return
+        [
+            // Offsets are committed from the disk's reserve.
+            .. (coordinator is null ? [] : PartitionCauses.Of(coordinator)).Where(static cause => cause is { Severity: Severity.Error, Code: not "diskFull" }),
+            .. Some(by[Progress.Leaderless]).Concat(Some(by[Progress.Unreadable])).SelectMany(static each => PartitionCauses.Of(each.Partition!)), // known, so watched
+            .. Some(by[Progress.Unreadable]).Select(each => Unreadable(group, each)),
+            .. Some(by[Progress.Blocked]).Select(static each => TransactionCause.Of(each.Partition!)).OfType<Cause>(), // likewise
+            .. MemberCauses.Of(group),
+            .. Unread(group),
+            .. Overtaken([.. by[Progress.Overtaken]]),
+            .. BrokerCauses.Of(group.Inquiry, leaders),
+        ];
+    }
+
+    /// <summary>For a group that could not be described at one of the two looks, or at both.</summary>
+    internal static Explanation<PositionTrend> WithoutCoordinator(Inquiry inquiry, string group, PartitionCase? coordinator, ApiException problem, bool isBack)
+    {
+        var causes = coordinator is null ? [] : PartitionCauses.Of(coordinator);
+        if (!causes.Exists(static cause => cause.Severity == Severity.Error))
+        {
+            causes.Insert(0, new Cause(
+                isBack ? Severity.Info : Severity.Error, "noCoordinator", "Its coordinator did not answer.", [Ended(problem.Message)], "A new coordinator takes a moment to load its groups: ask again."));
+        }
+
+        var answer = isBack
+            ? $"Group '{group}' had no coordinator when the watch began, and has one again."
+            : $"Group '{group}' has no coordinator, so it can neither commit nor rebalance. It is kept in {coordinator?.Name ?? "a partition that is gone"}.";
+        return inquiry.Conclude<PositionTrend>(_ => answer, causes, []);
+    }
+
+    /// <summary>The last lines of the log about the group.</summary>
+    internal static IEnumerable<string> Lately(GroupCase group) =>
+        group.Inquiry.Events.Where(static each => each.Message.Contains(": client ", StringComparison.Ordinal)).TakeLast(NamedMax)
+            .Select(static each => Ended($"{Time(DateTimeOffset.FromUnixTimeMilliseconds(each.Time))}{each.Message[each.Message.IndexOf(": client ", StringComparison.Ordinal)..]}"));
+
+    private static IEnumerable<Position> Some(IEnumerable<Position> positions) => positions.OrderByDescending(static each => each.Lag).Take(NamedMax);
+
+    private static Cause Unreadable(GroupCase group, Position position) => new(
+        Severity.Error, "damaged", $"The record at offset {position.Next} of {position.Name} cannot be read from the disk.", [$"The lag there is {RecordCount(position.Lag)}."],
+        "Where another replica has it, that one takes over. Otherwise move the group past the offsets that the broker's log names; see damage.md in the manual.",
+        $"raftlog group describe {Word(group.Group.Id)}", position.Partition?.Leader);
+
+    /// <summary>Partitions that stand because nobody has them, or nobody has them for long.</summary>
+    private static IEnumerable<Cause> Unread(GroupCase group)
+    {
+        var waiting = group.Positions.FindAll(each => each.Progress is Progress.Stands or Progress.Overtaken && (each.Member is null || group.IsUnsettled));
+        if (waiting.Count == 0) yield break;
+        List<string> evidence = [$"It is {RecordCount(waiting.Sum(static each => each.Lag))} behind in {List(waiting.Select(static each => each.Name))}."];
+        if (waiting.Max(static each => each.Age) is { } age) evidence.Add($"The oldest is {Duration(age)} old.");
+        if (group.IsUnsettled)
+        {
+            yield return new Cause(
+                Severity.Warning, "rebalancing", "Its members come and go, or hand partitions round, and meanwhile do not read.",
+                [.. evidence, $"It is in the state {group.Group.State}, with {Count(group.Group.Members.Count, "member")}.", .. Lately(group)],
+                "One rebalance is usual. If it goes on, look for members that crash, or take longer than max.poll.interval.ms over their records.", $"raftlog group describe {Word(group.Group.Id)}");
+        }
+        else if (group.Group.Members.Count == 0)
+        {
+            yield return new Cause(
+                Severity.Warning, "noMembers", "It has no members, and nobody has committed.", [.. evidence, .. Lately(group)],
+                "Start its consumers, or look at their logs. Those that choose their partitions themselves, as Flink does, are no members: watch for longer than they take between two commits.");
+        }
+        else
+        {
+            yield return new Cause(
+                Severity.Warning, "unassigned", "It has offsets in partitions that none of its members reads.", evidence,
+                "The members may have stopped subscribing to that topic. If that is meant, the offsets expire by themselves.", $"raftlog group describe {Word(group.Group.Id)}");
+        }
+    }
+
+    private static IEnumerable<Cause> Overtaken(List<Position> positions)
+    {
+        if (positions.Count == 0) yield break;
+        yield return new Cause(
+            Severity.Warning, "recordsGone", "Records were deleted before it had read them.",
+            [.. Some(positions).Select(static each => $"It stands at offset {each.After.CommittedOffset?.Value} of {each.Name}, which begins at {each.Partition?.Leading?.Figures.Start}.")],
+            "Its consumers go on where auto.offset.reset says. Keep records for longer than the group may be away.", $"raftlog topic config get {Word(positions[0].After.Topic)}");
+    }
+}

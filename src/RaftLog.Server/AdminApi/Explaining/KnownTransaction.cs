@@ -1,0 +1,39 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>A transaction as its coordinator describes it.</summary>
+/// <param name="Id">Its transactional id.</param>
+/// <param name="ProducerId">Its producer.</param>
+/// <param name="State">Kafka's name for its state.</param>
+/// <param name="Age">Since it began.</param>
+/// <param name="Timeout">At which age it is aborted.</param>
+/// <param name="Partitions">Those that belong to it.</param>
+internal sealed record KnownTransaction(string Id, long ProducerId, string State, TimeSpan Age, TimeSpan Timeout, IReadOnlyList<TopicPartition> Partitions)
+{
+    /// <summary>Asks coordinators for the transactions of some producers. Those that do not answer, or not to this caller, are left out.</summary>
+    internal static async Task<IEnumerable<KnownTransaction>> FindAsync(ApiRequest request, IEnumerable<int> brokers, List<long> producers) =>
+        (await Task.WhenAll(brokers.Select(broker => FindAsync(request, new NodeId(broker), producers)))).SelectMany(static found => found);
+
+    private static async Task<List<KnownTransaction>> FindAsync(ApiRequest request, NodeId broker, List<long> producers)
+    {
+        var calls = request.Services.Calls;
+        try
+        {
+            var listed = await calls.AskAsync<ListTransactionsResponse>(request, broker, new ListTransactionsRequest { ProducerIdFilters = producers }, version: 0);
+            if (listed.TransactionStates.Count == 0) return [];
+            var question = new DescribeTransactionsRequest { TransactionalIds = listed.TransactionStates.ConvertAll(static row => row.TransactionalId) };
+            var described = await calls.AskAsync<DescribeTransactionsResponse>(request, broker, question, version: 0);
+            var nowMs = request.Services.Handlers.NowMs;
+            return described.TransactionStates.FindAll(static row => row.ErrorCode == ErrorCode.None).ConvertAll(row => new KnownTransaction(
+                row.TransactionalId, row.ProducerId, row.TransactionState, TimeSpan.FromMilliseconds(Math.Max(0, nowMs - row.TransactionStartTimeMs)),
+                TimeSpan.FromMilliseconds(row.TransactionTimeoutMs), [.. row.Topics.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(topic.Topic, partition)))]));
+        }
+        catch (ApiException)
+        {
+            return [];
+        }
+    }
+}

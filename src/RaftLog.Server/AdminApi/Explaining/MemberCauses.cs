@@ -1,0 +1,150 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Server.AdminApi.Shapes;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+using static RaftLog.Server.Wording;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>
+/// Which members of a consumer group fall behind, and why. A broker sees fetches and commits, and not what a program does with a record, so some of this is
+/// only likely, and says so.
+/// </summary>
+internal static class MemberCauses
+{
+    /// <summary>A rebalance has a record fetched twice.</summary>
+    private const int RetriesMin = 3;
+
+    /// <summary>Sound consumers commit more often than this.</summary>
+    private static readonly TimeSpan CommitsApartMax = TimeSpan.FromSeconds(90);
+
+    internal static List<Cause> Of(GroupCase group)
+    {
+        List<Cause> causes = [];
+        List<List<Position>> slow = [], quick = [];
+        var paused = QuotaCause.Find(group.Inquiry, QuotaKeys.ConsumerByteRate).ToList();
+
+        // Consumers that choose their partitions themselves are no members, and count as one.
+        foreach (var own in group.Positions.GroupBy(static each => each.Member?.Id).Select(static same => same.ToList()).OrderByDescending(static own => own.Sum(static each => each.Lag)))
+        {
+            var behind = own.FindAll(static each => each.Progress is Progress.Moves or Progress.Stands or Progress.NeverCommitted);
+            var poisoned = behind.Select(each => Retried(group, each)).OfType<Cause>().ToList();
+            if (behind.Count == 0) quick.Add(own);
+            else if (paused.Find(each => each.Pause.Client == own[0].Client) is { } quota) causes.Add(quota.Tell(group.Inquiry, isClientKnown: true));
+            else if (poisoned.Count > 0) causes.AddRange(poisoned);
+            else if (behind.Exists(static each => each.Progress == Progress.Moves)) slow.Add(own);
+            else if (own[0].Member is not null && !group.IsUnsettled) causes.Add(Standing(group, own, behind));
+        }
+
+        quick.RemoveAll(static own => own[0].Member is null || !own.Exists(static each => each.Progress == Progress.KeepsUp));
+        if (quick.Count > 0) causes.AddRange(slow.Select(own => Lagging(group, own, quick)));
+        else if (slow.Count > 0) causes.Add(AllSlow(group, [.. slow.SelectMany(static own => own)]));
+        return [.. causes.GroupBy(static cause => cause.Code).SelectMany(static same => same.Take(NamedMax))];
+    }
+
+    private static string Who(Position position) => position.Client is { } client ? $"member {client}" : "a consumer that is no member";
+
+    private static string Names(IEnumerable<Position> positions) => List(positions.Select(static each => each.Name));
+
+    /// <summary>
+    /// The group's next record is fetched again and again, and never committed. It was there before the watch began, so others who follow the partition
+    /// are past it.
+    /// </summary>
+    private static Cause? Retried(GroupCase group, Position position)
+    {
+        var reader = position.Readers
+            .Where(each => position.Client is null || group.IsUnsettled || each.Client == position.Client)
+            .Where(each => each.Times >= RetriesMin && each.RepeatedOffset >= position.After.CommittedOffset?.Value && each.RepeatedOffset <= position.Next)
+            .MaxBy(static each => each.Times);
+        if (position.Progress != Progress.Stands || reader is null) return null;
+        var who = reader.Client == position.Client ? Capital(Who(position)) : "A consumer";
+        return Poison(
+            group, position, $"It fails on a record of {position.Name}, at offset {position.Next} or soon after, and tries again and again.",
+            [$"{who} fetched that offset {reader.Times} times in {Duration(group.Inquiry.Duration)}, and nothing was committed.", .. group.IsUnsettled ? GroupCauses.Lately(group) : []]);
+    }
+
+    private static Cause Poison(GroupCase group, Position position, string message, IEnumerable<string> evidence) => new(
+        Severity.Error, "poisonRecord", message, [.. evidence, Waiting(position)],
+        "Look at the record, and at the consumer's log. If it is this one and may be skipped, stop the consumers and run: "
+        + $"raftlog group seek {Word(group.Group.Id)} -t {Word(position.After.Topic)} -p {position.After.Partition} --to @{position.Next + 1}",
+        Show(position));
+
+    private static string Show(Position position) => $"raftlog consume {Word(position.After.Topic)} -p {position.After.Partition} --from @{position.Next} -n 1 -o wide";
+
+    /// <summary>A member that commits in none of the partitions where it is behind.</summary>
+    private static Cause Standing(GroupCase group, List<Position> own, List<Position> behind)
+    {
+        var (who, during) = (Capital(Who(own[0])), Duration(group.Inquiry.Duration));
+        var standing = behind.FindAll(static each => each.Progress == Progress.Stands);
+        if (standing.Count == 0)
+        {
+            var isRetrying = behind.Exists(static each => each.Fetches?.Times >= RetriesMin);
+            return new Cause(
+                isRetrying ? Severity.Warning : Severity.Info, "neverCommitted", $"{who} has never committed in {Names(behind)}.", [.. behind.Take(NamedMax).Select(Fetching)],
+                isRetrying ? "It may fail on its first record. Look at its log." : "That is usual for one that began at the end, or keeps its offsets elsewhere. Otherwise look at its log.");
+        }
+
+        var others = own.FindAll(static each => each is { Progress: Progress.KeepsUp, Read: > 0 });
+        if (standing is [var only] && others.Count > 0)
+        {
+            return Poison(
+                group, only, $"It probably hangs on the record at offset {only.Next} of {only.Name}.",
+                [$"{who} has not committed there in {during}, while it did in {Names(others)}.", Fetching(only)]);
+        }
+
+        var message = $"{who} has not committed in {Names(standing)} for {during}, though records wait.";
+        List<string> evidence = [.. standing.Take(NamedMax).Select(static each => $"{Waiting(each)} {Fetching(each)}")];
+        return standing.TrueForAll(static each => each.Age < CommitsApartMax && each.Fetches?.Offset >= each.Before.EndOffset?.Value)
+            ? new Cause(
+                Severity.Info, "notCommittedYet", message, evidence, "It has fetched them, and they are young. Kafka Streams commits every 30 s, and Kafka Connect every minute: watch for longer.",
+                $"raftlog explain group {Word(group.Group.Id)} --for 2m")
+            : new Cause(
+                Severity.Warning, "memberStuck", message, evidence,
+                "It hangs on one of these records, or has died and its session has not timed out yet. Look at its log, and at the record. If it only commits more rarely, watch for longer.",
+                Show(standing.MaxBy(static each => each.Age) ?? standing[0]));
+    }
+
+    private static string Waiting(Position position) =>
+        $"The lag in {position.Name} is {RecordCount(position.Lag)}, from offset {position.Next} on{(position.Age is { } age ? $", which is {Duration(age)} old" : "")}.";
+
+    private static string Fetching(Position position) => position.Fetches switch
+    {
+        null => $"It was not seen to fetch {position.Name}.",
+        { Times: >= RetriesMin } own => $"It fetched offset {own.RepeatedOffset} of {position.Name} {own.Times} times.",
+        var own => $"It has fetched {position.Name} up to offset {own.Offset}.",
+    };
+
+    private static Cause Lagging(GroupCase group, List<Position> own, List<List<Position>> quick)
+    {
+        var (read, written, lag) = Sums(own);
+        var usual = quick.Average(static other => Sums(other).Written);
+        var isSkewed = written > 2 * usual && read > usual && usual > 0;
+        return new Cause(
+            Severity.Warning, "laggingMember", $"{Capital(Who(own[0]))} is behind in {Names(own.Where(static each => each.Progress != Progress.KeepsUp))}, while {Count(quick.Count, "other keeps", "others keep")} up.",
+            [
+                $"It has {RecordCount(lag)} of the lag.",
+                Outlook(read, written, lag),
+                $"Each of the others is sent {Number(usual)} records a second, on average.",
+            ],
+            isSkewed
+                ? "It is no slower than they are, and gets more than its share. Look at the keys that lead to its partitions, or give the group more members."
+                : "Look at that process: its machine, and what it waits for. If it is stopped, the others take over its partitions.",
+            $"raftlog group lag {Word(group.Group.Id)}");
+    }
+
+    private static Cause AllSlow(GroupCase group, List<Position> positions)
+    {
+        var (read, written, lag) = Sums(positions);
+        if (read > written) return new Cause(Severity.Info, "catchingUp", "It is working off a backlog.", [Outlook(read, written, lag)], "Wait, or add members to be there sooner.");
+        var (members, partitions) = (group.Group.Members.Count, group.Positions.Count);
+        return new Cause(
+            Severity.Warning, "tooSlow", "Its consumers read more slowly than producers write.",
+            [Outlook(read, written, lag), $"It has {Count(members, "member")} for {Count(partitions, "partition")}."],
+            members < partitions ? "Add members, or make them quicker." : "More members would get no partition: add partitions first, or make the members quicker.");
+    }
+
+    private static (double Read, double Written, long Lag) Sums(List<Position> positions) =>
+        (positions.Sum(static each => each.Read), positions.Sum(static each => each.Written), positions.Sum(static each => each.Lag));
+
+    private static string Outlook(double read, double written, long lag) =>
+        $"It reads {Number(read)} records a second of {Number(written)} that are written, so it {(read > written ? $"catches up in {Takes(lag, read - written)}" : "does not catch up")}.";
+}

@@ -1,0 +1,99 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>How a partition stands, by what its replicas say themselves: the metadata may be old, since a controller may be missing, too.</summary>
+internal sealed class PartitionCase
+{
+    private readonly Dictionary<int, ReplicaWatch> _replicas;
+
+    private PartitionCase(Inquiry inquiry, TopicImage topic, PartitionImage partition)
+    {
+        (Inquiry, Topic, Image, Id) = (inquiry, topic, partition, new PartitionId(topic.Id, partition.Index));
+        _replicas = inquiry.ReplicasOf(Id).ToDictionary();
+        Members = [.. partition.State.Voters.Concat(partition.State.Learners).Concat(partition.Target).Select(static each => each.Node.Value).Distinct().Order()];
+
+        // One that did not watch leads by the word of its followers, or else of the metadata.
+        var claims = _replicas.Where(static each => each.Value.Led is not null).OrderByDescending(static each => each.Value.Figures.Term).Select(static int? (each) => each.Key);
+        var named = _replicas.Count > 0 ? _replicas.Values.Select(static replica => replica.Leader) : [partition.Leader.Value];
+        Leader = claims.Concat(named.Where(broker => broker is { } id && !inquiry.Watches.ContainsKey(id) && inquiry.IsThere(id))).FirstOrDefault();
+    }
+
+    internal Inquiry Inquiry { get; }
+
+    internal TopicImage Topic { get; }
+
+    internal PartitionImage Image { get; }
+
+    internal PartitionId Id { get; }
+
+    internal string Name => $"{Topic.Name}/{Id.Partition}";
+
+    /// <summary>The brokers that have a replica or a witness of it, or are to get one.</summary>
+    internal List<int> Members { get; }
+
+    internal int? Leader { get; }
+
+    /// <summary>The leader's replica; null without a leader, or when that did not watch.</summary>
+    internal ReplicaWatch? Leading => Leader is { } leader ? ReplicaOn(leader) : null;
+
+    internal LeaderWatch? Led => Leading?.Led;
+
+    /// <summary>What was refused for it, on any broker.</summary>
+    internal IEnumerable<Refusal> Refusals => Inquiry.Watches.Values.SelectMany(static watch => watch.Produces.Refusals).Where(each => each.Partition == Id);
+
+    /// <returns>Null for a partition that is no more.</returns>
+    internal static PartitionCase? Of(Inquiry inquiry, PartitionId id) =>
+        inquiry.Image.TryGetTopic(id.Topic, out var topic) && id.Partition < topic.Partitions.Length ? new PartitionCase(inquiry, topic, topic.Partitions[id.Partition]) : null;
+
+    internal ReplicaWatch? ReplicaOn(int broker) => _replicas.GetValueOrDefault(broker);
+
+    /// <summary>True when the broker of a voter has come back with another data directory.</summary>
+    internal bool IsLost(ReplicaIdentity voter) =>
+        Inquiry.Image.TryGetBroker(voter.Node, out var broker) && voter != broker.Identity && voter != broker.Identity.AsWitness();
+
+    internal string Answer(List<Cause> causes)
+    {
+        if (Leader is not { } leader) return $"{Name} has no leader, and cannot be written or read.";
+        var copies = Image.State.Voters.CopyCount();
+        var state = (Leading, Led) is ({ } leading, { } led)
+            ? $"{Name} is led by broker {leader} in term {leading.Figures.Term}, with {led.InSync.Count} of {Wording.Count(copies, "replica")} in sync."
+            : $"{Name} is led by broker {leader}.";
+        if (Image.IsReassigning) state += $" It is moving to {Brokers(Image.Target.Copies().Select(static each => each.Node.Value))}.";
+        return causes switch
+        {
+            [] when Led is not null => $"{state} Nothing is wrong with it.",
+            [{ Severity: Severity.Error }, ..] => $"{state} Clients are refused, or wait.",
+            [{ Severity: Severity.Warning }, ..] when Led is not null && !Refusals.Any() => $"{state} It takes produces and fetches.",
+            _ => state,
+        };
+    }
+
+    internal IEnumerable<ReplicaLook> Looks() => Members.Select(broker =>
+    {
+        var figures = ReplicaOn(broker) is { Trouble: not ReplicaCondition.Failed } replica ? replica.Figures : null;
+        return new ReplicaLook(broker, RoleOf(broker), StateOf(broker), figures?.Term, figures?.End, figures?.Bytes, Ms(Inquiry.Watches.GetValueOrDefault(broker)?.MeanSync));
+    });
+
+    internal MemberRole RoleOf(int broker)
+    {
+        if (broker == Leader) return MemberRole.Leader;
+        return Image.State.Voters.Where(voter => voter.Node.Value == broker).ToList() switch
+        {
+            [] => MemberRole.Learner,
+            [{ IsWitness: true }] => MemberRole.Witness,
+            _ => MemberRole.Follower,
+        };
+    }
+
+    internal ReplicaCondition StateOf(int broker)
+    {
+        if (!Inquiry.IsThere(broker)) return ReplicaCondition.Offline;
+        if (ReplicaOn(broker)?.Trouble is { } trouble) return trouble;
+        var inSync = Led?.InSync ?? (Leader is null ? [] : [.. Image.State.InSync.Select(static node => node.Value)]);
+        return inSync.Contains(broker) || RoleOf(broker) == MemberRole.Witness ? ReplicaCondition.InSync : ReplicaCondition.Behind;
+    }
+}

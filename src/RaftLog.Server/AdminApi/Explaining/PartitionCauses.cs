@@ -1,0 +1,153 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
+using RaftLog.Server.Handlers;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+using static RaftLog.Server.Wording;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>Why a partition has no leader, refuses produces, or has replicas that do not keep up.</summary>
+internal static class PartitionCauses
+{
+    internal static List<Cause> Of(PartitionCase partition)
+    {
+        List<Cause> below = [.. BrokerCauses.Of(partition.Inquiry, partition.Members), .. Disks(partition), .. Replicas(partition)];
+        if (partition.Leader is null) return [NoLeader(partition, below), .. below];
+        if (partition.Led is not { } led) return below;
+        List<Cause> causes = [.. TooFewInSync(partition, led), .. MoveCauses.Of(partition), .. below, .. Behind(partition, below)];
+        if (TransactionCause.Of(partition) is { } transaction) causes.Add(transaction);
+        if (led.IsStalled) Stalled(partition, causes);
+        causes.AddRange(RefusalCauses.Of(partition.Name, partition.Refusals, causes));
+        return causes;
+    }
+
+    private static Cause NoLeader(PartitionCase partition, List<Cause> below)
+    {
+        var (voters, needed) = (partition.Image.State.Voters, Leadership.VotesNeeded(partition.Image));
+        var unable = voters.Where(voter => WhyNoVote(partition, voter) is not null).ToList();
+        List<string> evidence = [.. voters.Select(voter => $"Broker {voter.Node} {WhyNoVote(partition, voter) ?? Readiness(partition, voter)}.")];
+        if (voters.Length - unable.Count >= needed)
+        {
+            var terms = voters.Max(voter => partition.ReplicaOn(voter.Node.Value)?.Terms ?? 0);
+            if (terms > 0) evidence.Add($"The term rose by {terms} in {Duration(partition.Inquiry.Duration)}.");
+            return new Cause(
+                Severity.Error, "noElection", $"Enough voters of {partition.Name} are there, and have not agreed on a leader.", evidence,
+                below.Count > 0 ? "They must reach each other, and their disks must take a vote. Mend what else is named here." : "An election takes a moment: ask again.");
+        }
+
+        var lacking = needed - (voters.Length - unable.Count);
+        var whom = Brokers(unable.Select(static voter => voter.Node.Value));
+        return new Cause(
+            Severity.Error, "noMajority",
+            voters.Length == 1
+                ? $"The only replica of {partition.Name} is on {whom}, and cannot be used."
+                : $"It takes {needed} of the {voters.Length} voters of {partition.Name} to elect a leader, and {(voters.Length - unable.Count) switch { 0 => "none", var able => $"only {able}" }} can vote.",
+            evidence,
+            $"Bring back {(lacking < unable.Count ? $"{lacking} of " : "")}{whom}: the partition then goes on by itself. "
+            + "Only for replicas that are gone for good is there a way out that may lose records: lost-majority.md in the manual.");
+    }
+
+    private static string? WhyNoVote(PartitionCase partition, ReplicaIdentity voter)
+    {
+        if (!partition.Inquiry.IsThere(voter.Node.Value)) return "is not there";
+        if (partition.IsLost(voter)) return "has lost its replica with its data directory";
+        return partition.ReplicaOn(voter.Node.Value)?.Trouble switch
+        {
+            ReplicaCondition.Failed or ReplicaCondition.Offline => "cannot open its replica",
+            ReplicaCondition.Damaged => "has a damaged replica",
+            ReplicaCondition.Refilling => "may have lost records, and waits for a leader to be filled again",
+            _ => null,
+        };
+    }
+
+    private static string Readiness(PartitionCase partition, ReplicaIdentity voter) => partition.ReplicaOn(voter.Node.Value)?.Figures is { } figures
+        ? $"can vote: it is in term {figures.Term}, and its log ends at offset {figures.End}"
+        : voter.IsWitness ? "can vote, as a witness" : "is there";
+
+    private static IEnumerable<Cause> TooFewInSync(PartitionCase partition, LeaderWatch led)
+    {
+        if (led.InSync.Count >= led.InSyncMin) yield break;
+        var lacking = partition.Image.State.Voters.Copies().Select(static voter => voter.Node.Value).Except(led.InSync);
+        yield return new Cause(
+            Severity.Error, "underMinInSync",
+            $"{partition.Name} refuses produces with acks=all: min.insync.replicas asks for {led.InSyncMin} replicas in sync, and it has {led.InSync.Count}.",
+            [$"In sync: {Brokers(led.InSync)}. Not in sync: {Brokers(lacking)}.", .. RefusalCauses.Evidence(partition.Refusals, ErrorCode.NotEnoughReplicas)],
+            $"Bring back {Brokers(lacking)}. If producers cannot wait, lower the config until then: "
+            + $"a record is then acknowledged with {Count(led.InSync.Count, "copy", "copies")}{(led.InSync.Count > 1 ? "" : ", and lost with that one disk")}.",
+            led.InSync.Count > 1 ? $"raftlog topic config set {Word(partition.Topic.Name)} min.insync.replicas={led.InSync.Count}" : null);
+    }
+
+    private static IEnumerable<Cause> Disks(PartitionCase partition)
+    {
+        foreach (var broker in partition.Members)
+        {
+            if (!partition.Inquiry.Watches.TryGetValue(broker, out var watch)) continue;
+            if (watch.Disk.IsFull)
+            {
+                var leads = broker == partition.Leader;
+                yield return BrokerCauses.DiskFull(
+                    broker, watch.Disk, leads ? Severity.Error : Severity.Warning, leads ? RefusalCauses.Evidence(partition.Refusals, ErrorCode.KafkaStorageError) : []);
+            }
+            else if (BrokerCauses.SlowDisk(partition.Inquiry, broker, partition.ReplicaOn(broker) is { IsDiskStalled: true, Trouble: null }) is { } slow)
+            {
+                yield return slow;
+            }
+        }
+    }
+
+    private static IEnumerable<Cause> Replicas(PartitionCase partition)
+    {
+        foreach (var broker in partition.Members)
+        {
+            var replica = partition.ReplicaOn(broker);
+            string[] detail = replica?.Detail is { } words ? [Ended(Capital(words))] : [];
+            var its = $"The replica of {partition.Name} on broker {broker}";
+            Cause? cause = replica?.Trouble switch
+            {
+                ReplicaCondition.Failed => new(
+                    Severity.Warning, "replicaFailed", $"{its} has stopped, or cannot be opened.", detail, "Look at that broker's disk and log. It tries again by itself."),
+                ReplicaCondition.Damaged => new(
+                    Severity.Warning, "damaged", $"{its} is damaged.", detail, "Check that disk. The broker's log names the offsets, and damage.md in the manual says what is left to you."),
+                ReplicaCondition.Refilling => new(
+                    Severity.Info, "refilling", $"{its} may have lost records, and is filled again.", [], "Restart no other broker until it is in sync."),
+                _ => null,
+            };
+            if (cause is not null) yield return cause with { Broker = broker };
+        }
+    }
+
+    /// <summary>Followers that are out of sync for no reason that has been named.</summary>
+    private static IEnumerable<Cause> Behind(PartitionCase partition, List<Cause> named)
+    {
+        var (leading, seconds) = (partition.Leading!, partition.Inquiry.Duration.TotalSeconds); // it leads
+        foreach (var broker in partition.Members.Where(broker => partition.RoleOf(broker) == MemberRole.Follower && partition.StateOf(broker) == ReplicaCondition.Behind))
+        {
+            if (named.Exists(cause => cause.Broker == broker && cause.Code != "clock")) continue;
+            string[] evidence = partition.ReplicaOn(broker) is { } own
+                ? [$"It lacks {RecordCount(Math.Max(0, leading.Figures.End - own.Figures.End))}. It grows by {BytesPerSecond(own.Growth / seconds)}, and the leader by {BytesPerSecond(leading.Growth / seconds)}."]
+                : [];
+            yield return new Cause(
+                Severity.Warning, "replicaBehind", $"The replica of {partition.Name} on broker {broker} is behind.", evidence,
+                "After a restart it catches up by itself; restart no other broker until then. If it gains nothing, look at its disk and its network.", "raftlog explain slow", broker);
+        }
+    }
+
+    /// <summary>Disks that hold up a commit are an error. Where none is seen to, the stall is all that is known.</summary>
+    private static void Stalled(PartitionCase partition, List<Cause> causes)
+    {
+        var figures = partition.Leading!.Figures; // it leads
+        var seen = $"{partition.Name} has not committed offset {figures.HighWatermark} in {Duration(partition.Inquiry.Duration)}, and its log ends at {figures.End}.";
+        for (var i = 0; i < causes.Count; i++)
+        {
+            if (causes[i] is { Code: "slowDisk", Broker: { } broker } && partition.ReplicaOn(broker) is { IsDiskStalled: true })
+                causes[i] = causes[i] with { Severity = Severity.Error, Evidence = [.. causes[i].Evidence, seen] };
+        }
+
+        if (causes.Exists(static cause => cause.Severity == Severity.Error)) return;
+        causes.Add(new Cause(
+            Severity.Error, "stalled", $"{partition.Name} commits nothing, because no majority of its replicas acknowledges.", [seen],
+            "Look at the disks of its brokers, and at the network between them.", "raftlog explain slow"));
+    }
+}

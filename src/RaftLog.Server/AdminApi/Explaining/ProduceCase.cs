@@ -1,0 +1,88 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
+using RaftLog.Server.Handlers;
+using RaftLog.Server.Taps;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+using static RaftLog.Server.Wording;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>Where produces have spent their time.</summary>
+/// <param name="inquiry">What was seen.</param>
+/// <param name="topic">The only topic that counts; null for all.</param>
+internal sealed class ProduceCase(Inquiry inquiry, string? topic)
+{
+    private const int TroubledMax = 50;
+
+    /// <summary>For how long partitions that are in trouble are watched afterwards.</summary>
+    internal static readonly TimeSpan CloserLook = TimeSpan.FromSeconds(1);
+
+    internal Inquiry Inquiry => inquiry;
+
+    /// <summary>Of all brokers.</summary>
+    internal BatchTally Taken { get; } = BatchTally.Of(inquiry.Watches.Values.Select(static watch => watch.Produces.Batches));
+
+    /// <summary>Those in topics that the caller may describe, with the name of each.</summary>
+    internal IEnumerable<(string Topic, Refusal Refusal)> Refusals =>
+        from refusal in inquiry.Watches.Values.SelectMany(static watch => watch.Produces.Refusals)
+        let name = NameOf(refusal.Partition)
+        where name is not null
+        select (name, refusal);
+
+    /// <summary>Some of the partitions that refuse produces, commit none, or have no leader to send them to.</summary>
+    internal List<PartitionId> Troubled()
+    {
+        var stuck = inquiry.Watches.Values.SelectMany(static watch => watch.Produces.Stuck);
+        var refusing = Refusals.Select(static each => each.Refusal)
+            .Where(static each => each.Error is ErrorCode.NotEnoughReplicas or ErrorCode.KafkaStorageError or ErrorCode.NotLeaderOrFollower or ErrorCode.RequestTimedOut)
+            .OrderBy(static each => each.Error == ErrorCode.NotLeaderOrFollower)
+            .Select(static each => each.Partition);
+        return [.. stuck.Concat(Leaderless()).Concat(refusing).Distinct().Where(id => NameOf(id) is not null).Take(TroubledMax)];
+    }
+
+    internal string Answer(List<Cause> causes)
+    {
+        var (where, during) = (topic is null ? "" : $" for {topic}", Duration(inquiry.Duration));
+        if (Taken.Count == 0) return $"No batch{where} was taken in {during}.{(causes.Count == 0 ? " Ask again while producers are at work." : "")}";
+        var mean = Taken.Mean;
+        var (handling, answering) = (MeanOf(static each => each.Handling), MeanOf(static each => each.Answering));
+        var answer = $"A produce{where} spends {Duration(handling + mean.Total + answering)} in a broker: {Duration(handling)} being checked, {Duration(mean.Queue)} in its partition's queue, "
+            + $"{Duration(mean.Disk)} for the leader's disk, {Duration(mean.Followers)} more for followers, and {Duration(answering)} being answered. "
+            + $"That is the mean of {BatchCount(Taken.Count)} in {during}.";
+        return causes.Exists(static cause => cause.Severity > Severity.Info)
+            ? answer
+            : $"{answer} If producers wait much longer, the time goes in the client (linger.ms, its buffer) or on the way here.";
+    }
+
+    internal IEnumerable<ProduceTime> Times() => inquiry.Watches.Select(static each =>
+    {
+        var (watch, taken) = (each.Value, each.Value.Produces.Batches);
+        var throttle = watch.Pauses.Where(static pause => pause.Quota != QuotaKeys.ConsumerByteRate).Select(static pause => pause.Waited).DefaultIfEmpty().Max();
+        double? Of(TimeSpan? time) => taken.Count == 0 ? null : Ms(time);
+        return new ProduceTime(
+            each.Key, taken.Count, (long)(taken.Bytes / watch.Duration.TotalSeconds), Of(watch.Produces.Handling.Mean), Of(taken.Mean.Queue), Of(taken.Mean.Disk),
+            Of(taken.Mean.Followers), Of(watch.Produces.Answering.Mean), Of(taken.Slowest.Total), Ms(throttle).GetValueOrDefault(), Ms(watch.MeanSync), (int)Math.Round(watch.Busy * 100));
+    });
+
+    /// <summary>Not by who is fenced: where most brokers are gone, so is the controller that would fence them.</summary>
+    private IEnumerable<PartitionId> Leaderless()
+    {
+        var there = inquiry.Image.Brokers.Keys.Where(inquiry.IsThere).ToHashSet();
+        return from each in inquiry.Image.TopicsByName.Values
+               where topic is null || each.Name == topic
+               orderby each.IsInternal
+               from partition in each.Partitions
+               where !there.Contains(partition.Leader.Value) || partition.State.Voters.Count(voter => there.Contains(voter.Node.Value)) < Leadership.VotesNeeded(partition)
+               select new PartitionId(each.Id, partition.Index);
+    }
+
+    private string? NameOf(PartitionId id) => inquiry.Image.TryGetTopic(id.Topic, out var found) && inquiry.Sees(found.Name) ? found.Name : null;
+
+    private TimeSpan MeanOf(Func<ProduceWatch, Durations> phase)
+    {
+        var all = inquiry.Watches.Values.Select(watch => phase(watch.Produces)).ToList();
+        return new Durations(all.Sum(static each => each.Count), all.Sum(static each => each.Seconds)).Mean.GetValueOrDefault();
+    }
+}

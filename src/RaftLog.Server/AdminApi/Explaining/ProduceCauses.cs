@@ -1,0 +1,129 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
+using static RaftLog.Server.AdminApi.Explaining.BrokerCauses;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+using static RaftLog.Server.Wording;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>Why produces are slow.</summary>
+internal static class ProduceCauses
+{
+    private const double BusyMin = 0.85;
+
+    /// <summary>One batch that took so long is told of, whatever the mean is.</summary>
+    private static readonly TimeSpan Spike = TimeSpan.FromMilliseconds(500);
+
+    /// <param name="produces">What was seen of all.</param>
+    /// <param name="troubled">Partitions that were looked at more closely.</param>
+    internal static List<Cause> Of(ProduceCase produces, IEnumerable<PartitionCase> troubled)
+    {
+        var inquiry = produces.Inquiry;
+        List<Cause> causes =
+        [
+            .. Errors(troubled).Take(NamedMax),
+            .. Disks(produces),
+            .. Network(produces),
+            .. QuotaCause.Find(inquiry, QuotaKeys.ProducerByteRate).Take(NamedMax).Select(each => each.Tell(inquiry)),
+        ];
+        causes.AddRange(Waits(produces, isExplained: causes.Exists(static cause => cause is { Code: "slowDisk" or "slowNetwork", Severity: > Severity.Info })));
+        causes.AddRange(BrokerCauses.Of(inquiry, [.. inquiry.Image.Brokers.Keys]));
+        foreach (var topic in produces.Refusals.GroupBy(static each => each.Topic, static each => each.Refusal).Take(NamedMax)) causes.AddRange(RefusalCauses.Of(topic.Key, topic, causes));
+        return causes;
+    }
+
+    /// <summary>Partitions that suffer from the same, and need the same, are told of together.</summary>
+    private static IEnumerable<Cause> Errors(IEnumerable<PartitionCase> troubled) =>
+        from partition in troubled
+        from cause in PartitionCauses.Of(partition)
+        where cause.Severity == Severity.Error
+        group (partition.Name, Cause: cause) by (cause.Code, cause.Advice, cause.Command, cause.Broker) into same
+        let first = same.First().Cause
+        select same.Count() == 1 || first.Broker is not null ? first : first with { Evidence = [.. first.Evidence, $"The same holds for {List(same.Skip(1).Select(static each => each.Name))}."] };
+
+    private static IEnumerable<Cause> Disks(ProduceCase produces)
+    {
+        var waited = produces.Inquiry.Watches.Values.Select(static watch => watch.Produces.Batches.Mean).Select(static mean => mean.Disk + mean.Followers).DefaultIfEmpty().Max();
+        foreach (var (broker, watch) in produces.Inquiry.Watches.OrderByDescending(static each => each.Value.MeanSync))
+        {
+            if (watch.Disk.IsFull)
+            {
+                List<string> refused = [.. RefusalCauses.Evidence(watch.Produces.Refusals, ErrorCode.KafkaStorageError)];
+                yield return DiskFull(broker, watch.Disk, refused.Count > 0 ? Severity.Error : Severity.Warning, refused);
+            }
+            else if (SlowDisk(produces.Inquiry, broker) is { } slow)
+            {
+                yield return waited >= watch.MeanSync / 2 || produces.Taken.Count == 0
+                    ? slow
+                    : slow with { Severity = Severity.Info, Evidence = [.. slow.Evidence, "Produces hardly wait for it: other replicas make the majority, or their acks ask for no sync."] };
+            }
+        }
+    }
+
+    private static IEnumerable<Cause> Network(ProduceCase produces)
+    {
+        var slow = produces.Inquiry.Watches
+            .Where(static watch => watch.Value.Produces.Batches.Mean.Followers >= Long / 2)
+            .SelectMany(static watch => watch.Value.Links.Where(static link => link.IsUp && link.RoundTrip >= Long).Select(link => (From: watch.Key, Link: link)))
+            .OrderByDescending(static each => each.Link.RoundTrip)
+            .ToList();
+        if (slow.Count == 0) yield break;
+        yield return new Cause(
+            Severity.Warning, "slowNetwork", "The way between brokers is slow, and each commit takes it there and back.",
+            [.. slow.Take(NamedMax).Select(static each => $"From broker {each.From} to broker {each.Link.Broker} and back takes {Duration(each.Link.RoundTrip.GetValueOrDefault())}.")],
+            "Look for a link that is full or loses packets. Over a long way, keep more requests in flight, or a majority of the replicas close together.");
+    }
+
+    /// <summary>Where time goes on each broker.</summary>
+    /// <param name="produces">What was seen.</param>
+    /// <param name="isExplained">True when a disk or the network is to blame, so that queues and late followers are mere effects.</param>
+    private static IEnumerable<Cause> Waits(ProduceCase produces, bool isExplained)
+    {
+        foreach (var (broker, watch) in produces.Inquiry.Watches.Where(static each => each.Value.Produces.Batches.Count > 0))
+        {
+            if (Wait(watch, broker, isExplained) is { } cause) yield return cause with { Broker = broker };
+        }
+    }
+
+    private static Cause? Wait(BrokerWatch watch, int broker, bool isExplained)
+    {
+        var (mean, slowest) = (watch.Produces.Batches.Mean, watch.Produces.Batches.Slowest);
+        var rate = BytesPerSecond(watch.Produces.Batches.Bytes / watch.Duration.TotalSeconds);
+        if (watch.Busy >= BusyMin)
+        {
+            return new Cause(
+                Severity.Warning, "busy", $"Broker {broker} is short of processors.", [$"It uses {Percent(watch.Busy)} of them, and takes {rate} in {BatchCount(watch.Produces.Batches.Count)}."],
+                "Have producers send fewer and larger batches (linger.ms), give it more processors, or spread the leaders.", "raftlog cluster rebalance --dry-run");
+        }
+
+        if (isExplained) return null;
+        if (mean.Queue >= Long)
+        {
+            return new Cause(
+                Severity.Warning, "backlog", $"Batches queue on broker {broker} before they are appended.", [$"They wait {Duration(mean.Queue)} there, at {rate}."],
+                "More arrives than gets committed, leaders are changing, or transactions wait for their coordinator. Spread the load over more partitions and brokers.");
+        }
+
+        if (mean.Disk >= Long)
+        {
+            return new Cause(
+                Severity.Warning, "diskBusy", $"Batches queue for the disk of broker {broker}.",
+                [$"They wait {Duration(mean.Disk)} for it at {rate}, and one sync takes {Duration(watch.MeanSync.GetValueOrDefault())}."],
+                "Each partition that is written takes a sync of its own. Write to fewer at a time, send larger batches (linger.ms), or add brokers.");
+        }
+
+        if (mean.Followers >= Long)
+        {
+            return new Cause(
+                Severity.Warning, "slowFollowers", $"Broker {broker} waits for its followers.", [$"They take {Duration(mean.Followers)} longer than its own disk, at {rate}."],
+                "Their syncs and the round trips are quick, so look at their processors, and at how much the network carries.");
+        }
+
+        return slowest.Total < Spike ? null : new Cause(
+            Severity.Info, "spike", $"A batch took far longer than most on broker {broker}.",
+            [$"It spent {Duration(slowest.Queue)} in the queue, {Duration(slowest.Disk)} for the disk, and {Duration(slowest.Followers)} more for followers."],
+            "Watch for longer, to see whether that comes again.", "raftlog explain slow --for 30s");
+    }
+}

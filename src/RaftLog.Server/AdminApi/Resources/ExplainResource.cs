@@ -1,0 +1,87 @@
+using Microsoft.AspNetCore.Http;
+using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Explaining;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary><c>explain</c>: has the brokers watch what a question is about, and puts it before those who judge (ADR 0027).</summary>
+internal static class ExplainResource
+{
+    internal static readonly ApiParameter Watch = ApiParameter.Integer("watchMs", "For how long to watch; the answer takes as long.", 100, 120_000, byDefault: 2000);
+
+    /// <summary>Two of the 5 s at which consumers commit by default, so that a rate does not depend on where commits fall.</summary>
+    internal static readonly ApiParameter GroupWatch = Watch with { Default = "10000", Description = "For how long to watch: longer than the consumers take between two commits." };
+
+    internal static readonly ApiParameter Topic = new("topic", "Only produces to this topic.");
+
+    /// <summary>Of a group, those with the largest lag are looked into.</summary>
+    private const int PositionsMax = 500;
+
+    internal static async Task<Explanation<ReplicaLook>> OfPartitionAsync(ApiRequest request)
+    {
+        var topic = request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe);
+        var id = new PartitionId(topic.Id, ApiRequest.PartitionOf(topic, request.Partition));
+        var inquiry = await Inquiry.MakeAsync(request, new WatchQuestion(DurationOf(request, Watch), [new(id)], topic.Id));
+        var partition = PartitionCase.Of(inquiry, id) ?? throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' has just been deleted.");
+        return inquiry.Conclude(partition.Answer, PartitionCauses.Of(partition), partition.Looks());
+    }
+
+    internal static async Task<Explanation<PositionTrend>> OfGroupAsync(ApiRequest request)
+    {
+        var (duration, time) = (DurationOf(request, GroupWatch), request.Services.Handlers.Time);
+        var home = request.Services.Handlers.Groups.TryLocate(request.Name, out var group) ? PartitionId.Of(group) : (PartitionId?)null;
+        var (before, problem) = await TryDescribeAsync(request, home);
+        var began = time.GetTimestamp();
+        var positions = (before?.Positions ?? []).OrderByDescending(static each => each.Lag ?? (each.CommittedOffset is null ? -1 : long.MaxValue)).ToList();
+        List<WatchedPartition> partitions = home is { } id ? [new(id)] : [];
+        foreach (var position in positions.Take(PositionsMax))
+        {
+            if (request.Image.TryGetTopic(position.Topic, out var topic)) partitions.Add(new(new PartitionId(topic.Id, position.Partition), IsRead: true, position.CommittedOffset?.Value));
+        }
+
+        var inquiry = await Inquiry.MakeAsync(request, new WatchQuestion(duration, [.. partitions.DistinctBy(static each => each.Id)]), ofGroup: request.Name);
+        if (positions.Count > PositionsMax) inquiry.Missing.Add(new Gap(null, $"Of its {positions.Count} partitions, the {PositionsMax} with the largest lag were looked into."));
+        var coordinator = home is { } at ? PartitionCase.Of(inquiry, at) : null;
+        var (after, laterProblem) = await TryDescribeAsync(request, home);
+        if (before is null || after is null)
+            return GroupCauses.WithoutCoordinator(inquiry, request.Name, coordinator, laterProblem ?? problem!, isBack: after is not null); // one look has failed
+        var explained = new GroupCase(inquiry, before, after, time.GetElapsedTime(began));
+        return inquiry.Conclude(explained.Answer, GroupCauses.Of(explained, coordinator), explained.Positions.Select(static each => each.Trend));
+    }
+
+    internal static async Task<Explanation<ProduceTime>> OfProducesAsync(ApiRequest request)
+    {
+        var topic = request.Text(Topic) is { } name ? request.Topic(name, ApiKey.Metadata, AclOperation.Describe) : null;
+        var duration = DurationOf(request, Watch);
+        var produces = new ProduceCase(await Inquiry.MakeAsync(request, new WatchQuestion(duration, [], topic?.Id)), topic?.Name);
+
+        // Which partitions deserve a look is known only now.
+        var troubled = produces.Troubled();
+        List<PartitionCase> closer = [];
+        if (troubled.Count > 0)
+        {
+            var second = new WatchQuestion(duration < ProduceCase.CloserLook ? duration : ProduceCase.CloserLook, [.. troubled.Select(static id => new WatchedPartition(id))], topic?.Id);
+            var inquiry = await Inquiry.MakeAsync(request, second);
+            closer.AddRange(troubled.Select(id => PartitionCase.Of(inquiry, id)).OfType<PartitionCase>());
+        }
+
+        return produces.Inquiry.Conclude(produces.Answer, ProduceCauses.Of(produces, closer), produces.Times());
+    }
+
+    private static TimeSpan DurationOf(ApiRequest request, ApiParameter watch) => TimeSpan.FromMilliseconds(request.Integer(watch).GetValueOrDefault());
+
+    /// <summary>A coordinator that is not there is no error here: it is what has to be explained.</summary>
+    private static async Task<(GroupDetail? Group, ApiException? Problem)> TryDescribeAsync(ApiRequest request, PartitionId? home)
+    {
+        try
+        {
+            return (await GroupResource.GetAsync(request), null);
+        }
+        catch (ApiException problem) when (home is not null && problem.Status == StatusCodes.Status503ServiceUnavailable)
+        {
+            return (null, problem);
+        }
+    }
+}

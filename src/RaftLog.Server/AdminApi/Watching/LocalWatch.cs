@@ -1,0 +1,119 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Handlers;
+using RaftLog.Server.Hosting;
+using RaftLog.Server.Observability;
+using RaftLog.Server.Quotas;
+using RaftLog.Server.Taps;
+
+namespace RaftLog.Server.AdminApi.Watching;
+
+/// <summary>Watches this broker: takes two looks some time apart, and taps produces and fetches in between. Nothing is kept, and no group is woken.</summary>
+internal sealed class LocalWatch(BrokerNode node, ClusterMember member, HandlerServices services, BrokerMetrics metrics)
+{
+    /// <summary>Of each list that grows with partitions or clients.</summary>
+    private const int ItemsMax = 50;
+
+    /// <summary>Longer than anybody waits for the answer.</summary>
+    private static readonly TimeSpan Overtime = TimeSpan.FromSeconds(5);
+
+    /// <param name="question">What to watch.</param>
+    /// <param name="disk">Looks at the disk.</param>
+    /// <returns>Null when too many watch already.</returns>
+    /// <exception cref="TimeoutException">A replica does not answer.</exception>
+    internal async Task<BrokerWatch?> WatchAsync(WatchQuestion question, Func<DiskUse> disk)
+    {
+        var tap = new TrafficTap(question.Partitions.Where(static each => each.IsRead).Select(static each => each.Id.Group).Distinct(), question.Topic);
+        if (!services.Taps.TryOpen(tap)) return null;
+        try
+        {
+            // A pump that hangs must not keep the tap open.
+            return await WatchAsync(question, tap, disk).WaitAsync(question.Duration + Overtime, services.Time);
+        }
+        finally
+        {
+            services.Taps.Close(tap);
+        }
+    }
+
+    private async Task<BrokerWatch> WatchAsync(WatchQuestion question, TrafficTap tap, Func<DiskUse> disk)
+    {
+        var before = Count();
+        var uncommitted = ListUncommitted(tap);
+        var watched = Task.Delay(question.Duration, services.Time);
+        var watchers = await ReplicaWatcher.BeginAsync(services, question);
+        await Task.WhenAll(watched, ReplicaWatcher.FindUnreadAsync(watchers, watched));
+        var after = Count();
+        var duration = services.Time.GetElapsedTime(before.Timestamp, after.Timestamp);
+        return new BrokerWatch
+        {
+            Duration = duration,
+            Clock = services.Time.GetUtcNow(),
+            IsClockSteady = node.Host.IsClockTrusted,
+            Disk = disk(),
+            Syncs = after.Syncs - before.Syncs,
+            Busy = duration > TimeSpan.Zero ? Math.Min(1, (after.Processor - before.Processor) / duration / Environment.ProcessorCount) : 0,
+            CatchUpRate = services.Cluster.Configs.BrokerSettings(services.Cluster.Image).LeaderReplicationThrottledRate ?? new ReplicationOptions().CatchUpBytesPerSecond,
+            Links = node.Network?.Links ?? [],
+            Certificates = [.. metrics.Certificates.Ends.Select(static end => new CertificateEnd(end.Section, end.At))],
+            Pauses = PausesBetween(before, after),
+            Produces = new ProduceWatch(tap.Batches, after.Handling - before.Handling, after.Answering - before.Answering, Refusals(question, tap), Stuck(tap, uncommitted)),
+            Replicas = [.. await Task.WhenAll(watchers.Select(watcher => watcher.EndAsync(tap))), .. ListUnopened(question)],
+        };
+    }
+
+    /// <summary>Those of the partitions that are asked for come first.</summary>
+    private static List<Refusal> Refusals(WatchQuestion question, TrafficTap tap)
+    {
+        var asked = question.Partitions.Select(static each => each.Id.Group).ToHashSet();
+        var refusals = tap.ListRefusals().OrderByDescending(each => asked.Contains(each.Group)).ThenByDescending(static each => each.Count);
+        return [.. refusals.Take(ItemsMax).Select(static each => new Refusal(PartitionId.Of(each.Group), each.Error, each.Count, each.Message))];
+    }
+
+    private static List<ClientPause> PausesBetween(Counters before, Counters after) =>
+    [
+        .. after.Pauses
+            .Select(each => new ClientPause(
+                each.Key.Quota.Name(), each.Value.Rate, each.Key.Principal, each.Key.Client, each.Value.Waited - before.Pauses.GetValueOrDefault(each.Key).Waited))
+            .Where(static pause => pause.Waited > TimeSpan.Zero)
+            .OrderByDescending(static pause => pause.Waited)
+            .Take(ItemsMax),
+    ];
+
+    private List<(Partition Partition, Offset End)> ListUncommitted(TrafficTap tap) =>
+    [
+        .. from partition in node.Host.Partitions
+           let status = partition.Status
+           where status.IsLeader && status.LogEndOffset > status.HighWatermark && tap.Counts(partition.Id)
+           select (partition, status.LogEndOffset),
+    ];
+
+    private List<PartitionId> Stuck(TrafficTap tap, List<(Partition Partition, Offset End)> uncommitted) =>
+    [
+        .. uncommitted
+            .Where(static each => each.Partition.Status is { IsLeader: true } status && status.HighWatermark < each.End)
+            .Select(static each => each.Partition)
+            .Union(node.Host.Partitions.Where(each => tap.Counts(each.Id) && each.LacksInSyncReplicas))
+            .Take(ItemsMax)
+            .Select(static each => PartitionId.Of(each.Id)),
+    ];
+
+    private IEnumerable<ReplicaWatch> ListUnopened(WatchQuestion question) => member.Unopened
+        .Where(each => question.Partitions.Any(asked => asked.Id.Group == each.Group) && !services.Partitions.TryGet(each.Group, out _))
+        .Select(static each => new ReplicaWatch(PartitionId.Of(each.Group), ReplicaFigures.OfUnopened(each.Group)) { Detail = each.Reason });
+
+    private Counters Count() => new(
+        services.Time.GetTimestamp(),
+        Environment.CpuUsage.TotalTime,
+        Durations.Of(metrics.Storage.Syncs),
+        Durations.Of(metrics.Requests.TotalOf((short)ApiKey.Produce, RequestPhase.Local)),
+        Durations.Of(metrics.Requests.TotalOf((short)ApiKey.Produce, RequestPhase.Send)),
+        services.Quotas.ReadPauses());
+
+    private sealed record Counters(
+        long Timestamp, TimeSpan Processor, Durations Syncs, Durations Handling, Durations Answering, Dictionary<PauseBook.Paused, (double Rate, TimeSpan Waited)> Pauses);
+}

@@ -1,0 +1,71 @@
+using RaftLog.Primitives;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.Handlers;
+using RaftLog.Server.Taps;
+
+namespace RaftLog.Server.AdminApi.Watching;
+
+/// <summary>Takes the two looks at one replica.</summary>
+internal sealed class ReplicaWatcher(HandlerServices services, Partition partition, long? readFrom, ReplicaInspection first)
+{
+    private readonly ReplicaFigures _before = ReplicaFigures.Of(partition);
+    private volatile NextRecord? _unread;
+
+    /// <summary>Takes the first look at those of the partitions that are open here.</summary>
+    internal static Task<ReplicaWatcher[]> BeginAsync(HandlerServices services, WatchQuestion question)
+    {
+        List<Task<ReplicaWatcher>> watchers = [];
+        foreach (var asked in question.Partitions)
+        {
+            if (services.Partitions.TryGet(asked.Id.Group, out var open)) watchers.Add(BeginAsync(open, asked.ReadFrom));
+        }
+
+        return Task.WhenAll(watchers);
+
+        async Task<ReplicaWatcher> BeginAsync(Partition open, long? from) => new(services, open, from, await open.InspectAsync());
+    }
+
+    /// <summary>Looks up what consumers have before them, one partition after the other, until the watch is <paramref name="over"/>. The rest is not known.</summary>
+    internal static async Task FindUnreadAsync(IEnumerable<ReplicaWatcher> watchers, Task over)
+    {
+        foreach (var watcher in watchers.TakeWhile(_ => !over.IsCompleted)) await Task.WhenAny(watcher.FindUnreadAsync(), over);
+    }
+
+    /// <summary>Takes the second look.</summary>
+    internal async Task<ReplicaWatch> EndAsync(TrafficTap tap)
+    {
+        var last = await partition.InspectAsync();
+        var (after, leader) = (ReplicaFigures.Of(partition), partition.Status.Leader);
+        return new ReplicaWatch(PartitionId.Of(partition.Id), after)
+        {
+            Detail = partition.Damage?.Problem,
+            Leader = leader.IsNone ? null : leader.Value,
+            Terms = after.Term - _before.Term,
+            Growth = Math.Max(0, after.Bytes - _before.Bytes),
+            IsDiskStalled = first.AckableIndex < first.LastIndex && last.AckableIndex == first.AckableIndex && last.LastIndex >= first.LastIndex,
+            Led = !last.Leads ? null : new LeaderWatch(
+                [.. last.InSync.Select(static node => node.Value)],
+                partition.InSyncReplicasMin,
+                IsStalled: first.Leads && after.HighWatermark < _before.End,
+                first.IsCatchUpHeldBack || last.IsCatchUpHeldBack ? Math.Max(1, last.Moves) : null,
+                after.Stable == _before.Stable && after.Stable < _before.HighWatermark ? await FindOpenTransactionAsync() : null,
+                _unread,
+                tap.ListReaders(partition.Id)),
+        };
+    }
+
+    private async Task FindUnreadAsync()
+    {
+        if (readFrom is { } from && first.Leads) _unread = await NextRecordSearch.RunAsync(services, partition, new Offset(from));
+    }
+
+    private async Task<OpenTransaction?> FindOpenTransactionAsync()
+    {
+        var open = from producer in await partition.DescribeProducersAsync()
+                   where producer.TransactionFirstOffset is not null
+                   select new OpenTransaction(
+                       producer.ProducerId, producer.TransactionFirstOffset.GetValueOrDefault().Value, TimeSpan.FromMilliseconds(Math.Max(0, services.NowMs - producer.LastTimestampMs)));
+        return open.MinBy(static each => each.Offset);
+    }
+}

@@ -1,0 +1,8 @@
+namespace RaftLog.Server.Cluster;
+
+/// <summary>The way to another broker.</summary>
+/// <param name="Broker">Where it leads.</param>
+/// <param name="IsUp">True while it carries Raft messages.</param>
+/// <param name="RoundTrip">As measured last.</param>
+/// <param name="Failure">Why it is not up, where that is known.</param>
+internal sealed record LinkStatus(int Broker, bool IsUp, TimeSpan? RoundTrip, string? Failure);
