@@ -5,6 +5,7 @@ using RaftLog.Cli.Brokers;
 using RaftLog.Cli.Clusters;
 using RaftLog.Cli.Completion;
 using RaftLog.Cli.Debugging;
+using RaftLog.Cli.Explaining;
 using RaftLog.Cli.Groups;
 using RaftLog.Cli.Profiles;
 using RaftLog.Cli.Quotas;
@@ -19,7 +20,7 @@ namespace RaftLog.Cli;
 internal sealed class CommandTree : Command
 {
     public CommandTree()
-        : base("raftlog", "The command line of RaftLog. All but its brokers and its admin endpoint work with Apache Kafka, too.")
+        : base("raftlog", "The command line of RaftLog. All but its brokers and explain work with Apache Kafka, too.")
     {
         foreach (var option in Globals.All.Concat(Connection.All.Select(static setting => setting.Option)).Append(Connection.Profile))
         {
@@ -49,6 +50,7 @@ internal sealed class CommandTree : Command
             new GroupList(), new GroupDescribe(), new GroupLag(), new GroupSeek(), new GroupDelete(), new GroupRemoveMember(),
         });
         Add(new ClusterCommand());
+        Add(new Command("explain", "Ask the brokers why something stands, lags or is slow.") { new ExplainPartition(), new ExplainGroup(), new ExplainSlow() });
         Add(new Command("txn", "Find transactions that keep readers waiting, and abort them.") { new TxnList(), new TxnDescribe(), new TxnAbort() });
         Add(new Command("user", "Who may log in.") { new UserList(), new UserAdd(), new UserPasswd(), new UserRemove() });
         Add(new Command("acl", "Who may do what.") { new AclList(), new AclAdd(), new AclRemove() });

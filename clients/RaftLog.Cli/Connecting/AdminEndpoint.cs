@@ -11,6 +11,7 @@ namespace RaftLog.Cli;
 internal sealed class AdminEndpoint : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(10);
 
     private readonly HttpClient _http;
     private string? _distrust;
@@ -18,9 +19,9 @@ internal sealed class AdminEndpoint : IDisposable
     /// <exception cref="CliException">A certificate cannot be read.</exception>
     internal AdminEndpoint(Uri url, TlsOptions tls, SaslOptions? login)
     {
-        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
+        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = ConnectPatience };
         if (url.Scheme == Uri.UriSchemeHttps) Secure(handler, tls, tls.ServerName ?? url.IdnHost);
-        (Url, _http) = (url, new HttpClient(handler) { BaseAddress = url, Timeout = Patience });
+        (Url, _http) = (url, new HttpClient(handler) { BaseAddress = url, Timeout = Timeout.InfiniteTimeSpan });
         if (login is { Username: { } user, Password: { } password })
             _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
     }
@@ -29,28 +30,39 @@ internal sealed class AdminEndpoint : IDisposable
 
     /// <summary>Gets a page. The status is for the caller to judge, unless it says that the caller may not look.</summary>
     /// <param name="path">Without a slash before it: <c>readyz?verbose</c>.</param>
+    /// <param name="longer">How much longer than usual the page takes.</param>
     /// <param name="ct">Ends the wait.</param>
     /// <exception cref="CliException">The endpoint cannot be reached, or does not let this user in.</exception>
-    internal async Task<(HttpStatusCode Status, string Body)> GetAsync(string path, CancellationToken ct)
+    internal async Task<(HttpStatusCode Status, string Body)> GetAsync(string path, TimeSpan longer, CancellationToken ct)
     {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        end.CancelAfter(Patience + longer);
         try
         {
-            using var response = await _http.GetAsync(path, ct);
-            var body = await response.Content.ReadAsStringAsync(ct);
+            using var response = await _http.GetAsync(path, end.Token);
+            var body = await response.Content.ReadAsStringAsync(end.Token);
             return response.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
                 ? (response.StatusCode, body)
                 : throw new CliException(
                     ExitCode.NotAuthorized,
                     $"The admin endpoint {Url} refuses.",
-                    response.StatusCode == HttpStatusCode.Forbidden ? "This user may not look at the cluster. (HTTP 403)" : "It wants a valid login. (HTTP 401)",
+                    response.StatusCode == HttpStatusCode.Forbidden
+                        ? $"{AdminApiCall.ProblemIn(body)?.Detail ?? "This user may not look at the cluster."} (HTTP 403)"
+                        : "It wants a valid login. (HTTP 401)",
                     "Use --sasl-user with a user who may describe the cluster. The password is sent only over HTTPS or to this machine.");
         }
         catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {
             throw new CliException(
-                ExitCode.CannotConnect, $"Cannot reach the admin endpoint {Url}.", _distrust ?? e.Message, "Check --admin-url. Only RaftLog has this endpoint; Apache Kafka has not.");
+                ExitCode.CannotConnect,
+                $"Cannot reach the admin endpoint {Url}.",
+                _distrust ?? (e is HttpRequestException ? e.Message : "It does not answer in time."),
+                "Check --admin-url. Only RaftLog has this endpoint; Apache Kafka has not.");
         }
     }
+
+    /// <summary>The same for a page that comes at once.</summary>
+    internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, CancellationToken ct) => GetAsync(path, TimeSpan.Zero, ct);
 
     public void Dispose() => _http.Dispose();
 

@@ -34,9 +34,12 @@ internal sealed class ConnectionSettings
         ? IsOn(_options.Tls)
         : (this[_options.TlsCa] ?? this[_options.TlsCert] ?? this[_options.TlsServerName]) is not null;
 
-    internal Uri AdminUrl => this[_options.AdminUrl] is { } url
-        ? new Uri(url.TrimEnd('/') + "/")
-        : new UriBuilder(HasTls ? "https" : "http", BrokerAddress.ParseList(BootstrapServers)[0].Host, DefaultAdminPort).Uri;
+    internal Uri AdminUrl => AdminUrls[0];
+
+    /// <summary>The one that is named, or else the usual port of each bootstrap server.</summary>
+    internal IReadOnlyList<Uri> AdminUrls => this[_options.AdminUrl] is { } url
+        ? [new Uri(url.TrimEnd('/') + "/")]
+        : [.. BrokerAddress.ParseList(BootstrapServers).Select(server => new UriBuilder(HasTls ? "https" : "http", server.Host, DefaultAdminPort).Uri).Distinct()];
 
     /// <summary>Null when there is no login.</summary>
     internal SaslMechanism? Mechanism =>

@@ -24,8 +24,8 @@ public sealed class LiveCluster : IAsyncLifetime
 
     private int _nodes = 3;
 
-    /// <summary>No broker of the shared cluster ever stops, so a machine that stalls must not look like that.</summary>
-    private bool _isShared = true;
+    /// <summary>No broker ever stops, as in the shared cluster, so a machine that stalls must not look like that.</summary>
+    private bool _isSteady = true;
 
     internal TestCluster Cluster { get; private set; } = null!;
 
@@ -37,9 +37,9 @@ public sealed class LiveCluster : IAsyncLifetime
 
     internal string AdminUrl { get; private set; } = "";
 
-    internal static async Task<LiveCluster> StartAsync(int nodes)
+    internal static async Task<LiveCluster> StartAsync(int nodes, bool isSteady = false)
     {
-        var live = new LiveCluster { _nodes = nodes, _isShared = false };
+        var live = new LiveCluster { _nodes = nodes, _isSteady = isSteady };
         await live.InitializeAsync();
         return live;
     }
@@ -49,12 +49,16 @@ public sealed class LiveCluster : IAsyncLifetime
         _nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var token = Path.Combine(_folder.FullName, "token");
         await File.WriteAllTextAsync(token, "a-token-that-makes-the-admin-endpoint-want-logins");
-        var sessionTimeout = _isShared ? TimeSpan.FromMinutes(1) : (TimeSpan?)null;
+        var sessionTimeout = _isSteady ? TimeSpan.FromMinutes(1) : (TimeSpan?)null;
         Cluster = await TestCluster.StartAsync(_nodes, new EmbeddedBrokerOptions { AutoCreateTopics = false, SessionTimeout = sessionTimeout, Alter = options => Alter(options, token) });
         LoginServers = string.Join(',', Cluster.Brokers.Select(static broker => broker.Server!.KafkaEndpoints[1]));
         AdminUrl = $"http://{Cluster[1].Server!.AdminEndpoint}";
-        Client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = LoginServers, Sasl = new SaslOptions { Username = User, Password = Password } });
+        Client = NewClient("raftlog");
     }
+
+    /// <summary>Another client of the administrator.</summary>
+    internal RaftLogClient NewClient(string clientId) =>
+        new(new RaftLogClientOptions { BootstrapServers = LoginServers, ClientId = clientId, Sasl = new SaslOptions { Username = User, Password = Password } });
 
     public async ValueTask DisposeAsync()
     {
@@ -85,7 +89,7 @@ public sealed class LiveCluster : IAsyncLifetime
 
     private void Alter(BrokerOptions options, string tokenFile)
     {
-        if (_isShared) options.Cluster.ElectionTimeout = TimeSpan.FromSeconds(3);
+        if (_isSteady) options.Cluster.ElectionTimeout = TimeSpan.FromSeconds(3);
         options.Listeners.Add(new ListenerOptions { Name = "logins", Address = "127.0.0.1", Port = 0, Security = ListenerSecurity.SaslPlaintext });
         options.Security = new SecurityOptions { Authorizer = AuthorizerKind.Acl, Administrator = { Name = User, Password = Password } };
         options.Admin.TokenFile = tokenFile;

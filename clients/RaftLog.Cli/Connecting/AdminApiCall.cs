@@ -1,0 +1,77 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using RaftLog.Server.AdminApi;
+
+namespace RaftLog.Cli;
+
+/// <summary>Asks <c>/api/v1</c>. Any broker answers for its cluster, so one that is down or still starting is passed over.</summary>
+internal static class AdminApiCall
+{
+    /// <param name="run">Knows the cluster.</param>
+    /// <param name="path">Below <c>/api/v1/</c>.</param>
+    /// <param name="shape">Of the answer.</param>
+    /// <param name="longer">How much longer than usual the answer takes.</param>
+    /// <exception cref="CliException">No broker answers, or one refuses.</exception>
+    internal static async Task<TAnswer> GetAsync<TAnswer>(Invocation run, string path, JsonTypeInfo<TAnswer> shape, TimeSpan longer)
+    {
+        var urls = run.Connection.Settings.AdminUrls;
+        for (var i = 0; ; i++)
+        {
+            try
+            {
+                using var endpoint = await run.Connection.OpenAdminAsync(urls[i]);
+                var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + path, longer, run.Token);
+                return Read(endpoint.Url, status, body, shape);
+            }
+            catch (CliException e) when (e.ExitCode == ExitCode.CannotConnect && i < urls.Count - 1)
+            {
+                run.Terminal.Note($"{e.Message} Trying {urls[i + 1]}");
+            }
+        }
+    }
+
+    /// <summary>What the API says is wrong; null when these are not its words.</summary>
+    internal static (string Detail, string Code)? ProblemIn(string body)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(body, ApiJson.Default.ProblemAnswer) is { } problem ? (problem.Detail, problem.Code) : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private static TAnswer Read<TAnswer>(Uri url, HttpStatusCode status, string body, JsonTypeInfo<TAnswer> shape)
+    {
+        if (status != HttpStatusCode.OK) throw Refusal(url, status, body);
+        try
+        {
+            return JsonSerializer.Deserialize(body, shape) ?? throw new JsonException();
+        }
+        catch (JsonException)
+        {
+            throw new CliException(ExitCode.Failed, $"The answer of {url} cannot be read.", "It is of a later release, or not of RaftLog.", "Use the raftlog of the brokers' release, and check --admin-url.");
+        }
+    }
+
+    private static CliException Refusal(Uri url, HttpStatusCode status, string body)
+    {
+        if (ProblemIn(body) is not var (detail, code) || (status == HttpStatusCode.NotFound && code == ErrorCode.InvalidRequest.ProtocolName()))
+        {
+            return new CliException(
+                ExitCode.Failed, $"{url} cannot answer that.", $"It is not RaftLog's admin endpoint, or that of an earlier release. (HTTP {(int)status})", "Check --admin-url.");
+        }
+
+        var (exitCode, advice) = status switch
+        {
+            HttpStatusCode.NotFound => (ExitCode.NotFound, "raftlog topic list and raftlog group list show what there is."),
+            HttpStatusCode.ServiceUnavailable => (ExitCode.CannotConnect, "Try again, or ask another broker with --admin-url."),
+            HttpStatusCode.BadRequest => (ExitCode.WrongUse, "Check the command line."),
+            _ => (ExitCode.Failed, "Look at that broker's log."),
+        };
+        return new CliException(exitCode, $"The admin endpoint {url} has no answer.", $"{detail} ({code})", advice) { Code = code };
+    }
+}

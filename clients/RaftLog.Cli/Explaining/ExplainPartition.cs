@@ -1,0 +1,42 @@
+using System.Globalization;
+using System.Text.Json.Serialization.Metadata;
+using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Cli.Explaining;
+
+/// <summary><c>raftlog explain partition</c></summary>
+internal sealed class ExplainPartition : ExplainVerb<ReplicaLook>
+{
+    private readonly Argument<TopicPartition> _partition = Values.One("partition", "The topic, a slash, and the partition's number.", Parse);
+
+    public ExplainPartition()
+        : base(
+            "partition",
+            "Say why a partition has no leader, refuses produces, keeps readers waiting, or does not finish its move.",
+            "2s by default.",
+            "raftlog explain partition orders/2") => Add(_partition, NameKind.Topic);
+
+    protected override string Kind => "PartitionExplanation";
+
+    protected override JsonTypeInfo<Explanation<ReplicaLook>> Shape => ApiJson.Default.ExplanationReplicaLook;
+
+    protected override string PathOf(Invocation run) =>
+        string.Create(CultureInfo.InvariantCulture, $"partitions/{Uri.EscapeDataString(run.Get(_partition).Topic)}/{run.Get(_partition).Partition}");
+
+    protected override Row RowOf(ReplicaLook figures) => new()
+    {
+        { "broker", figures.Broker },
+        { "role", WordOf(figures.Role) },
+        { "state", WordOf(figures.State) },
+        { "term", figures.Term },
+        { "endOffset", figures.EndOffset?.Value },
+        { "sizeBytes", Cell.Bytes(figures.Bytes) },
+        { "syncMs", Milliseconds(figures.SyncMs) },
+    };
+
+    private static TopicPartition Parse(string text) =>
+        text.Split('/') is [{ Length: > 0 } topic, var number] && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+            ? new TopicPartition(topic, partition)
+            : throw new FormatException("a topic and a partition's number, such as orders/0");
+}

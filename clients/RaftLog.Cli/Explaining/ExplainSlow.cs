@@ -1,0 +1,41 @@
+using System.Text.Json.Serialization.Metadata;
+using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Cli.Explaining;
+
+/// <summary><c>raftlog explain slow</c></summary>
+internal sealed class ExplainSlow : ExplainVerb<ProduceTime>
+{
+    private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "Only produces to this topic.", "-t");
+
+    public ExplainSlow()
+        : base(
+            "slow",
+            "Say where produces spend their time: queue, disk, followers or throttle.\nIt watches those that come meanwhile, and writes nothing itself.",
+            "2s by default.",
+            "raftlog explain slow",
+            "raftlog explain slow --topic orders") => Add(_topic, NameKind.Topic);
+
+    protected override string Kind => "ProduceExplanation";
+
+    protected override JsonTypeInfo<Explanation<ProduceTime>> Shape => ApiJson.Default.ExplanationProduceTime;
+
+    protected override string PathOf(Invocation run) => run.Get(_topic) is { } topic ? $"slow?topic={Uri.EscapeDataString(topic)}" : "slow";
+
+    protected override Row RowOf(ProduceTime figures) => new()
+    {
+        { "broker", figures.Broker },
+        { "batches", figures.Batches },
+        { "perSecondBytes", Cell.Bytes(figures.BytesPerSecond) },
+        { "handlingMs", Milliseconds(figures.HandlingMs), Shown.Wide },
+        { "queueMs", Milliseconds(figures.QueueMs) },
+        { "diskMs", Milliseconds(figures.DiskMs) },
+        { "followersMs", Milliseconds(figures.FollowersMs) },
+        { "answerMs", Milliseconds(figures.AnswerMs), Shown.Wide },
+        { "slowestMs", Milliseconds(figures.SlowestMs) },
+        { "throttleMs", Milliseconds(figures.ThrottleMs) },
+        { "syncMs", Milliseconds(figures.SyncMs) },
+        { "busyPercent", figures.BusyPercent },
+    };
+}

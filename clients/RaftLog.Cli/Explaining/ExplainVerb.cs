@@ -1,0 +1,86 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Cli.Explaining;
+
+/// <summary>A verb of <c>raftlog explain</c>: asks the admin API, and prints the answer, its causes and its figures.</summary>
+internal abstract class ExplainVerb<TFigures> : Verb
+{
+    private static readonly TimeSpan WatchMin = TimeSpan.FromMilliseconds(100), WatchMax = TimeSpan.FromMinutes(2);
+
+    private readonly Option<TimeSpan?> _watch;
+
+    /// <param name="name">Its word.</param>
+    /// <param name="description">Its help.</param>
+    /// <param name="watchHelp">What the help of <c>--for</c> ends with.</param>
+    /// <param name="examples">For its help.</param>
+    protected ExplainVerb(string name, string description, string watchHelp, params string[] examples)
+        : base(name, description, examples) =>
+        Add(_watch = Values.Of<TimeSpan?>("--for", "DURATION", $"How long to watch; {watchHelp}", static text => ParseWatch(text)));
+
+    /// <summary>What scripts know the result by.</summary>
+    protected abstract string Kind { get; }
+
+    protected abstract JsonTypeInfo<Explanation<TFigures>> Shape { get; }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var (path, watch) = (PathOf(run), run.Get(_watch));
+        if (watch is { } time) path += string.Create(CultureInfo.InvariantCulture, $"{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watchMs={(long)time.TotalMilliseconds}");
+        if (run.Surroundings.IsErrorTerminal) run.Terminal.Note("Watching the brokers...");
+        var explanation = await AdminApiCall.GetAsync(run, $"explain/{path}", Shape, watch.GetValueOrDefault());
+        var figures = explanation.Figures.Select(RowOf).ToList();
+        var item = new Row
+        {
+            { "answer", explanation.Answer },
+            { "causes", Cell.Table(explanation.Causes.Select(RowOf)) },
+            { "figures", Cell.Table(figures) },
+            { "watchedMs", TimeSpan.FromMilliseconds(explanation.WatchedMs) },
+            { "missing", Cell.List(explanation.Missing.Select(static gap => gap.Reason)) },
+        };
+        var table = Table.Of(Shorten(explanation.Figures, run) is { } some ? [.. some.Select(RowOf)] : figures, run.Output.IsWide).ToList();
+        run.Output.Sentence(Kind, item, [explanation.Answer, .. explanation.Causes.SelectMany(LinesOf), .. table.Count > 0 ? table.Prepend("") : []]);
+        if (!run.Output.IsForPeople) return;
+        foreach (var gap in explanation.Missing) run.Terminal.Note($"This is not everything. {gap.Reason}");
+    }
+
+    /// <summary>A time of the API as one of a result.</summary>
+    protected static Cell Milliseconds(double? milliseconds) => milliseconds is { } known ? TimeSpan.FromMilliseconds(known) : (TimeSpan?)null;
+
+    /// <summary>As the API writes it.</summary>
+    protected static string WordOf<TEnum>(TEnum value)
+        where TEnum : struct, Enum => JsonNamingPolicy.CamelCase.ConvertName(value.ToString());
+
+    /// <summary>Below <c>explain/</c>.</summary>
+    protected abstract string PathOf(Invocation run);
+
+    protected abstract Row RowOf(TFigures figures);
+
+    /// <summary>The figures that people get; null for all.</summary>
+    protected virtual IEnumerable<TFigures>? Shorten(IReadOnlyList<TFigures> figures, Invocation run) => null;
+
+    private static TimeSpan ParseWatch(string text) =>
+        Values.ParseDuration(text) is var time && time >= WatchMin && time <= WatchMax ? time : throw new FormatException("a time from 100ms to 2m");
+
+    private static Row RowOf(Cause cause) => new()
+    {
+        { "severity", WordOf(cause.Severity) },
+        { "code", cause.Code },
+        { "problem", cause.Message },
+        { "evidence", Cell.List(cause.Evidence) },
+        { "try", cause.Advice },
+        { "command", cause.Command },
+        { "broker", cause.Broker },
+    };
+
+    private static IEnumerable<string> LinesOf(Cause cause) =>
+    [
+        "",
+        $"{WordOf(cause.Severity)}: {cause.Message}",
+        .. cause.Evidence.Select(static (sentence, i) => $"{(i == 0 ? "  why:" : "      ")} {sentence}"),
+        $"  try: {cause.Advice}",
+        .. cause.Command is { } command ? [$"       $ {command}"] : Array.Empty<string>(),
+    ];
+}

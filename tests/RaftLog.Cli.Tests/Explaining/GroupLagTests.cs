@@ -1,0 +1,179 @@
+using RaftLog.Cli.Tests.Operating;
+using RaftLog.Primitives;
+using RaftLog.Server.AdminApi.Explaining;
+
+namespace RaftLog.Cli.Tests.Explaining;
+
+/// <summary>Each test has a group lag for a reason of its own.</summary>
+public class GroupLagTests(LiveCluster live)
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Nobody_reads_and_people_are_told_in_sentences()
+    {
+        var scene = await Scene.SetAsync(live);
+        await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "noMembers");
+
+        var told = await scene.Shell.UntilAsync($"explain group {scene.Billing} --for 100ms", static outcome => outcome.Lines.Length == 9 && outcome.Error.Length == 0);
+
+        Assert.Equal(
+            scene.Own("Group 'billing' is behind in 3 of 3 partitions, with a lag of 3 records. In 100 ms it committed 0 records a second, and 0 were written."), told.Lines[0]);
+        Assert.Equal(["warning: It has no members, and nobody has committed.", scene.Own("  why: It is 3 records behind in orders/0, orders/1 and orders/2.")], told.Lines[1..3]);
+        Assert.Matches(@"^       The oldest is [\d.]+ h old\.$", told.Lines[3]);
+        Assert.Equal(["TOPIC PARTITION OFFSET LAG READ-PER-SECOND WRITTEN-PER-SECOND CLIENT-ID", scene.Own("orders 0 1 1 0 0 -")], told.Rows[5..7]);
+    }
+
+    [Fact]
+    public async Task A_transaction_that_stays_open()
+    {
+        var scene = await Scene.SetAsync(live);
+        await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, Enumerable.Range(0, 3).ToDictionary(p => new TopicPartition(scene.Orders, p), static _ => 2L), Ct);
+        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+
+        var seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "openTransaction", static seen => seen.Command.StartsWith("txn describe", StringComparison.Ordinal));
+
+        Assert.Equal(scene.Own("Transaction 'payments' keeps read_committed consumers of orders/0 at offset 2."), seen.Problem);
+        Assert.Contains("Its timeout of 10 min aborts it in", seen.Evidence, StringComparison.Ordinal);
+        await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "openTransaction", other => other.Problem == seen.Problem);
+
+        // Who has read past it does not wait for it.
+        await scene.DoAsync("produce orders -p 0", "later\nstill later\n");
+        await live.Client.Admin.AlterGroupOffsetsAsync(scene.Payments, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 3 }, Ct);
+        await Explained.UntilAsync(scene.Shell, $"group {scene.Payments}", static seen => seen.Codes is ["noMembers"]);
+
+        await scene.Shell.DoAsync($"{seen.AdvisedCommand} --yes");
+        await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 5 }, Ct);
+
+        // Its marker is a lag that nobody need look into.
+        await Explained.WellAsync(scene.Shell, $"group {scene.Billing}", "has read all there is. Its lag of 1 counts offsets that no consumer is given");
+    }
+
+    [Fact]
+    public async Task A_record_that_is_tried_again_and_again()
+    {
+        var scene = new Scene(live);
+        await scene.CreateAsync(scene.Orders);
+        await scene.DoAsync("produce orders", "good\ngood\npoison\ngood\n");
+        var worker = Beside.Member(scene, scene.Orders, "worker", acks: AckMode.Explicit, read: async (consumer, end) =>
+        {
+            using var backOff = new PeriodicTimer(TimeSpan.FromMilliseconds(30));
+            await foreach (var record in consumer.ReadAsync(end))
+            {
+                if (record.Value is [(byte)'g', ..]) consumer.Acknowledge(record);
+                else if (await backOff.WaitForNextTickAsync(end)) await SeekAsync(consumer, record, end);
+            }
+        });
+        Explained seen;
+        await using (worker) seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "poisonRecord", static seen => seen.Figures[0].GetProperty("offset").ToString() == "2");
+
+        Assert.Equal(scene.Own("It fails on a record of orders/0, at offset 2 or soon after, and tries again and again."), seen.Problem);
+        Assert.Matches(@"^(A consumer|Member 'worker' at 127.0.0.1) fetched that offset \d+ times in 1 s", seen.Evidence);
+        Assert.Contains("poison", (await scene.Shell.DoAsync(seen.Command)).Out, StringComparison.Ordinal);
+        await scene.Shell.DoAsync($"{seen.AdvisedCommand} --yes");
+        await using var mended = Beside.Member(scene, scene.Orders, "worker", Beside.Reads());
+        await Explained.WellAsync(scene.Shell, $"group {scene.Billing}", "has read all there is.");
+
+        static async Task SeekAsync(Consumer<string, byte[]> consumer, ConsumedRecord<string, byte[]> record, CancellationToken end)
+        {
+            await consumer.CommitAsync(end);
+            await consumer.SeekAsync(record.Topic, Client.Position.AtOffsets(new Dictionary<int, long> { [0] = record.Offset }), end);
+        }
+    }
+
+    [Fact]
+    public async Task A_record_that_is_never_done_while_other_partitions_go_on()
+    {
+        var scene = await Scene.SetAsync(live);
+        await using var worker = Beside.Member(scene, scene.Orders, "worker", acks: AckMode.Explicit, read: async (consumer, end) =>
+        {
+            await foreach (var record in consumer.ReadAsync(end))
+            {
+                if (record.Partition != 2) consumer.Acknowledge(record);
+            }
+        });
+
+        var idle = await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "memberStuck", seen => seen.Problem.Contains($"committed in {scene.Orders}/2 for", StringComparison.Ordinal));
+        await using var shop = Beside.Producer(scene, scene.Orders, partitions: 2);
+        var busy = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "poisonRecord", static seen => seen.Problem.EndsWith("/2.", StringComparison.Ordinal));
+
+        Assert.Equal(scene.Own("It probably hangs on the record at offset 1 of orders/2."), busy.Problem);
+        Assert.Equal(idle.Command, busy.Command);
+        Assert.Contains("order 5", (await scene.Shell.DoAsync(busy.Command)).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Neither_rare_commits_nor_other_readers_make_a_record_poison()
+    {
+        var scene = new Scene(live);
+        await scene.CreateAsync(scene.Orders);
+        await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 0 }, Ct);
+        await scene.DoAsync("produce orders", "first\n");
+        await using var shop = Beside.Producer(scene, scene.Orders, partitions: 1);
+        await using var first = Beside.Follower(scene, scene.Orders);
+        await using var second = Beside.Follower(scene, scene.Orders);
+        await using var third = Beside.Follower(scene, scene.Orders);
+
+        Assert.DoesNotContain("poisonRecord", (await Explained.UntilAsync(scene.Shell, $"group {scene.Billing}", static seen => seen.Codes.Contains("noMembers"))).Codes);
+
+        await using var streams = Beside.Member(scene, scene.Orders, "streams", Beside.Reads(), AckMode.Explicit);
+        await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "notCommittedYet");
+    }
+
+    [Fact]
+    public async Task One_member_that_is_slower_than_the_other()
+    {
+        var scene = new Scene(live);
+        await scene.CreateAsync(scene.Orders, partitions: 2);
+        await using var slow = Beside.Member(scene, scene.Orders, "tortoise", Beside.Reads(each: TimeSpan.FromMilliseconds(200)));
+        await using var shop = Beside.Producer(scene, scene.Orders, partitions: 2);
+        var alone = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "tooSlow", static seen => seen.Evidence.EndsWith("It has 1 member for 2 partitions.", StringComparison.Ordinal));
+        await using var quick = Beside.Member(scene, scene.Orders, "hare", Beside.Reads());
+
+        var seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "laggingMember", static seen => seen.Problem.StartsWith("Member 'tortoise' at 127.0.0.1 is behind in", StringComparison.Ordinal));
+
+        Assert.StartsWith("Add members", alone.Advice, StringComparison.Ordinal);
+        Assert.EndsWith(", while 1 other keeps up.", seen.Problem, StringComparison.Ordinal);
+        Assert.Equal(["hare", "tortoise"], seen.Figures.Select(static row => row.GetProperty("clientId").GetString()).Order());
+    }
+
+    [Fact]
+    public async Task A_member_that_a_quota_holds_back()
+    {
+        await using var own = await LiveCluster.StartAsync(1);
+        var scene = await Scene.SetAsync(own);
+        await scene.DoAsync("quota set --client-id worker consumer_byte_rate=1KiB");
+        await using var shop = Beside.Producer(scene, scene.Orders, partitions: 1, bytes: 15_000);
+        await using var worker = Beside.Member(scene, scene.Orders, "worker", Beside.Reads());
+
+        var seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "quota");
+
+        Assert.Equal("Client 'worker' at 127.0.0.1 is held back by the quota consumer_byte_rate.", seen.Problem);
+    }
+
+    [Fact]
+    public async Task Records_that_went_before_they_were_read_and_a_name_that_a_shell_would_run()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var group = Scene.Unique("it's/$(true)");
+        await live.Client.Admin.AlterGroupOffsetsAsync(group, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 0 }, Ct);
+        await scene.DoAsync("topic trim orders --before @1 --yes");
+
+        var seen = await Explained.UntilAsync(scene.Shell, $"group \"{group}\"", static seen => seen.Codes is ["noMembers", "recordsGone"]);
+
+        Assert.Contains(scene.Own("It stands at offset 0 of orders/0, which begins at 1."), seen.Causes[1].ToString(), StringComparison.Ordinal);
+        Assert.Equal([@"'it'\''s/$(true)'", "NAME", "eu.orders"], ((string[])["it's/$(true)", "--yes", "eu.orders"]).Select(Phrases.Word));
+    }
+
+    [Fact]
+    public async Task What_is_not_there_is_said()
+    {
+        var scene = await Scene.SetAsync(live);
+
+        (await scene.RunAsync("explain group payments")).Fails(ExitCode.NotFound, "There is no group");
+        (await scene.RunAsync("explain partition payments/0")).Fails(ExitCode.NotFound, "There is no topic");
+        (await scene.RunAsync("explain partition orders/3")).Fails(ExitCode.NotFound, "Its last is 2");
+        (await scene.RunAsync("explain partition orders")).Fails(ExitCode.WrongUse, "such as orders/0");
+        (await scene.RunAsync("explain slow --for 1h")).Fails(ExitCode.WrongUse, "from 100ms to 2m");
+    }
+}

@@ -1,0 +1,116 @@
+using System.Net;
+using System.Net.Sockets;
+using RaftLog.Client.Tests.Security;
+using RaftLog.Server;
+using RaftLog.Server.Configuration;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Cli.Tests.Explaining;
+
+/// <summary>Three brokers that reach each other over TLS on real sockets, each with a clock of its own.</summary>
+public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
+{
+    private const string Question = "partition orders/0";
+
+    private readonly CertificateFolder _files = new();
+    private readonly Machine[] _machines = [new(1), new(2), new(3)];
+    private Shell _shell = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        var certificates = Array.ConvertAll(_machines, machine => _files.Issue($"broker-{machine.Id}"));
+        await Task.WhenAll(_machines.Select(machine => machine.StartAsync(_machines, certificates[machine.Id - 1], _files.CaFile, TestContext.Current.CancellationToken)));
+        _shell = live.WithoutBroker();
+        _shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = $"{_machines[0].Server!.KafkaEndpoints[0]}";
+        _shell.Variables["RAFTLOG_ADMIN_URL"] = $"http://{_machines[0].Server!.AdminEndpoint}";
+        await _shell.UntilAsync("topic create orders --replicas 3", static outcome => outcome.ExitCode is ExitCode.Done or ExitCode.Conflict);
+        await Explained.WellAsync(_shell, Question, "3 of 3");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var machine in _machines) await machine.DisposeAsync();
+        _files.Dispose();
+    }
+
+    [Fact]
+    public async Task A_clock_that_is_wrong_and_a_certificate_that_has_expired_by_it()
+    {
+        _machines[1].Ahead = TimeSpan.FromHours(-2);
+
+        var wrong = await Explained.ByAsync(_shell, Question, "clock", static seen => seen.Problem.Contains("behind", StringComparison.Ordinal));
+
+        Assert.Matches("^The clock of broker 2 is behind that of broker [13].$", wrong.Problem);
+        Assert.Matches("which is off by (2 h|1[12][0-9.]+ min).$", wrong.Evidence);
+
+        _machines[1].Ahead = TimeSpan.FromDays(10);
+
+        var expired = await Explained.ByAsync(_shell, "slow", "certificate");
+        Assert.Equal("The certificate of broker 2 for other brokers has expired: they refuse new connections.", expired.Problem);
+        Assert.Contains("clock", expired.Codes);
+    }
+
+    [Fact]
+    public async Task A_broker_that_comes_back_with_a_certificate_of_another_authority()
+    {
+        using var other = new CertificateFolder();
+        using var giveUp = new CancellationTokenSource();
+        await _machines[2].Server!.DisposeAsync();
+        _machines[2].Server = null;
+        await Explained.ByAsync(_shell, Question, "brokerDown", static seen => seen.Evidence.Contains("refused", StringComparison.Ordinal));
+
+        var starting = _machines[2].StartAsync(_machines, other.Issue("stranger"), other.CaFile, giveUp.Token);
+
+        var seen = await Explained.ByAsync(_shell, Question, "certificate", static seen => seen.Evidence.Contains("CN=stranger", StringComparison.Ordinal));
+        Assert.Equal("Broker 3 is shut out, because of a certificate.", seen.Problem);
+        Assert.Contains("its certificate is refused: CN=stranger is not believed", seen.Evidence, StringComparison.Ordinal);
+        await giveUp.CancelAsync();
+        await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    private sealed class Machine : TimeProvider, IAsyncDisposable
+    {
+        private readonly MemoryDisk _disk = new();
+
+        /// <summary>Keeps the port from others. On Linux the broker may listen there all the same.</summary>
+        private readonly Socket _held = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        private readonly int _port;
+
+        internal Machine(int id)
+        {
+            _held.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+            (Id, _port) = (id, ((IPEndPoint)_held.LocalEndPoint!).Port);
+        }
+
+        internal int Id { get; }
+
+        internal TimeSpan Ahead { get; set; }
+
+        internal BrokerServer? Server { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Ahead;
+
+        public async ValueTask DisposeAsync()
+        {
+            if (Server is not null) await Server.CrashAsync();
+            _held.Dispose();
+        }
+
+        internal async Task StartAsync(Machine[] all, string certificate, string authority, CancellationToken giveUp)
+        {
+            if (!OperatingSystem.IsLinux()) _held.Dispose();
+            var options = new BrokerOptions
+            {
+                Node = { Id = Id, DataDir = "/data" },
+                Listeners = [new ListenerOptions { Address = "127.0.0.1", Port = 0 }],
+                Admin = { Address = "127.0.0.1", Port = 0 },
+                Cluster =
+                {
+                    Listener = { Address = "127.0.0.1", Port = _port, Tls = { Certificate = certificate, Key = certificate, Ca = authority } },
+                    Seeds = [.. all.Select(static machine => new SeedOptions { Id = machine.Id, Address = $"127.0.0.1:{machine._port}" })],
+                },
+            };
+            Server = await BrokerServer.StartAsync(options, new BrokerDependencies { Time = this, OpenDisk = _ => _disk }, giveUp);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using RaftLog.Cli.Tests.Operating;
+using RaftLog.Primitives;
+using RaftLog.Testing.Tests;
+
+namespace RaftLog.Cli.Tests.Explaining;
+
+/// <summary>Each test plants a fault in a cluster of its own. Where the answer has a command for the next step, that has to mend it.</summary>
+public class PartitionFaultTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_dead_broker_and_then_two_of_three()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = await Scene.SetAsync(live);
+        var question = $"partition {scene.Orders}/0";
+        await Explained.WellAsync(scene.Shell, question, "with 3 of 3 replicas in sync. Nothing is wrong with it.");
+
+        await live.Cluster[3].CrashAsync();
+
+        var one = await Explained.ByAsync(scene.Shell, question, "brokerDown", static seen => seen.Answer.Contains("2 of 3 replicas in sync", StringComparison.Ordinal));
+        Assert.Equal((3, "offline"), (one.Broker, one.Figures[2].GetProperty("state").GetString()));
+        Assert.StartsWith("Brokers 1 and 2 cannot reach it.", one.Evidence, StringComparison.Ordinal);
+
+        await live.Cluster[2].CrashAsync();
+
+        var two = await Explained.ByAsync(scene.Shell, question, "noMajority");
+        Assert.Equal($"{scene.Orders}/0 has no leader, and cannot be written or read.", two.Answer);
+        Assert.Equal($"It takes 2 of the 3 voters of {scene.Orders}/0 to elect a leader, and only 1 can vote.", two.Problem);
+        Assert.StartsWith("Bring back 1 of brokers 2 and 3", two.Advice, StringComparison.Ordinal);
+        Assert.Equal(["noMajority", "brokerDown", "brokerDown"], two.Codes.Where(static code => code != "slowDisk"));
+        Assert.Contains("has no coordinator", (await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "noMajority")).Answer, StringComparison.Ordinal);
+        await Explained.ByAsync(scene.Shell, $"slow -t {scene.Orders}", "noMajority");
+
+        await live.Cluster[2].StartAgainAsync(Ct);
+        await Explained.ByAsync(scene.Shell, question, "brokerDown");
+    }
+
+    [Fact]
+    public async Task Too_few_replicas_in_sync()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("topic config set orders min.insync.replicas=3");
+        await live.Cluster[3].StopAsync();
+
+        var slow = await Explained.ByAsync(scene.Shell, $"slow -t {scene.Orders}", "underMinInSync");
+        var seen = await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "underMinInSync", static seen => seen.Problem.EndsWith("it has 2.", StringComparison.Ordinal));
+
+        Assert.Equal($"{scene.Orders}/0 refuses produces with acks=all: min.insync.replicas asks for 3 replicas in sync, and it has 2.", seen.Problem);
+        Assert.StartsWith("In sync: brokers 1 and 2. Not in sync: broker 3.", seen.Evidence, StringComparison.Ordinal);
+        Assert.Contains("brokerDown", slow.Codes);
+        await scene.Shell.DoAsync(seen.Command);
+        await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "brokerDown");
+    }
+
+    [Fact]
+    public async Task A_producer_that_may_not_write()
+    {
+        await using var live = await LiveCluster.StartAsync(1);
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var alice = await OperatorScene.AliceAsync(scene);
+        await scene.DoAsync("acl add --user alice --operation describe --topic orders");
+        await scene.DoAsync("acl add --user alice --operation write --topic payments"); // for a producer id
+        await using var tries = Beside.Command(alice, $"produce {scene.Orders} -p 0", "hello\n");
+
+        var seen = await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "refused");
+
+        Assert.Equal($"Producers of {scene.Orders}/0 meet TOPIC_AUTHORIZATION_FAILED.", seen.Problem);
+        Assert.EndsWith("1 of 1 replica in sync.", seen.Answer, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Two_brokers_that_do_not_reach_each_other()
+    {
+        await using var live = await LiveCluster.StartAsync(3, isSteady: true);
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+
+        live.Cluster.Cut(2, 3);
+
+        var seen = await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "linkDown");
+        Assert.Equal("Brokers 2 and 3 both run, and do not reach each other.", seen.Problem);
+        Assert.Single(seen.Codes, "linkDown");
+    }
+
+    [Fact]
+    public async Task A_move_that_is_throttled()
+    {
+        await using var live = await LiveCluster.StartAsync(2, isSteady: true);
+        var scene = new Scene(live);
+        await live.Client.Admin.CreateTopicAsync(new NewTopic(scene.Orders) { Partitions = 1, ReplicationFactor = 1 }, ct: Ct);
+        await using (var producer = live.Client.CreateProducer<string, byte[]>())
+        {
+            for (var i = 0; i < 12; i++) await producer.SendAsync(scene.Orders, "", new byte[900_000], ct: Ct);
+        }
+
+        var target = 3 - await live.Cluster.LeaderOfAsync(scene.Orders, cancellationToken: Ct);
+        await scene.DoAsync("cluster moves throttle 1KiB");
+        await Waiting.UntilAsync(() => live.Cluster.Brokers.All(static broker => broker.Server!.Member.IsCaughtUp));
+        await live.Client.Admin.ReassignPartitionsAsync(new Dictionary<TopicPartition, IReadOnlyList<int>> { [new(scene.Orders, 0)] = [target] }, Ct);
+
+        var seen = await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "moveThrottled");
+
+        Assert.Contains($"It is moving to broker {target}.", seen.Answer, StringComparison.Ordinal);
+        Assert.Matches($@"of 10\.\d MiB, and lacks \d+ records\. leader.replication.throttled.rate lets broker {3 - target} send 1 KiB/s to new replicas\. At 1 KiB/s the rest takes about [\d.]+ h", seen.Evidence);
+        await scene.Shell.DoAsync(seen.Command);
+        await Explained.WellAsync(scene.Shell, $"partition {scene.Orders}/0", $"is led by broker {target}");
+    }
+}
