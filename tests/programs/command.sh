@@ -4,7 +4,7 @@
 # RAFTLOG is the executable (`dotnet publish clients/RaftLog.Cli -c Release -o DIR` makes DIR/raftlog).
 . "$(dirname "$0")/common.sh" "${1:?name the executable: raftlog}"
 PATH=$(cd "$(dirname "$1")" && pwd):$PATH
-export XDG_CONFIG_HOME=$work/config XDG_DATA_HOME=$work/share XDG_CACHE_HOME=$work/cache POWERSHELL_TELEMETRY_OPTOUT=1
+export XDG_CONFIG_HOME=$work/config XDG_DATA_HOME=$work/share XDG_CACHE_HOME=$work/cache POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off
 cd "$work" || exit 1
 
 raftlog dev --port 0 --admin-port 0 -q >dev.out 2>dev.err &
@@ -58,11 +58,30 @@ in_zsh() {
   zsh -fc 'compdef() { :; }; compadd() { print -l ${(P)2}; }; . <(raftlog completion zsh); words=(${=1}); CURRENT=$#words PREFIX=num; _raftlog' zsh "$line"
 }
 in_fish() { fish --no-config -c 'raftlog completion fish | source; complete -C $argv[1]' "$line"; }
-in_pwsh() { pwsh -NoProfile -Command "raftlog completion pwsh | Out-String | Invoke-Expression; (TabExpansion2 '$line' ${#line}).CompletionMatches.CompletionText"; }
+# tab_in_pwsh LINE...: what each offers, on a line. The cursor is at ^, or else at the end.
+tab_in_pwsh() {
+  # shellcheck disable=SC2016
+  printf '%s\n' "$@" | pwsh -NoProfile -Command '
+    raftlog completion pwsh | Out-String | Invoke-Expression
+    foreach ($line in $input) { (TabExpansion2 $line.Replace("^", "") "$line^".IndexOf("^")).CompletionMatches.CompletionText -join " " }'
+}
+in_pwsh() { tab_in_pwsh "$line"; }
 completes() { diff <("in_$1") <(echo numbers); }
 for shell in bash zsh fish pwsh; do
   if command -v $shell >/dev/null; then check "$shell completes a topic" completes $shell; else skip "completion: $shell is missing"; fi
 done
+
+# PowerShell hands over a tree of the line, where the other shells have words.
+pwsh_reads_lines() {
+  local raftlog="raftlog --timeout 60s" group
+  for group in billing "bill of fare" "bill's"; do raftlog consume numbers -n 1 -g "$group" >/dev/null || return; done
+  ln -s "$(command -v raftlog)" raftlog.exe # as on Windows
+  diff <(printf '%s\n' topic topic --output "json jsonl" consume numbers numbers numbers numbers numbers billing) <(tab_in_pwsh \
+    "echo hello | raftlog to" "./raftlog.exe to" "raftlog topic list --ou" "raftlog topic list -o j" "raftlog con^ numbers" \
+    "$raftlog consume ^ -n 1" "$raftlog consume 'num" "$raftlog consume \"num^\"" "$raftlog -b $servers,$servers consume num" \
+    "$raftlog produce --key 'two words' num" "$raftlog group describe bill")
+}
+if command -v pwsh >/dev/null; then check "pwsh completes verbs, options and quoted words, and offers no name that needs quotes" pwsh_reads_lines; fi
 
 check "dev stops at SIGTERM" ends $dev 0
 check "what it leaves is sound" raftlog broker storage verify .raftlog/node-1
