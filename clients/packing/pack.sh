@@ -58,10 +58,23 @@ executables() {
   install -D -t "$1" "$work"/bin/*
 }
 
+# notices RUNTIME FOLDER: THIRD-PARTY-NOTICES.txt. The restore is that of a publishing, and leaves the checkout's own alone.
+notices() {
+  local project
+  if [ ! -d "$work/restored" ]; then
+    for project in broker clients/RaftLog.Cli; do
+      dotnet restore "$repository/$project" -r $runtime -p:_IsPublishing=true --artifacts-path "$work/restored" -v q
+    done
+  fi
+  mkdir -p "$2"
+  python3 "$packing/notices/notices.py" "$1" "$work"/restored/obj/RaftLog.{Broker,Cli}/project.assets.json >"$2/THIRD-PARTY-NOTICES.txt"
+}
+
 # manual FOLDER: messages of both programs refer to its pages.
 manual() {
   install -D -m 644 -t "$1" "$repository/README.md" "$repository/LICENSE" "$repository/broker.schema.json"
   cp -r --no-preserve=mode "$repository/docs" "$1"
+  notices $runtime "$1"
 }
 
 # tarball FOLDER ENTRY: to the standard output. The same files give the same bytes.
@@ -101,7 +114,8 @@ make_deb() {
 # The SDK takes a base from a registry only, so one on loopback serves it for this moment.
 make_image() {
   local port
-  bash "$packing/image/base.sh" "$work/base.tar"
+  notices $runtime "$work"
+  bash "$packing/image/base.sh" "$work/base.tar" "$work/THIRD-PARTY-NOTICES.txt"
   executables "$work/image"
   exec 3< <(exec python3 "$packing/image/registry.py" "$work/base.tar" "$architecture")
   read -r port <&3
@@ -110,7 +124,11 @@ make_image() {
     -p:ContainerArchiveOutputPath="$out/raftlog-$version-$runtime.image.tar"
 }
 
-make_tool() { dotnet pack "$repository/clients/RaftLog.Cli" -c Release -o "$out" -v q; }
+make_tool() {
+  notices any "$work/tool"
+  dotnet pack "$repository/clients/RaftLog.Cli" -c Release -o "$out" -v q \
+    -p:CustomAfterMicrosoftCommonTargets="$packing/notices/Tool.targets" -p:ThirdPartyNotices="$work/tool/THIRD-PARTY-NOTICES.txt"
+}
 
 for kind; do "make_$kind"; done
 cd "$out"

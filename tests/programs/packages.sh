@@ -38,10 +38,38 @@ start() {
 stop() { kill "$pid" && wait "$pid"; }
 anywhere=(--set listeners.0.port=0 --set admin.port=0)
 
+# What the SDK and npm say that the programs contain, as the notices name it.
+python3 -m zipfile --extract "$packages"/RaftLog.Cli.*.nupkg "$work/nupkg"
+{
+  jq -r '.libraries as $all | .targets[] | to_entries[] | select(.value.runtime and $all[.key].type == "package") | .key | sub("/"; " ")' "$work"/nupkg/tools/*/any/raftlog.deps.json
+  jq -r '.dependencies | keys[] | "## " + .' "$repository/src/RaftLog.Console/package.json"
+  sed -n 's/.*<PackageReference Include="\([^"]*\)".*/\1/p' "$repository"/broker/*.csproj
+} >"$work/contained"
+runtime=(Microsoft.NETCore.App.Runtime Microsoft.AspNetCore.App.Runtime)
+
+# credits FOLDER [NAME]...: the notices in there have all of that, and these.
+credits() {
+  local name contained
+  mapfile -t contained <"$work/contained"
+  grep -q '^Snappier ' "$work/contained" || { echo "raftlog.deps.json names no libraries" && return 1; }
+  for name in "${contained[@]}" "${@:2}"; do grep -qwF -- "$name" "$1/THIRD-PARTY-NOTICES.txt" || { echo "$name is missing" && return 1; }; done
+}
+
+# refuses_library XML: one with that in its nuspec ends the packing.
+refuses_library() {
+  mkdir -p "$work/stranger/1.0"
+  echo "<package><metadata>$1</metadata></package>" >"$work/stranger/1.0/stranger.nuspec"
+  jq -n --arg work "$work" '{targets: {any: {"Stranger/1.0": {type: "package", runtime: {"Stranger.dll": {}}}}}, packageFolders: {($work): {}}, project: {frameworks: {}}}' >"$work/assets.json"
+  ! python3 "$repository/clients/packing/notices/notices.py" any "$work/assets.json" 2>"$work/refusal" && grep '^notices.py: Stranger ' "$work/refusal"
+}
+check "notices: a library without a licence is refused" refuses_library ""
+check "notices: so is one whose licence is new to us" refuses_library '<license type="expression">AGPL-3.0-only</license>'
+
 archive() {
   local folder=$work/archive
   mkdir "$folder"
   tar -xf "$packages"/*.tar.gz -C "$folder" --strip-components=1
+  check "archive: has the notices of all that it contains" credits "$folder" "${runtime[@]}"
   start "$folder" ./raftlog-broker "${anywhere[@]}"
   check "archive: start, produce, consume" round_trip "$folder/raftlog"
   stop
@@ -53,6 +81,7 @@ tool() {
   echo "<configuration><packageSources><clear /><add key=\"packed\" value=\"$packages\" /></packageSources></configuration>" >"$work/nuget.config"
   check "tool: installs" env NUGET_PACKAGES="$work/nuget" \
     dotnet tool install RaftLog.Cli --version "${version#RaftLog.Cli.}" --tool-path "$work/tool" --configfile "$work/nuget.config"
+  check "tool: has the notices of all that it contains" credits "$work/nupkg"
   start "$work/of-tool" "$work/tool/raftlog" broker run "${anywhere[@]}"
   check "tool: start, produce, consume" round_trip "$work/tool/raftlog"
   stop
@@ -65,6 +94,7 @@ deb() {
   mkdir -p "$root"/{etc,var/lib/dpkg}
   touch "$root"/etc/{passwd,group}
   check "deb: installs" "${dpkg[@]}" --install "$packages"/*.deb
+  check "deb: has the notices of all that it contains" credits "$root/usr/share/doc/raftlog" "${runtime[@]}"
   check "deb: makes the unit's user" grep "^$(sed -n 's/^User=//p' "$root"/lib/systemd/system/*.service):" "$root/etc/passwd"
   read -r -a unit < <(sed -n "/^ExecStart=/ { s| /| $root/|g; s|^ExecStart=|$root|p }" "$root"/lib/systemd/system/*.service)
   start "$root/var/lib/raftlog" "${unit[@]}" "${anywhere[@]}"
@@ -115,6 +145,7 @@ image() {
   check "image: is the one that compose.yaml names" grep "image: $(jq -r '.[0].RepoTags[0]' "$work/image/manifest.json")\$" "$repository/docs/deploy/compose.yaml"
 
   create alone
+  check "image: has the notices of all that it contains" credits "$work/alone/usr/share/doc/raftlog" "${runtime[@]}"
   enter alone "${entry[@]}"
   start "$work" "${entering[@]}"
   check "image: start without a variable, produce, consume" round_trip inside alone raftlog

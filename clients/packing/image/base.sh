@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The layer below the executables, made of this Debian or Ubuntu machine's own packages: those that the executables were linked against.
-#   base.sh TAR
+#   base.sh TAR NOTICES
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(mktemp -d)
@@ -32,6 +32,7 @@ awk 1 /usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certific
 install -m 644 -t "$root/etc" /etc/os-release
 install -m 644 -t "$root/etc/raftlog" "$here/broker.yaml"
 install -D -m 644 "$here/../../../LICENSE" "$root/usr/share/doc/raftlog/copyright"
+install -m 644 -t "$root/usr/share/doc/raftlog" "$2"
 printf '%s\n' root:x:0:0::/:/bin/sh raftlog:x:1000:1000::/var/lib/raftlog:/bin/sh >"$root/etc/passwd"
 printf '%s\n' root:x:0: raftlog:x:1000: >"$root/etc/group"
 echo "hosts: files dns" >"$root/etc/nsswitch.conf"
