@@ -21,6 +21,7 @@ check "SHA256SUMS has the sums of all four" test "$(sha256sum --check SHA256SUMS
 cd "$work" || exit 1
 # No profile or variable of whoever runs this leads the command line elsewhere.
 export XDG_CONFIG_HOME=$work/settings
+chromium=${RAFTLOG_CHROMIUM:-}
 unset "${!RAFTLOG_@}"
 
 # reads_back RAFTLOG...: that command line finds the record of round_trip at $servers.
@@ -183,8 +184,18 @@ for name, value in yaml.safe_load(sys.stdin)["services"][sys.argv[1]]["environme
   check "compose.yaml: two of them have the record" reads_back inside raftlog-2 raftlog
 }
 
+# first_minute PACKAGE...: that suite's checks count here.
+first_minute() {
+  local p f s
+  RAFTLOG_CHROMIUM=$chromium bash "$repository/tests/programs/first-minute.sh" "$@" >"$work/minute" 2>&1
+  read -r p _ f _ s _ < <(grep -E '^[0-9]+ passed, ' "$work/minute") || { fail "the first minute" "$work/minute" && return; }
+  grep -vE '^[0-9]+ passed, ' "$work/minute"
+  passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
+}
+
 archive
 tool
+first_minute "$packages"/*.deb "$packages"/*.tar.gz
 if [ "$(id -u)" -eq 0 ]; then deb; else skip "deb: takes root"; fi
 if [ "$(id -u)" -ne 0 ] || ! unshare --net --mount sh -c "ip link add project type bridge && mount -t proc proc '$packages'" 2>/dev/null; then
   skip "image: takes root, namespaces and ip"

@@ -1,0 +1,57 @@
+#!/usr/bin/env bash
+# What the README promises a new user: install a package, and in an empty folder run `raftlog dev`, produce a record, and see it in the console.
+# Says how long that took, and holds nobody to a time.
+#   tests/programs/first-minute.sh [PACKAGE...]
+# A package is the .deb, the .tar.gz or the .nupkg. Without one the .NET tool is packed. Takes Node.js and Chromium, as tests/console/run.sh does.
+set -u
+. "$(dirname "$0")/common.sh" raftlog
+repository=$(cd "$(dirname "$0")/../.." && pwd)
+browsing=$repository/tests/console
+chromium=${RAFTLOG_CHROMIUM:-$(command -v chromium || command -v chromium-browser || command -v google-chrome || echo chromium)}
+needs node npm "$chromium"
+# No profile or variable of whoever runs this leads the command line elsewhere.
+unset "${!RAFTLOG_@}"
+export XDG_CONFIG_HOME=$work/settings RAFTLOG_CHROMIUM=$chromium
+
+[ "$browsing/node_modules/.package-lock.json" -nt "$browsing/package-lock.json" ] ||
+  check "the packages of the browser's tests install" npm --prefix "$browsing" ci --no-audit --no-fund
+if [ $# -eq 0 ]; then
+  check "the tool is packed" dotnet pack "$repository/clients/RaftLog.Cli" -o "$work/artifacts" -v q
+  set -- "$work"/artifacts/*.nupkg
+fi
+[ "$failed" -eq 0 ] || finish
+
+# The README's commands name no ports. In a network of their own they need none.
+# shellcheck disable=SC2016
+alone=(unshare --map-root-user --net sh -c 'ip link set lo up && exec "$@"' -) ports=()
+if ! "${alone[@]}" true 2>/dev/null; then
+  skip "the usual ports: takes namespaces and ip"
+  alone=() ports=(--port 0 --admin-port 0)
+fi
+
+# unpack PACKAGE FOLDER: raftlog is in FOLDER/usr/bin afterwards.
+unpack() {
+  mkdir -p "$2/usr/bin"
+  case $1 in
+    *.deb) dpkg-deb --extract "$1" "$2" ;;
+    *.tar.gz) tar -xf "$1" -C "$2/usr/bin" --strip-components=1 ;;
+    *.nupkg) NUGET_PACKAGES=$2/nuget dotnet tool install RaftLog.Cli --source "$(dirname "$1")" --tool-path "$2/usr/bin" ;;
+    *) echo "$1 is no .deb, .tar.gz or .nupkg" && false ;;
+  esac
+}
+
+first_minute() (
+  folder=$(mktemp -d -p "$work")
+  unpack "$1" "$folder" && mkdir "$folder/empty" && cd "$folder/empty" &&
+    PATH=$folder/usr/bin:$PATH "${alone[@]}" node "$browsing/first-minute.js" "${ports[@]}"
+)
+
+for package; do
+  name="${package##*/}: installed, started, and the first record seen in the console" since=$SECONDS
+  if first_minute "$package" >"$work/said" 2>&1; then
+    pass "$name, in $((SECONDS - since)) s ($(tail -1 "$work/said"))"
+  else
+    fail "$name" "$work/said"
+  fi
+done
+finish
