@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Makes what people install (docs/installing.md), and SHA256SUMS of it.
-#   clients/packing/pack.sh [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]
+#   clients/packing/pack.sh [--arm64] [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]
 # Without a kind it makes all four. --broker and --cli name executables that `dotnet publish` has made; the others are published here.
+# --arm64 makes packages for that processor on x64, where the kinds are archive and deb.
 set -euo pipefail
 packing=$(cd "$(dirname "$0")" && pwd)
 repository=$(cd "$packing/../.." && pwd)
@@ -10,27 +11,31 @@ umask 022
 
 refuse() { echo "pack.sh: $1" >&2; exit 2; }
 
-broker="" cli=""
+broker="" cli="" wants_arm64=""
 while [[ ${1:-} == --* ]]; do
   case $1 in
+    --arm64) wants_arm64=yes && shift && continue ;;
     --broker) broker=${2:-} ;;
     --cli) cli=${2:-} ;;
-    *) refuse "unknown option $1; there are --broker FILE and --cli FILE" ;;
+    *) refuse "unknown option $1; there are --arm64, --broker FILE and --cli FILE" ;;
   esac
   [ -f "${2:-}" ] && [ -x "$2" ] || refuse "$1 needs an executable, and '${2:-}' is none"
   shift 2
 done
-[ $# -gt 0 ] || refuse "name the folder for the packages: pack.sh [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]"
+[ $# -gt 0 ] || refuse "name the folder for the packages: pack.sh [--arm64] [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]"
 out=$(realpath -m "$1")
 shift
-[ $# -gt 0 ] || set -- archive deb image tool
-for kind; do [[ $kind =~ ^(archive|deb|image|tool)$ ]] || refuse "unknown kind '$kind'; there are archive, deb, image and tool"; done
 
-case $(uname -sm) in
-  "Linux x86_64") runtime=linux-x64 architecture=amd64 ;;
-  "Linux aarch64") runtime=linux-arm64 architecture=arm64 ;;
+kinds=(archive deb image tool) crossing=""
+case $(uname -sm):$wants_arm64 in
+  "Linux x86_64:") runtime=linux-x64 architecture=amd64 machine=X86-64 ;;
+  # The image takes its libraries from this machine, and the tool is the same for all processors.
+  "Linux x86_64:yes") runtime=linux-arm64 architecture=arm64 machine=AArch64 kinds=(archive deb) crossing=yes ;;
+  "Linux aarch64:"*) runtime=linux-arm64 architecture=arm64 machine=AArch64 ;;
   *) refuse "packages are made on Linux, for x64 or arm64, and this is $(uname -sm)" ;;
 esac
+[ $# -gt 0 ] || set -- "${kinds[@]}"
+for kind; do [[ " ${kinds[*]} " == *" $kind "* ]] || refuse "'$kind' is no kind${crossing:+ that --arm64 makes}; there are: ${kinds[*]}"; done
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$repository/Directory.Build.props")
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$repository" log -1 --format=%ct 2>/dev/null || date +%s)}
 export SOURCE_DATE_EPOCH
@@ -39,15 +44,27 @@ work=$(mktemp -d)
 trap 'kill $(jobs -p) 2>/dev/null || true; rm -rf "$work"' EXIT
 mkdir -p "$out"
 
+# publish PROJECT: into $work/published. To link for another processor .NET calls clang, which finds that one's libraries by its gcc.
+publish() {
+  local clang across=()
+  if [ -n "$crossing" ]; then
+    clang=$(compgen -c clang | grep -xE 'clang(-[0-9]+)?' | sort -V | tail -1) && command -v aarch64-linux-gnu-gcc >/dev/null ||
+      refuse "--arm64 needs: apt-get install clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross"
+    across=(-r $runtime -p:CppCompilerAndLinker="$clang" -p:ObjCopyName=aarch64-linux-gnu-objcopy)
+  fi
+  dotnet publish "$repository/$1" -c Release -o "$work/published" -v q "${across[@]}"
+}
+
 # take NAME PROJECT FILE: the native executable NAME is in $work/bin afterwards. Without FILE it is published.
 take() {
   local file=$3
   [ ! -e "$work/bin/$1" ] || return 0
   if [ -z "$file" ]; then
-    dotnet publish "$repository/$2" -c Release -o "$work/published" -v q
+    publish "$2"
     file=$work/published/$1
   fi
   [ ! -e "$file.dll" ] || refuse "$file needs .NET; publish it as native code, without -p:PublishAot=false"
+  [[ $(readelf -h "$file") == *"$machine"* ]] || refuse "$file is no executable for $runtime"
   install -D "$file" "$work/bin/$1"
 }
 
@@ -89,7 +106,7 @@ make_archive() {
 }
 
 make_deb() {
-  local root=$work/deb libc
+  local root=$work/deb completion=$repository/clients/RaftLog.Cli/Completion/completion libc
   executables "$root/usr/bin"
   manual "$root/usr/share/doc/raftlog"
   mv "$root/usr/share/doc/raftlog/"{LICENSE,copyright}
@@ -97,11 +114,11 @@ make_deb() {
   sed '1s|=|=/usr/share/doc/raftlog/|' "$repository/broker.yaml" >"$root/etc/raftlog/broker.yaml"
   # What comes before [Unit] tells how to install the unit by hand.
   sed -n 's|/usr/local/bin/|/usr/bin/|; /^\[Unit\]/,$p' "$repository/docs/deploy/raftlog-broker.service" >"$root/lib/systemd/system/raftlog-broker.service"
-  "$work/bin/raftlog" completion bash >"$root/usr/share/bash-completion/completions/raftlog"
-  "$work/bin/raftlog" completion zsh >"$root/usr/share/zsh/vendor-completions/_raftlog"
-  "$work/bin/raftlog" completion fish >"$root/usr/share/fish/vendor_completions.d/raftlog.fish"
+  install -m 644 "$completion.bash" "$root/usr/share/bash-completion/completions/raftlog"
+  install -m 644 "$completion.zsh" "$root/usr/share/zsh/vendor-completions/_raftlog"
+  install -m 644 "$completion.fish" "$root/usr/share/fish/vendor_completions.d/raftlog.fish"
 
-  libc=$(objdump -p "$work"/bin/* | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -1)
+  libc=$(readelf --version-info "$work"/bin/* | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -1)
   # To dpkg, 1.0.0~rc.1 comes before 1.0.0.
   sed "s/@VERSION@/${version/-/\~}/; s/@ARCHITECTURE@/$architecture/; s/@LIBC@/$libc/; s/@SIZE@/$(du -sk --apparent-size "$root" | cut -f 1)/" \
     "$packing/debian/control" >"$root/DEBIAN/control"

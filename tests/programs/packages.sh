@@ -9,7 +9,7 @@ set -u
 cli=${2:?name the command line: raftlog}
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 packages=$work/packages
-needs dpkg objdump curl jq python3
+needs dpkg readelf curl jq python3
 if [ -e "$broker.dll" ] || [ -e "$cli.dll" ]; then
   skip "everything: the executables are not native"
   finish
