@@ -63,7 +63,7 @@ public class AdmissionTests
         // The one that forms the cluster joins it first; the answer of the one that joins while it is asked still arrives.
         a.Transport.BindToCluster("formed");
         Assert.Equal(2, (await a.Transport.CallAsync(b.Node, 2, default, Token)).Span[0]);
-        await a.UntilConnectedAsync();
+        await a.Pulse.UntilAsync(() => a.Status is { IsConnected: true, IsBulkConnected: true, IsCallsOnly: false }, "both lanes of members");
         await b.UntilConnectedAsync();
         a.Transport.SendHeartbeat(b.Node, new SleepDigest(1, 1));
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "a heartbeat");
@@ -111,16 +111,25 @@ public class AdmissionTests
     [Fact]
     public async Task Beyond_so_many_that_say_nothing_others_are_told_to_come_again()
     {
-        await using var b = await TestPeer.StartAsync(2, configure: static options => options with { PendingHandshakesMax = 1, HandshakeTimeout = TimeSpan.FromMinutes(1) });
-        using var silent = new TcpClient();
-        await silent.ConnectAsync(b.Address.Host, b.Address.Port, Token);
-        using var refused = new TcpClient();
-        await refused.ConnectAsync(b.Address.Host, b.Address.Port, Token);
+        await using var b = await TestPeer.StartAsync(2, configure: static options => options with { PendingHandshakesMax = 1 });
+        using var one = new TcpClient();
+        using var other = new TcpClient();
 
-        var answer = new MemoryStream();
-        await Record.ExceptionAsync(() => refused.GetStream().CopyToAsync(answer, Token));
-        Assert.True(HandshakeCodec.TryReadRefusal(answer.ToArray(), out var refusal));
+        // Accepted connections are served side by side, so either may get the place.
+        Task<byte[]>[] answers = [ListenAsync(one), ListenAsync(other)];
+        var answer = await await Task.WhenAny(answers);
+
+        Assert.True(HandshakeCodec.TryReadRefusal(answer, out var refusal));
         Assert.Equal(RefusalCode.Busy, refusal!.Code);
+        Assert.Contains(answers, static each => !each.IsCompleted);
+
+        async Task<byte[]> ListenAsync(TcpClient client)
+        {
+            await client.ConnectAsync(b.Address.Host, b.Address.Port, Token);
+            var said = new MemoryStream();
+            await Record.ExceptionAsync(() => client.GetStream().CopyToAsync(said, Token));
+            return said.ToArray();
+        }
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RaftLog.PeerProtocol.Tests.Support;
 
 namespace RaftLog.PeerProtocol.Tests;
@@ -10,9 +11,8 @@ public class CallTests
     [Fact]
     public async Task Large_requests_and_answers_are_carried_whole()
     {
-        // 20 MiB are processed in silence, which on a busy machine may last longer than peers usually put up with.
-        await using var a = await TestPeer.StartAsync(1, configure: Patient);
-        await using var b = await TestPeer.StartAsync(2, configure: Patient);
+        await using var a = await TestPeer.StartAsync(1);
+        await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         var request = new byte[20 << 20];
         new Random(7).NextBytes(request);
@@ -122,7 +122,8 @@ public class CallTests
     [Fact]
     public async Task Giving_up_leaves_the_connection_as_it_is()
     {
-        await using var a = await TestPeer.StartAsync(1, configure: static options => options with { CallTimeout = TimeSpan.FromMilliseconds(100) });
+        var time = new FakeTimeProvider();
+        await using var a = await TestPeer.StartAsync(1, configure: options => options with { CallTimeout = TimeSpan.FromMilliseconds(100), Time = time });
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         var mayAnswer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -136,7 +137,9 @@ public class CallTests
         var cancelled = a.Transport.CallAsync(b.Node, 1, default, impatient.Token);
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
-        var late = await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 2, default, Token));
+        var unanswered = a.Transport.CallAsync(b.Node, 2, default, Token);
+        time.Advance(a.Options.CallTimeout);
+        var late = await Assert.ThrowsAsync<PeerCallException>(() => unanswered);
         mayAnswer.SetResult();
         var answer = await a.Transport.CallAsync(b.Node, 3, default, Token);
 
@@ -144,6 +147,4 @@ public class CallTests
         Assert.Equal(3, answer.Span[0]);
         Assert.Equal(0, a.Status.Reconnects);
     }
-
-    private static PeerTransportOptions Patient(PeerTransportOptions options) => options with { SilenceMax = TimeSpan.FromMinutes(1) };
 }

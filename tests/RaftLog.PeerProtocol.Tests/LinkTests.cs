@@ -11,7 +11,6 @@ public class LinkTests
     private static readonly Func<PeerTransportOptions, PeerTransportOptions> Quick = static options => options with
     {
         PingInterval = TimeSpan.FromMilliseconds(50),
-        SilenceMax = TimeSpan.FromMilliseconds(500),
         ReconnectDelayMin = TimeSpan.FromMilliseconds(5),
         ReconnectDelayMax = TimeSpan.FromMilliseconds(20),
     };
@@ -42,8 +41,8 @@ public class LinkTests
     [Fact]
     public async Task A_peer_that_does_not_read_costs_its_budget_and_the_groups_are_told_but_not_for_each_message()
     {
-        await using var a = await TestPeer.StartAsync(1, configure: static options => options with { AppendQueueBytesMax = 1 << 20, SilenceMax = TimeSpan.FromSeconds(60) });
-        await using var b = await TestPeer.StartAsync(2, configure: static options => options with { SilenceMax = TimeSpan.FromSeconds(60) });
+        await using var a = await TestPeer.StartAsync(1, configure: static options => options with { AppendQueueBytesMax = 1 << 20 });
+        await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         using var mayGoOn = new ManualResetEventSlim();
         b.OnDeliver = _ => mayGoOn.Wait();
@@ -98,7 +97,7 @@ public class LinkTests
     [Fact]
     public async Task A_connection_into_a_black_hole_is_noticed_by_its_silence()
     {
-        await using var a = await TestPeer.StartAsync(1, configure: Quick);
+        await using var a = await TestPeer.StartAsync(1, configure: static options => Quick(options) with { SilenceMax = TimeSpan.FromMilliseconds(500) });
         await using var b = await TestPeer.StartAsync(2, configure: Quick);
         await using var proxy = new FaultProxy(b.Address);
         a.Introduce(b, proxy.Address);
@@ -107,6 +106,7 @@ public class LinkTests
         proxy.Swallow();
         await a.Pulse.UntilAsync(() => !a.Status.IsConnected && !a.Status.IsBulkConnected, "the silence");
 
+        await a.LoggedAsync(LogLevel.Warning, "lost");
         Assert.Contains("nothing was heard for 500 ms", a.Logs.Lines.First(static line => line.Event == 3002).Text, StringComparison.Ordinal);
         proxy.Heal();
         await a.UntilConnectedAsync();
@@ -137,7 +137,7 @@ public class LinkTests
     [Fact]
     public async Task A_restarted_peer_that_dials_in_ends_what_led_to_its_former_self()
     {
-        await using var a = await TestPeer.StartAsync(1, configure: static options => Quick(options) with { SilenceMax = TimeSpan.FromSeconds(60) });
+        await using var a = await TestPeer.StartAsync(1, configure: Quick);
         await using var b = await TestPeer.StartAsync(2);
         await using var proxy = new FaultProxy(b.Address);
         a.Introduce(b, proxy.Address);
@@ -160,8 +160,8 @@ public class LinkTests
     public async Task A_hundred_megabytes_of_catch_up_delay_no_heartbeat_and_no_vote()
     {
         const int entries = 100;
-        await using var a = await TestPeer.StartAsync(1, configure: static options => options with { SilenceMax = TimeSpan.FromSeconds(60) });
-        await using var b = await TestPeer.StartAsync(2, configure: static options => options with { SilenceMax = TimeSpan.FromSeconds(60) });
+        await using var a = await TestPeer.StartAsync(1);
+        await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         var log = new FakeLog(a.Options.Payloads, 1 << 20) { MemoryFrom = long.MaxValue };
         using var mayGoOn = new ManualResetEventSlim();

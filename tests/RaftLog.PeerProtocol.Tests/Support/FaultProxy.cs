@@ -39,8 +39,12 @@ internal sealed class FaultProxy : IAsyncDisposable
     /// <summary>Carries new connections again; the old ones are closed.</summary>
     internal void Heal()
     {
-        _isSwallowing = _isRefusing = false;
-        Cut();
+        // In one step, or a connection that is made in between would work and then be cut.
+        lock (_gate)
+        {
+            Cut();
+            _isSwallowing = _isRefusing = false;
+        }
     }
 
     /// <summary>Closes all connections.</summary>

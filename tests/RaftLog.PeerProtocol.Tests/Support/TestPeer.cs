@@ -87,6 +87,11 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
             LoggerFactory = logs,
             Payloads = new PayloadPool(poisonOnReturn: true),
             SharedSecret = "a secret of the test cluster"u8.ToArray(),
+
+            // A busy machine ends no connection. A test that is about one of these limits sets it.
+            ConnectTimeout = TimeSpan.FromMinutes(1),
+            HandshakeTimeout = TimeSpan.FromMinutes(1),
+            SilenceMax = TimeSpan.FromMinutes(1),
         };
         var peer = new TestPeer(configure is null ? options : configure(options), logs);
         if (cluster is not null) peer.Transport.BindToCluster(cluster);
