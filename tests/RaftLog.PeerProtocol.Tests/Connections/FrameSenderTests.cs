@@ -48,7 +48,7 @@ public sealed class FrameSenderTests : IDisposable
         await UntilAsync(() => _output.Begun == 3);
         sender.TrySend(Frames.Group, Vote);
         _output.Let(1000);
-        await UntilAsync(() => sender.QueueBytes == 0 && _output.Count == _output.Begun);
+        await UntilAsync(() => sender.QueueBytes == 0 && AppendsWritten() == 40);
 
         var second = GatedOutput.TypesOf(_output.Writes[1]);
         Assert.Equal([FrameType.Messages, FrameType.NodeHeartbeat], second.Take(2));
@@ -121,7 +121,7 @@ public sealed class FrameSenderTests : IDisposable
         sender.SendPing(7, behindData: true);
         Append(sender, 2, 100);
         _output.Let(1000);
-        await UntilAsync(() => sender.QueueBytes == 0 && _output.Count == _output.Begun);
+        await UntilAsync(() => sender.QueueBytes == 0 && AppendsWritten() == 3);
 
         var types = _output.Writes.Skip(1).SelectMany(GatedOutput.TypesOf).ToArray();
         Assert.Equal([FrameType.Appends, FrameType.Appends, FrameType.Ping, FrameType.Appends], types);
