@@ -13,11 +13,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     private readonly List<ApiClient> _clients = [];
 
-    internal TransactionCluster Kafka { get; } = new(new TestCluster(3)
-    {
-        IsSteady = true,
-        Sessions = new() { Timeout = TimeSpan.FromMinutes(1), BeatInterval = TimeSpan.FromMilliseconds(100) },
-    });
+    internal TransactionCluster Kafka { get; } = new(new TestCluster(3) { IsSteady = true });
 
     /// <summary>Each broker's API.</summary>
     internal IReadOnlyList<ApiClient> All => _clients;

@@ -91,7 +91,7 @@ public sealed class ClusterFormationTests
         await cluster.StartAsync(3);
 
         Assert.Equal(id, cluster[3].Member.Metadata.ClusterId);
-        var after = cluster.Image(1).Brokers[3].NodeUuid;
+        var after = cluster.Image(3).Brokers[3].NodeUuid;
         Assert.NotEqual(before, after);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b =>
             b.Member.Metadata.Status.Configuration is { IsJoint: false } c && c.IsVoter(new(new(3), after)) && !c.IsMember(new(new(3), before))));

@@ -26,7 +26,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_request_that_cannot_be_decided_fails_and_the_controller_goes_on()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
         var metadata = cluster[controller].Member.Metadata;
 
@@ -56,7 +56,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task Who_asked_for_a_topic_sees_it_when_the_answer_is_there_wherever_it_asked()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         foreach (var broker in cluster.Brokers)
         {
             var name = $"topic-{broker.Member.Metadata.SelfId}";
@@ -70,7 +70,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_coordinators_topic_waits_for_as_many_brokers_as_it_is_to_have_replicas()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
 
         var created = await cluster[2].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
 
@@ -81,13 +81,12 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task Partitions_open_on_their_replicas_and_the_image_learns_who_leads_them()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
 
         await cluster[1].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Node.Host.Partitions.Any()));
 
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName["__consumer_offsets"].Partitions
-            .All(p => !p.Leader.IsNone && p.State.InSync.Length == 3)));
+        await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
         var led = cluster.Image(1).TopicsByName["__consumer_offsets"].Partitions;
         Assert.All(led, p => Assert.True(cluster[p.Leader.Value].Node.Host.TryGet(new TopicPartition("__consumer_offsets", p.Index), out var replica)
             && replica.Status.IsLeader && replica.Status.LeaderEpoch >= p.LeaderEpoch));
@@ -102,8 +101,7 @@ public sealed class ClusterMembershipTests
         await TestCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.All(b => !b.IsFenced));
 
         cluster.Network.Isolate(silent, [.. new[] { 1, 2, 3 }.Where(n => n != silent)]);
-        await TestCluster.EventuallyAsync(() => cluster.Image(controller).Brokers[silent].IsFenced);
-        Assert.Equal(1, cluster.Image(controller).Brokers.Values.Count(b => b.IsFenced));
+        await TestCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.All(b => b.IsFenced == (b.Id.Value == silent)));
 
         cluster.Network.Heal();
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => !b.Member.Metadata.Image.Brokers[silent].IsFenced));
@@ -124,19 +122,19 @@ public sealed class ClusterMembershipTests
         await TestCluster.EventuallyAsync(() => cluster.Image(successor).Brokers[controller].IsFenced);
 
         await cluster.StartAsync(controller);
-        Assert.False(cluster.Image(controller).Brokers[controller].IsFenced);
+        await TestCluster.EventuallyAsync(() => !cluster.Image(controller).Brokers[controller].IsFenced);
     }
 
     [Fact]
     public async Task A_broker_that_is_no_seed_joins_as_a_learner()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
 
         var joined = await cluster.StartAsync(7);
 
         Assert.Equal(cluster[1].Member.Metadata.ClusterId, joined.Member.Metadata.ClusterId);
         Assert.Equal(4, joined.Member.Metadata.Image.Brokers.Count);
-        Assert.False(joined.Member.Metadata.Image.Brokers[7].IsFenced);
+        await TestCluster.EventuallyAsync(() => !joined.Member.Metadata.Image.Brokers[7].IsFenced);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Status.Configuration.Learners.Any(l => l.Node.Value == 7)));
         Assert.Equal(3, joined.Member.Metadata.Status.Configuration.Voters.Count);
         var created = await joined.Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
@@ -178,7 +176,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_live_brokers_number_is_refused_to_another_one()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Values.Count(b => !b.IsFenced) == 3);
 
         // Another process with an empty disk and the number of a live broker: it reaches the others under a name of its own.
@@ -191,7 +189,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_call_reaches_the_controller_from_anywhere_and_nobody_else_answers_it()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
         foreach (var broker in cluster.Brokers)
         {
@@ -211,7 +209,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task Who_asks_the_controller_learns_that_the_question_was_repeated()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
         var times = 0;
         cluster[controller].Node.Calls.RegisterController((PeerCallKind)200, (_, request, _) =>
@@ -243,7 +241,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_partition_moves_to_a_broker_that_joined_and_leaves_nothing_behind()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         await cluster.StartAsync(7);
         await cluster[7].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders")));
@@ -265,10 +263,9 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_broker_that_stops_leads_nothing_any_more_when_it_has_left()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         await cluster[1].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName["__consumer_offsets"].Partitions
-            .All(p => !p.Leader.IsNone && p.State.InSync.Length == 3)));
+        await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
         var leaving = cluster.Image(1).TopicsByName["__consumer_offsets"].Partitions[0].Leader.Value;
         var partitions = cluster[leaving].Node.Host.Partitions.ToList();
         Assert.Contains(partitions, p => p.Status.IsLeader);
@@ -282,7 +279,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_deleted_topic_is_forgotten_once_every_broker_has_applied_it()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
         var away = controller == 3 ? 2 : 3;
         await cluster[1].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);

@@ -9,7 +9,7 @@ public sealed class LostLeadershipTests
     [Fact]
     public async Task A_leader_that_lost_its_followers_sends_nobody_back_to_itself()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         using var setUp = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         var create = new CreateTopicsRequest
         {

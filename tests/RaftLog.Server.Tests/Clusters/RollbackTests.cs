@@ -41,8 +41,7 @@ public sealed class RollbackTests
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster[1].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName["__consumer_offsets"].Partitions
-            .All(p => !p.Leader.IsNone && p.State.InSync.Length == 3)));
+        await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
         await cluster.StartAsync(Joined);
         await cluster.KillAsync(3);
         var moved = new TopicPartition("__consumer_offsets", 0);
@@ -66,9 +65,7 @@ public sealed class RollbackTests
 
     private static async Task MoveAsync(TestCluster cluster, TopicPartition name, params int[] brokers)
     {
-        var controller = await cluster.ControllerAsync();
-        var moved = await cluster[controller].Member.Metadata.DecideAsync(
-            m => m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], allowReplicationFactorChange: false), TestContext.Current.CancellationToken);
+        var moved = await cluster.DecideAsync(m => m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], allowReplicationFactorChange: false));
         Assert.Equal(ErrorCode.None, moved[0].Error);
     }
 

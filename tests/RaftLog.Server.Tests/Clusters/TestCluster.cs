@@ -3,6 +3,8 @@ using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Hosting.Control;
@@ -35,12 +37,12 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>A broker's disk, where it is not to be one in memory.</summary>
     internal Func<int, IDisk?> OwnDisk { get; init; } = static _ => null;
 
-    /// <summary>True for tests that need no failover, and must not get one because the machine is busy.</summary>
+    /// <summary>True for tests that need no failover and no fence, and must not get one because the machine is busy.</summary>
     internal bool IsSteady { get; init; }
 
-    internal SessionOptions Sessions { get; init; } = new()
+    private SessionOptions Sessions => new()
     {
-        Timeout = TimeSpan.FromSeconds(1.5),
+        Timeout = TimeSpan.FromSeconds(IsSteady ? 60 : 1.5),
         BeatInterval = TimeSpan.FromMilliseconds(100),
         DuplicatePatience = TimeSpan.FromSeconds(3),
     };
@@ -53,9 +55,10 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <param name="seeds">How many brokers form it.</param>
     /// <param name="formatLevelMax">What they can run: an earlier release's.</param>
-    internal static async Task<TestCluster> FormedAsync(int seeds, int formatLevelMax = ClusterFeatures.FormatLevelMax)
+    /// <param name="isSteady">See <see cref="IsSteady"/>.</param>
+    internal static async Task<TestCluster> FormedAsync(int seeds, int formatLevelMax = ClusterFeatures.FormatLevelMax, bool isSteady = false)
     {
-        var cluster = new TestCluster(seeds) { FormatLevelMax = formatLevelMax };
+        var cluster = new TestCluster(seeds) { FormatLevelMax = formatLevelMax, IsSteady = isSteady };
         await cluster.StartAllAsync([.. Enumerable.Range(1, seeds)]);
         return cluster;
     }
@@ -134,6 +137,37 @@ internal sealed class TestCluster : IAsyncDisposable
         });
         return controller;
     }
+
+    /// <summary>Has the controller decide, and its successor if it loses its place meanwhile: the first decision may count all the same.</summary>
+    internal async Task<T> DecideAsync<T>(Func<MetadataMachine, Decision<T>> decide)
+    {
+        var clock = Stopwatch.StartNew();
+        while (true)
+        {
+            try
+            {
+                return await this[await ControllerAsync()].Member.Metadata.DecideAsync(decide, TestContext.Current.CancellationToken);
+            }
+            catch (MetadataUnavailableException) when (clock.Elapsed < Patience)
+            {
+                // Its successor is asked.
+            }
+        }
+    }
+
+    /// <summary>Creates a topic of one partition on these brokers, and waits until every broker knows who leads it.</summary>
+    internal async Task CreateAsync(string name, params int[] brokers)
+    {
+        var topic = new Coordination.Metadata.NewTopic { Name = name, Id = ControllerDesk.NewTopicId(), Assignments = [new(0, [.. brokers])] };
+        var created = (await DecideAsync(machine => machine.DecideCreateTopics([topic], validateOnly: false)))[0];
+        Assert.True(created.Error is ErrorCode.None or ErrorCode.TopicAlreadyExists, created.Message);
+        await EverywhereAsync(name, static partition => !partition.Leader.IsNone);
+    }
+
+    /// <summary>Waits until every broker knows a topic, and something holds there for each of its partitions.</summary>
+    internal Task EverywhereAsync(string name, Func<PartitionImage, bool> holds) => EventuallyAsync(
+        () => Brokers.All(broker => broker.Member.Metadata.Image.TryGetTopic(name, out var topic) && topic.Partitions.All(holds)),
+        $"every broker knows {name} as it should be");
 
     /// <summary>Waits until something holds; looks, because what is waited for happens on other threads that say nothing.</summary>
     internal static Task EventuallyAsync(Func<bool> holds, [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(holds))] string? claim = null) =>

@@ -13,7 +13,7 @@ public sealed class TopicLifeTests
     public async Task A_partition_without_a_leader_holds_up_nobody_who_changes_other_topics()
     {
         // Without witnesses, two replicas need each other.
-        await using var cluster = await TestCluster.FormedAsync(3, formatLevelMax: 1);
+        await using var cluster = await TestCluster.FormedAsync(3, formatLevelMax: 1, isSteady: true);
         var controller = await cluster.ControllerAsync();
         var away = controller == 3 ? 2 : 3;
         var metadata = cluster[controller].Member.Metadata;

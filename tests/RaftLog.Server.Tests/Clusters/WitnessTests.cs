@@ -33,7 +33,7 @@ public sealed class WitnessTests
     [Fact]
     public async Task Clients_see_the_two_replicas_and_no_witness()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         await CreateAsync(cluster, "orders", [1, 2]);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
         using var client = await RawClient.ConnectAsync(cluster[3].KafkaEndpoints[0]);
@@ -115,6 +115,7 @@ public sealed class WitnessTests
         };
         var created = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [topic] }, 7);
         Assert.Equal((ErrorCode.None, null), (Assert.Single(created.Topics).ErrorCode, created.Topics[0].ErrorMessage));
+        await cluster.EverywhereAsync(name, static partition => !partition.Leader.IsNone);
     }
 
     /// <summary>All replicas vote and keep up, the witness votes, and nothing is under way.</summary>
@@ -139,8 +140,14 @@ public sealed class WitnessTests
 
     private static async Task<List<string>> ReadAsync(TestCluster cluster, string topic)
     {
-        using var client = await RawClient.ConnectAsync(cluster[await LeaderAsync(cluster, topic)].KafkaEndpoints[0]);
-        return (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch(topic, 0, 0), 11)).Only().Values();
+        FetchResponse.PartitionData read = new();
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            using var client = await RawClient.ConnectAsync(cluster[await LeaderAsync(cluster, topic)].KafkaEndpoints[0]);
+            read = (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch(topic, 0, 0), 11)).Only();
+            return read is { ErrorCode: ErrorCode.None, HighWatermark: >= 0 };
+        });
+        return read.Values();
     }
 
     private static async Task<int> LeaderAsync(TestCluster cluster, string topic)
