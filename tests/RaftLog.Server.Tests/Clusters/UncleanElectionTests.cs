@@ -1,9 +1,8 @@
 using RaftLog.Coordination.Configs;
-using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Cluster;
+using RaftLog.Records;
 using RaftLog.Server.Tests.Handlers.Admin;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
@@ -14,6 +13,7 @@ namespace RaftLog.Server.Tests.Clusters;
 public sealed class UncleanElectionTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);
+    private static long _lastProducerId;
 
     [Fact]
     public async Task A_partition_that_lost_its_majority_goes_on_from_the_survivor_and_gets_its_replicas_back_on_empty_brokers()
@@ -23,7 +23,7 @@ public sealed class UncleanElectionTests
 
         Assert.Equal((ErrorCode.None, null), await ElectAsync(cluster));
 
-        Assert.Equal(5, await ProduceAsync(cluster, 1, records: 2));
+        Assert.Equal(5, await ProduceAsync(cluster, records: 2));
         Assert.True(cluster.Log.Says("orders-0 has lost its majority and goes on from broker 1's replica"));
         Assert.True(cluster.Log.Says("orders-0 has lost its majority for good, and goes on from this broker's replica alone"));
         Assert.Equal(ErrorCode.ElectionNotNeeded, (await ElectAsync(cluster)).Error);
@@ -39,7 +39,7 @@ public sealed class UncleanElectionTests
         await using var cluster = await WithRecordsAsync(5);
         await LoseAsync(cluster, 7, 8);
         Assert.Equal((ErrorCode.None, null), await ElectAsync(cluster));
-        Assert.Equal(5, await ProduceAsync(cluster, 1, records: 2));
+        Assert.Equal(5, await ProduceAsync(cluster, records: 2));
 
         await cluster.StartAllAsync(7, 8);
 
@@ -56,7 +56,7 @@ public sealed class UncleanElectionTests
         await cluster.StartAsync(1);
         await LoseAsync(cluster, 7, 8);
         Assert.Equal((ErrorCode.None, null), await ElectAsync(cluster));
-        Assert.Equal(5, await ProduceAsync(cluster, 1, records: 2));
+        Assert.Equal(5, await ProduceAsync(cluster, records: 2));
         await cluster.StartAllAsync(7, 8);
         await WholeAsync(cluster, records: 7);
 
@@ -74,7 +74,7 @@ public sealed class UncleanElectionTests
         await using var cluster = await WithRecordsAsync(5);
         await LoseAsync(cluster, 7, 8);
         Assert.Equal((ErrorCode.None, null), await ElectAsync(cluster));
-        Assert.Equal(5, await ProduceAsync(cluster, 1, records: 2));
+        Assert.Equal(5, await ProduceAsync(cluster, records: 2));
         await cluster.KillAsync(1);
 
         await cluster.StartAllAsync(7, 8);
@@ -112,7 +112,7 @@ public sealed class UncleanElectionTests
     {
         await using var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.SurvivorsLevel - 1 };
         await cluster.StartAllAsync(1, 2, 3);
-        await CreateAsync(cluster, 1, 3);
+        await cluster.CreateAsync(Orders.Topic, 1, 3);
         Assert.Equal(ErrorCode.ElectionNotNeeded, (await ElectAsync(cluster)).Error);
         await LoseAsync(cluster, 3);
 
@@ -127,38 +127,17 @@ public sealed class UncleanElectionTests
         var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.SurvivorsLevel };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.StartAllAsync(7, 8);
-        await CreateAsync(cluster, 1, 7, 8);
-        Assert.Equal(0, await ProduceAsync(cluster, cluster.Image(1).TopicsByName["orders"].Partitions[0].Leader.Value, count));
+        await cluster.CreateAsync(Orders.Topic, 1, 7, 8);
+        Assert.Equal(0, await ProduceAsync(cluster, count));
+
+        // The other two are a majority without the one that is to survive.
+        await TestCluster.EventuallyAsync(() => cluster[1].Node.Host.TryGet(Orders, out var replica) && replica.Status.HighWatermark.Value == count);
         return cluster;
-    }
-
-    private static async Task CreateAsync(TestCluster cluster, params int[] brokers)
-    {
-        var topic = new NewTopic { Name = "orders", Id = cluster[1].Member.Metadata.NewTopicId(), Assignments = [new ReplicaAssignment(0, [.. brokers])] };
-        var created = await DecideAsync(cluster, m => m.DecideCreateTopics([topic], false));
-        Assert.Equal(ErrorCode.None, created[0].Error);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(static b => b.Member.Metadata.Image.TryGetTopic("orders", out var t) && !t.Partitions[0].Leader.IsNone));
-    }
-
-    /// <summary>Has the controller decide, also when another broker has just become it.</summary>
-    private static async Task<T> DecideAsync<T>(TestCluster cluster, Func<MetadataMachine, Decision<T>> decide)
-    {
-        while (true)
-        {
-            try
-            {
-                return await cluster[await cluster.ControllerAsync()].Member.Metadata.DecideAsync(decide, TestContext.Current.CancellationToken);
-            }
-            catch (MetadataUnavailableException)
-            {
-                // Its successor is asked.
-            }
-        }
     }
 
     private static async Task MoveAsync(TestCluster cluster, TopicPartition name, params int[] brokers)
     {
-        var moved = await DecideAsync(cluster, m => m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], true));
+        var moved = await cluster.DecideAsync(m => m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], true));
         Assert.Equal(ErrorCode.None, moved[0].Error);
         await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName[name.Topic].Partitions[name.Partition] is { IsMoving: false } partition
             && partition.Assignment.Select(static r => r.Node.Value).SequenceEqual(brokers));
@@ -185,14 +164,22 @@ public sealed class UncleanElectionTests
         return await client.AskAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
     }
 
-    /// <summary>Produces to a broker; returns the first offset.</summary>
-    private static async Task<long> ProduceAsync(TestCluster cluster, int leader, int records)
+    /// <summary>Produces to whoever leads, as a new idempotent producer: a batch that is sent again is written once. Returns the first offset.</summary>
+    private static async Task<long> ProduceAsync(TestCluster cluster, int records)
     {
-        using var client = await RawClient.ConnectAsync(cluster[leader].KafkaEndpoints[0]);
-        var answer = await client.AskAsync<ProduceRequest, ProduceResponse>(
-            Batches.Produce(Orders.Topic, Orders.Partition, Batches.Of([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])), 9);
-        Assert.Equal(ErrorCode.None, answer.Only().ErrorCode);
-        return answer.Only().BaseOffset;
+        var producer = new RecordBatchOptions { ProducerId = Interlocked.Increment(ref _lastProducerId), ProducerEpoch = 0, BaseSequence = 0 };
+        var batch = Batches.Of(producer, [.. Enumerable.Range(0, records).Select(static i => $"v{i}")]);
+        ProduceResponse.PartitionProduceResponse answer = new();
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            var leader = cluster.Brokers.FirstOrDefault(static broker => broker.Node.Host.TryGet(Orders, out var replica) && replica.Status.IsLeader);
+            if (leader is null) return false;
+            using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
+            answer = await client.ProduceAsync(Orders.Topic, batch);
+            return answer.ErrorCode != ErrorCode.NotLeaderOrFollower;
+        });
+        Assert.Equal(ErrorCode.None, answer.ErrorCode);
+        return answer.BaseOffset;
     }
 
     private static async Task WholeAsync(TestCluster cluster, int records)
