@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -16,30 +15,28 @@ public sealed class GroupCoordinatorTests
     public async Task A_commit_that_reached_no_majority_is_refused_and_forgotten_with_the_leadership()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
-        await CreateAsync(cluster, "orders");
+        await cluster.CreateAsync("orders", 1);
+        await CommitAtCoordinatorAsync(cluster, 1);
         var before = await CoordinatorAsync(cluster);
-        Assert.Equal(ErrorCode.None, await CommitAsync(cluster[before], 1));
 
         cluster.Network.Isolate(before, [.. Others(before)]);
         var refused = CommitAsync(cluster[before], 2);
-        var after = await CoordinatorAsync(cluster, except: before);
-        Assert.Equal((ErrorCode.None, 1), await FetchAsync(cluster[after]));
-        Assert.Equal(ErrorCode.None, await CommitAsync(cluster[after], 3));
+        Assert.Equal((ErrorCode.None, 1), await FetchAtCoordinatorAsync(cluster, except: before));
+        await CommitAtCoordinatorAsync(cluster, 3, except: before);
         cluster.Network.Heal();
 
         Assert.NotEqual(ErrorCode.None, await refused.WaitAsync(TestCluster.Patience, TestContext.Current.CancellationToken));
-        (ErrorCode Error, long Position) told = default;
-        await TestCluster.EventuallyAsync(() => (told = FetchAsync(cluster[before]).GetAwaiter().GetResult()).Error == ErrorCode.NotCoordinator);
-        Assert.Equal((ErrorCode.None, 3), await FetchAsync(cluster[after]));
+        await TestCluster.EventuallyAsync(async () => (await FetchAsync(cluster[before])).Error == ErrorCode.NotCoordinator);
+        Assert.Equal((ErrorCode.None, 3), await FetchAtCoordinatorAsync(cluster));
     }
 
     [Fact]
     public async Task A_coordinator_that_reaches_nobody_tells_no_offsets_though_it_still_believes_to_lead()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
-        await CreateAsync(cluster, "orders");
+        await cluster.CreateAsync("orders", 1);
+        await CommitAtCoordinatorAsync(cluster, 1);
         var before = await CoordinatorAsync(cluster);
-        Assert.Equal(ErrorCode.None, await CommitAsync(cluster[before], 1));
         using var client = await RawClient.ConnectAsync(cluster[before].KafkaEndpoints[0]);
 
         // It gives up leading an election timeout after this, and is asked long before.
@@ -52,19 +49,15 @@ public sealed class GroupCoordinatorTests
     public async Task The_next_coordinator_has_everything_that_was_committed_and_the_one_before_loads_it_again()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
-        await CreateAsync(cluster, "orders");
+        await cluster.CreateAsync("orders", 1);
         for (var round = 1; round <= 3; round++)
         {
-            Assert.Equal(round == 1 ? -1 : (round - 1) * 10, (await AskCoordinatorAsync(cluster, FetchAsync, static answer => answer.Error)).Position);
-            for (var i = 1; i <= 10; i++)
-            {
-                var offset = ((round - 1) * 10) + i;
-                Assert.Equal(ErrorCode.None, await AskCoordinatorAsync(cluster, broker => CommitAsync(broker, offset), static error => error));
-            }
+            Assert.Equal(round == 1 ? -1 : (round - 1) * 10, (await FetchAtCoordinatorAsync(cluster)).Position);
+            for (var i = 1; i <= 10; i++) await CommitAtCoordinatorAsync(cluster, ((round - 1) * 10) + i);
 
             var coordinator = await CoordinatorAsync(cluster);
             await cluster.KillAsync(coordinator);
-            Assert.Equal((ErrorCode.None, round * 10), await AskCoordinatorAsync(cluster, FetchAsync, static answer => answer.Error, except: coordinator));
+            Assert.Equal((ErrorCode.None, round * 10), await FetchAtCoordinatorAsync(cluster, except: coordinator));
             await cluster.StartAsync(coordinator);
         }
     }
@@ -72,10 +65,8 @@ public sealed class GroupCoordinatorTests
     [Fact]
     public async Task Lag_is_shown_for_every_partition_by_the_coordinator_whoever_leads_it()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
-        for (var i = 0; i < 6; i++) await CreateAsync(cluster, Name(i));
-        var leaders = Enumerable.Range(0, 6).Select(i => cluster.Image(1).TopicsByName[Name(i)].Partitions[0].Leader).ToHashSet();
-        Assert.True(leaders.Count > 1, "one broker leads everything");
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        for (var i = 0; i < 6; i++) await cluster.CreateAsync(Name(i), (i % 3) + 1);
         var coordinator = await CoordinatorAsync(cluster);
         for (var i = 0; i < 6; i++)
         {
@@ -84,42 +75,33 @@ public sealed class GroupCoordinatorTests
         }
 
         var series = new Dictionary<string, string>();
-        await TestCluster.EventuallyAsync(() => (series = Lags(cluster[coordinator])).Count == 6);
+        await TestCluster.EventuallyAsync(async () => (series = await LagsAsync(cluster[coordinator])).Count == 6);
         for (var i = 0; i < 6; i++)
             Assert.Equal((10 - i).ToString(CultureInfo.InvariantCulture), series[$"raftlog_group_lag{{group=\"{Group}\",topic=\"{Name(i)}\",partition=\"0\"}}"]);
-        foreach (var other in Others(coordinator)) Assert.Empty(Lags(cluster[other]));
+        foreach (var other in Others(coordinator)) Assert.Empty(await LagsAsync(cluster[other]));
 
-        var gone = leaders.First(leader => leader.Value != coordinator).Value;
-        var led = Enumerable.Range(0, 6).Count(i => cluster.Image(coordinator).TopicsByName[Name(i)].Partitions[0].Leader.Value == gone);
-        Assert.True(led > 0);
-        cluster.Network.Isolate(gone, coordinator);
-        await TestCluster.EventuallyAsync(() => Lags(cluster[coordinator]).Count >= 6 - led); // what can be asked is shown; a busy broker may miss one scrape
+        // Each broker leads two. What can be asked is shown; a busy broker may miss one scrape.
+        cluster.Network.Isolate(Others(coordinator)[0], coordinator);
+        await TestCluster.EventuallyAsync(async () => (await LagsAsync(cluster[coordinator])).Count >= 4);
     }
 
     private static string Name(int number) => $"topic-{number}";
 
     private static int[] Others(int node) => [.. new[] { 1, 2, 3 }.Where(other => other != node)];
 
-    private static async Task CreateAsync(TestCluster cluster, string topic)
-    {
-        await cluster[1].Member.Metadata.AutoCreateAsync([topic], TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b =>
-            b.Member.Metadata.Image.TopicsByName.TryGetValue(topic, out var made) && made.Partitions.All(static p => !p.Leader.IsNone)));
-    }
-
     /// <summary>Who coordinates the group, once it says so itself and has loaded it.</summary>
     private static async Task<int> CoordinatorAsync(TestCluster cluster, int except = 0)
     {
         var coordinator = 0;
-        await TestCluster.EventuallyAsync(() =>
+        await TestCluster.EventuallyAsync(async () =>
         {
             foreach (var broker in cluster.Brokers.Where(b => b.Member.Metadata.SelfId.Value != except))
             {
-                var answer = AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(broker, new FindCoordinatorRequest { CoordinatorKeys = [Group] }, 4).GetAwaiter().GetResult();
+                var answer = await AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(broker, new FindCoordinatorRequest { CoordinatorKeys = [Group] }, 4);
                 var node = answer.Coordinators[0] is { ErrorCode: ErrorCode.None } row ? row.NodeId : 0;
                 if (node == 0 || node == except) continue;
                 if (!cluster.Brokers.Any(b => b.Member.Metadata.SelfId.Value == node)) continue;
-                if (FetchAsync(cluster[node]).GetAwaiter().GetResult().Error != ErrorCode.None) continue;
+                if ((await FetchAsync(cluster[node])).Error != ErrorCode.None) continue;
                 coordinator = node;
                 return true;
             }
@@ -128,6 +110,12 @@ public sealed class GroupCoordinatorTests
         });
         return coordinator;
     }
+
+    private static async Task CommitAtCoordinatorAsync(TestCluster cluster, long position, int except = 0) =>
+        Assert.Equal(ErrorCode.None, await AskCoordinatorAsync(cluster, broker => CommitAsync(broker, position), static error => error, except));
+
+    private static Task<(ErrorCode Error, long Position)> FetchAtCoordinatorAsync(TestCluster cluster, int except = 0) =>
+        AskCoordinatorAsync(cluster, FetchAsync, static answer => answer.Error, except);
 
     /// <summary>As clients do: on a busy machine, another broker may coordinate by the time that this one is asked.</summary>
     private static async Task<TAnswer> AskCoordinatorAsync<TAnswer>(
@@ -181,10 +169,9 @@ public sealed class GroupCoordinatorTests
         Assert.Equal(ErrorCode.None, answer.Only().ErrorCode);
     }
 
-    private static Dictionary<string, string> Lags(BrokerServer broker)
+    private static async Task<Dictionary<string, string>> LagsAsync(BrokerServer broker)
     {
-        using var http = new HttpClient { BaseAddress = new Uri($"http://{new IPEndPoint(IPAddress.Loopback, broker.AdminEndpoint.Port)}") };
-        var text = http.GetStringAsync("/metrics").GetAwaiter().GetResult();
+        var (_, text) = await HealthTests.GetAsync(broker, "/metrics");
         return text.Split('\n').Where(static line => line.StartsWith("raftlog_group_lag{", StringComparison.Ordinal))
             .ToDictionary(static line => line[..line.LastIndexOf(' ')], static line => line[(line.LastIndexOf(' ') + 1)..]);
     }
