@@ -37,7 +37,7 @@ public sealed class HealthTests
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync(broker, "/restartz")).Status);
 
         disk.HealFaults();
-        await TestCluster.EventuallyAsync(() => broker.Node.Host.Partitions.SingleOrDefault()?.Status.CanServe == true);
+        await TestCluster.EventuallyAsync(() => broker.Node.Host.Partitions.SingleOrDefault()?.Status.CanServe == true && !broker.Member.Unopened.Any());
         ready = await GetAsync(broker, "/readyz?verbose");
         Assert.DoesNotContain("[!]", ready.Text, StringComparison.Ordinal);
         Assert.Equal(("0", "0"), (await GaugeAsync(broker, "raftlog_partitions_failed"), await GaugeAsync(broker, "raftlog_partitions_leaderless")));
@@ -64,8 +64,7 @@ public sealed class HealthTests
         Assert.Contains("cannot be opened here: orders-0\n", (await GetAsync(cluster[3], "/restartz")).Text, StringComparison.Ordinal);
 
         disk.HealFaults();
-        await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.WitnessedPartitions.Any());
-        Assert.Empty(cluster[3].Member.Unopened);
+        await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.WitnessedPartitions.Any() && !cluster[3].Member.Unopened.Any());
     }
 
     [Fact]
@@ -166,9 +165,13 @@ public sealed class HealthTests
 
         await TestCluster.EventuallyAsync(() => cluster.Log.Says("The clocks of brokers 3 and "));
 
-        var controller = cluster[await cluster.ControllerAsync()];
-        Assert.Contains("[!] clock: those of two brokers differ by ", (await GetAsync(controller, "/readyz?verbose")).Text, StringComparison.Ordinal);
-        Assert.InRange(double.Parse(await GaugeAsync(controller, "raftlog_clock_difference_seconds"), CultureInfo.InvariantCulture), 290, 310);
+        // A controller knows only the clocks that it has heard of late.
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            var controller = cluster[await cluster.ControllerAsync()];
+            return (await GetAsync(controller, "/readyz?verbose")).Text.Contains("[!] clock: those of two brokers differ by ", StringComparison.Ordinal)
+                && double.Parse(await GaugeAsync(controller, "raftlog_clock_difference_seconds"), CultureInfo.InvariantCulture) is >= 290 and <= 310;
+        });
     }
 
     [Fact]
@@ -181,13 +184,13 @@ public sealed class HealthTests
         await RestartableAsync(cluster, 1, 2, 3);
 
         await cluster.KillAsync(3);
-        await TestCluster.EventuallyAsync(() => cluster[1].Node.Host.AlivePeers.Count == 1 && cluster[2].Node.Host.AlivePeers.Count == 1);
         foreach (var id in (int[])[1, 2])
         {
-            var (status, text) = await GetAsync(cluster[id], "/restartz");
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
-            Assert.StartsWith("not now\n", text, StringComparison.Ordinal);
-            Assert.Contains("the cluster's metadata: 2 of 3 voters are there\n", text, StringComparison.Ordinal);
+            (HttpStatusCode Status, string Text) answer = default;
+            await TestCluster.EventuallyAsync(async () =>
+                (answer = await GetAsync(cluster[id], "/restartz")).Text.Contains("the cluster's metadata: 2 of 3 voters are there\n", StringComparison.Ordinal));
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.Status);
+            Assert.StartsWith("not now\n", answer.Text, StringComparison.Ordinal);
         }
 
         await cluster.StartAsync(3);
