@@ -1,12 +1,14 @@
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
+using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.Asking;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Tests.Clusters;
+using RaftLog.Server.Tests.Handlers.Admin;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
@@ -22,7 +24,12 @@ public sealed class LostBrokerTests
         await using var kafka = new Transactions.TransactionCluster(cluster);
         await kafka.CreateAsync("lost", 3);
         await api.GetAsync<RecordPage>("topics/lost/records");
-        await api.UntilAsync<TopicDetail>("topics/safe", static topic => topic.Partitions.Any(static partition => partition.Leader == 3));
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            // Its first election may have gone to another broker, and nothing brings that back by itself.
+            await kafka.AskAsync<ElectLeadersResponse>(AdminRequests.Elect(0, "safe", 0, 1, 2), 2, static _ => true);
+            return (await api.GetAsync<TopicDetail>("topics/safe")).Partitions.Any(static partition => partition.Leader == 3);
+        });
 
         await cluster.KillAsync(3);
 
