@@ -6,6 +6,7 @@ using RaftLog.Server.Configuration;
 using RaftLog.Server.Connections;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Tests.Cluster;
+using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.Connections;
 
@@ -48,7 +49,7 @@ public sealed class LimitTests
         var (broker, time) = await StartWithFakeTimeAsync();
         await using var _ = broker;
         using var client = await broker.ConnectAsync();
-        await broker.Metrics.WaitForAsync(static metrics => metrics.Opened == 1);
+        await TestCluster.EventuallyAsync(() => broker.Connections.Connections.Count == 1); // from then on its time runs
 
         time.Advance(TimeSpan.FromMinutes(9));
         Assert.Empty(broker.Metrics.Ends);
