@@ -2,6 +2,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Security;
+using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.Handlers;
 
@@ -170,7 +171,7 @@ public sealed class GroupTests
         await client.SendAsync(Commit(8, Guid.Empty, 7, "someone-else"), 8);
 
         // The answer waits its turn behind the join; the commit does not.
-        await Eventually(async () => await FetchAsync(other, 8, Guid.Empty, "someone-else") is (7, _, _));
+        await TestCluster.EventuallyAsync(async () => await FetchAsync(other, 8, Guid.Empty, "someone-else") is (7, _, _));
     }
 
     [Fact]
@@ -315,17 +316,6 @@ public sealed class GroupTests
             new OffsetFetchRequest { GroupId = group, Topics = [new() { Name = "orders", PartitionIndexes = [0] }] }, version);
         var row = response.Topics[0].Partitions[0];
         return (row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata);
-    }
-
-    private static async Task Eventually(Func<Task<bool>> holds)
-    {
-        for (var i = 0; i < 1000; i++)
-        {
-            if (await holds()) return;
-            await Task.Yield();
-        }
-
-        Assert.Fail("It never did.");
     }
 
     /// <summary>Refuses everything about one kind of resource, or one resource.</summary>
