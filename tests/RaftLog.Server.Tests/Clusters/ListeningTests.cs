@@ -33,7 +33,7 @@ public sealed class ListeningTests
     public async Task Listeners_that_name_each_address_of_localhost_share_a_port()
     {
         Loopback.NeedsIPv6();
-        var port = FreePort();
+        using var held = Loopback.HoldPort(out var port);
         await using var broker = await StartAsync(new BrokerOptions
         {
             Listeners = [new ListenerOptions { Port = port }, new ListenerOptions { Name = "six", Address = "::1", Port = port }],
@@ -46,9 +46,9 @@ public sealed class ListeningTests
     public async Task A_port_that_somebody_has_at_the_other_address_of_localhost_is_a_warning()
     {
         Loopback.NeedsIPv6();
-        using var taken = new TcpListener(IPAddress.IPv6Loopback, 0);
+        using var held = Loopback.HoldPort(out var port);
+        using var taken = new TcpListener(IPAddress.IPv6Loopback, port);
         taken.Start();
-        var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         var log = new RecordedLog();
 
         await using var broker = await StartAsync(new BrokerOptions { Listeners = [new ListenerOptions { Port = port }] }, log);
@@ -81,12 +81,5 @@ public sealed class ListeningTests
         options.Node.DataDir = NodeOptions.InMemoryDataDir;
         options.Admin.Port = 0;
         return BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = log }, TestContext.Current.CancellationToken);
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.IPv6Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

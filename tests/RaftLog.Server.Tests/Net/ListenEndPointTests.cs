@@ -38,8 +38,8 @@ public sealed class ListenEndPointTests
     public void A_port_that_is_taken_on_the_second_address_of_localhost_leaves_the_first()
     {
         Loopback.NeedsIPv6();
-        using var taken = Listen(IPAddress.IPv6Loopback);
-        var port = ((IPEndPoint)taken.LocalEndPoint!).Port;
+        using var held = Loopback.HoldPort(out var port);
+        using var taken = Listen(IPAddress.IPv6Loopback, port);
         using var both = ListenEndPoint.Localhost(port);
 
         both.Open();
@@ -73,10 +73,10 @@ public sealed class ListenEndPointTests
 
     private static SocketListenerFactory Factory() => new(new OptionsFactory<SocketTransportOptions>([], []), NullLoggerFactory.Instance);
 
-    private static Socket Listen(IPAddress address)
+    private static Socket Listen(IPAddress address, int port = 0)
     {
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(address, 0));
+        socket.Bind(new IPEndPoint(address, port));
         socket.Listen();
         return socket;
     }
