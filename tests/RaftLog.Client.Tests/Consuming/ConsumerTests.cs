@@ -252,14 +252,14 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         await using var other = client.CreateConsumer(options with { InstanceId = "b" });
         var first = client.CreateConsumer(options);
         await using var reading = new Background(ct => group.ReadAsync(other, ct), ct => group.ReadAsync(first, ct));
-        await group.UntilAsync(() => other.Partitions.Count == 1 && first.Partitions.Count == 1, Ct);
+        await group.UntilAsync(() => other.Partitions.Count == 1 && first.Partitions.Count == 1 && group.Owned == 2, Ct);
         var partitions = first.Partitions;
 
         await first.DisposeAsync();
         var changes = group.Changes;
         await using var again = client.CreateConsumer(options);
         await using var more = new Background(ct => group.ReadAsync(again, ct));
-        await group.UntilAsync(() => again.Partitions.Count == 1, Ct);
+        await group.UntilAsync(() => again.Partitions.Count == 1 && group.Owned == 2, Ct);
 
         Assert.Equal(partitions, again.Partitions);
         Assert.Equal(changes + 1, group.Changes);

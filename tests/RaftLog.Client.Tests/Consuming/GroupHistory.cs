@@ -24,6 +24,9 @@ internal sealed class GroupHistory
     /// <summary>How often partitions were given to members or taken from them.</summary>
     internal int Changes => _changes;
 
+    /// <summary>How many partitions members were told that they have. A consumer names a partition as its own before it tells.</summary>
+    internal int Owned => _owners.Count;
+
     /// <summary>Partitions that a member got while another one had them.</summary>
     internal ConcurrentQueue<TopicPartition> Overlaps { get; } = new();
 
@@ -35,13 +38,15 @@ internal sealed class GroupHistory
         {
             OnPartitionsAssigned = (change, _) =>
             {
+                Interlocked.Increment(ref _changes);
                 foreach (var partition in change.Partitions.Where(p => !_owners.TryAdd(p, member))) Overlaps.Enqueue(partition);
-                return Tell(ref _changes);
+                return Tell();
             },
             OnPartitionsRevoked = (change, _) =>
             {
+                Interlocked.Increment(ref _changes);
                 foreach (var partition in change.Partitions) _owners.TryRemove(partition, out int _);
-                return Tell(ref _changes);
+                return Tell();
             },
         };
     }
@@ -53,8 +58,10 @@ internal sealed class GroupHistory
         {
             await foreach (var record in consumer.ReadAsync(ct))
             {
+                // Counted first: tests wait for the values, and then take the count.
+                Interlocked.Increment(ref _deliveries);
                 Values[record.Value] = true;
-                await Tell(ref _deliveries);
+                await Tell();
             }
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
@@ -74,9 +81,8 @@ internal sealed class GroupHistory
         }
     }
 
-    private ValueTask Tell(ref int count)
+    private ValueTask Tell()
     {
-        Interlocked.Increment(ref count);
         Interlocked.Exchange(ref _news, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         return ValueTask.CompletedTask;
     }

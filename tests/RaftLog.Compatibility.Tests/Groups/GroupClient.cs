@@ -35,8 +35,9 @@ internal sealed class GroupClient : IDisposable
             .SetErrorHandler((_, error) => Errors.Enqueue(error))
             .SetPartitionsAssignedHandler((_, added) =>
             {
-                foreach (var partition in added) _assigned[partition] = true;
+                // Counted first: tests wait for the partitions, and then take the count.
                 Interlocked.Increment(ref _assignments);
+                foreach (var partition in added) _assigned[partition] = true;
             })
             .SetPartitionsRevokedHandler((_, gone) => Forget(gone.Select(static row => row.TopicPartition)))
             .SetPartitionsLostHandler((_, gone) => Forget(gone.Select(static row => row.TopicPartition)))
