@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
 
@@ -60,17 +61,26 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
     [Fact]
     public async Task A_call_ends_in_its_time_although_a_request_may_take_longer()
     {
-        await using var client = broker.Connect(static o => (o.RequestTimeout, o.CallTimeout) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(1)));
-        var topic = BrokerUnderTest.NewTopic();
-        broker.Door.Plan(ApiKey.DeleteTopics, Fault.HoldAnswer);
-        broker.Door.Plan(ApiKey.ListOffsets, Fault.HoldAnswer);
-        await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
+        var (clock, topic) = (new FakeTimeProvider(), BrokerUnderTest.NewTopic());
+        await using var other = broker.Connect();
+        await other.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
+        await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromSeconds(10)));
 
-        var offsets = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.ListOffsetsAsync(topic, Position.End, Ct));
-        var deletion = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DeleteTopicAsync(topic, Ct));
+        var offsets = await FailureOfAsync(ApiKey.ListOffsets, () => client.Admin.ListOffsetsAsync(topic, Position.End, Ct));
+        var deletion = await FailureOfAsync(ApiKey.DeleteTopics, () => client.Admin.DeleteTopicAsync(topic, Ct));
         broker.Door.LetGo();
 
         Assert.Equal((ErrorCode.RequestTimedOut, ErrorCode.RequestTimedOut), (offsets.ErrorCode, deletion.ErrorCode));
+
+        async Task<RaftLogException> FailureOfAsync(ApiKey unanswered, Func<Task> begin)
+        {
+            var before = broker.Door.Requests.GetValueOrDefault(unanswered);
+            broker.Door.Plan(unanswered, Fault.HoldAnswer);
+            var call = begin();
+            await clock.AdvanceUntilAsync(ClockSteps.Small, () => broker.Door.Requests.GetValueOrDefault(unanswered) > before);
+            await clock.AdvanceUntilAsync(client.Options.CallTimeout, () => call.IsCompleted);
+            return await Assert.ThrowsAsync<RaftLogException>(() => call);
+        }
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
 using RaftLog.Records;
@@ -9,6 +10,8 @@ namespace RaftLog.Client.Tests.Producing;
 public abstract class ProducerTests(BrokerUnderTest broker)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    private int ProduceRequests => broker.Door.Requests.GetValueOrDefault(ApiKey.Produce);
 
     [Theory]
     [InlineData(CompressionCodec.None)]
@@ -139,19 +142,27 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     [Fact]
     public async Task A_record_that_cannot_be_delivered_fails_in_time_and_says_what_to_do()
     {
-        await using var client = broker.Connect();
-        var topic = await CreateTopicAsync(client);
-        await using var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromMilliseconds(300) });
+        var (clock, limit) = (new FakeTimeProvider(), TimeSpan.FromSeconds(10));
+        await using var other = broker.Connect();
+        var topic = await CreateTopicAsync(other);
+        await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout) = (clock, TimeSpan.FromDays(1)));
+        await using var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = limit });
+        var before = ProduceRequests;
         broker.Door.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 200)]);
 
-        var failure = await Assert.ThrowsAsync<RaftLogException>(() => producer.SendAsync(topic, "k", "v", ct: Ct).AsTask());
+        var refused = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
+        await clock.AdvanceUntilAsync(ClockSteps.Small, () => ProduceRequests >= before + 2);
+        await clock.AdvanceUntilAsync(limit, () => refused.IsCompleted && client.Memory.HeldBytes == 0); // no attempt is under way
         broker.Door.Forget(ApiKey.Produce);
+        var next = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
+        await clock.AdvanceUntilAsync(ClockSteps.Small, () => next.IsCompleted);
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() => refused);
 
         Assert.Equal(ErrorCode.NotLeaderOrFollower, failure.ErrorCode);
         Assert.True(failure.IsRetriable);
         Assert.StartsWith($"Sending to {topic}-0 failed at {broker.Door.Address} after ", failure.Message, StringComparison.Ordinal);
         Assert.EndsWith("check that most of its replicas' brokers run.", failure.Message, StringComparison.Ordinal);
-        Assert.Equal(0, (await producer.SendAsync(topic, "k", "v", ct: Ct)).Offset);
+        Assert.Equal(0, (await next).Offset);
     }
 
     [Fact]
@@ -218,13 +229,20 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     [Fact]
     public async Task Memory_comes_back_when_a_broker_answers_after_the_producer_is_gone()
     {
-        await using var client = broker.Connect();
-        var topic = await CreateTopicAsync(client);
-        var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromMilliseconds(300) });
+        var (clock, limit) = (new FakeTimeProvider(), TimeSpan.FromSeconds(10));
+        await using var other = broker.Connect();
+        var topic = await CreateTopicAsync(other);
+        await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout) = (clock, TimeSpan.FromDays(1)));
+        var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = limit });
+        var before = ProduceRequests;
         broker.Door.Plan(ApiKey.Produce, Fault.HoldAnswer);
 
         await producer.EnqueueAsync(topic, "k", "v", ct: Ct);
-        await producer.DisposeAsync();
+        await clock.AdvanceUntilAsync(ClockSteps.Small, () => ProduceRequests > before);
+
+        var disposal = producer.DisposeAsync().AsTask();
+        await clock.AdvanceUntilAsync(limit, () => disposal.IsCompleted);
+        await disposal;
         Assert.NotEqual(0, client.Memory.HeldBytes);
         broker.Door.LetGo();
 

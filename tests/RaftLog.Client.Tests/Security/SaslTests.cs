@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
@@ -100,11 +101,19 @@ public class SaslTests(RaftLogBroker broker)
     public async Task A_token_that_never_comes_is_waited_for_no_longer_than_a_connection()
     {
         await using var door = new GuardedDoor(broker.Door.Broker!) { Mechanism = "OAUTHBEARER" };
-        var token = new TaskCompletionSource<string>();
-        var options = Options(door, Bearer(_ => new ValueTask<string>(token.Task))) with { ConnectTimeout = TimeSpan.FromSeconds(1) };
-        await using var client = new RaftLogClient(options);
+        var (clock, token) = (new FakeTimeProvider(), new TaskCompletionSource<string>());
+        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var sasl = Bearer(_ =>
+        {
+            asked.TrySetResult();
+            return new ValueTask<string>(token.Task);
+        });
+        await using var client = new RaftLogClient(Options(door, sasl) with { ConnectTimeout = TimeSpan.FromSeconds(1), TimeProvider = clock });
 
-        var failure = await Assert.ThrowsAsync<CallFailedException>(() => client.ProduceConnections.GetAsync(new BrokerAddress("localhost", door.Port), Ct));
+        var opening = client.ProduceConnections.GetAsync(new BrokerAddress("localhost", door.Port), Ct);
+        await asked.Task.WaitAsync(TestCluster.Patience, Ct);
+        clock.Advance(client.Options.ConnectTimeout);
+        var failure = await Assert.ThrowsAsync<CallFailedException>(() => opening);
         token.SetResult(GuardedDoor.Token);
         await client.ConnectAsync(Ct);
 
