@@ -38,7 +38,7 @@ public sealed class AdminClient
         foreach (var topic in await _topics.ListAsync(ct).ConfigureAwait(false)) yield return topic;
     }
 
-    /// <summary>Creates a topic, and waits until it can be written.</summary>
+    /// <summary>Creates a topic, and waits until it can be written. A user who may not describe it cannot see that, and waits only until it is created.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="ifNotExists">True to take one that exists already as it is.</param>
     /// <param name="ct">Ends the wait; the topic may be created all the same.</param>

@@ -71,9 +71,14 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
 
         // One broker has created it, and another one that is asked may hear of it a moment later.
         var hearsay = new Patience(what, client.Calls.LookTimeout, client.Options);
-        Metadata.TopicView? view;
-        while ((view = await LookAsync(topic, patience, ct, needsPermission: true).ConfigureAwait(false)) is null)
+        var (view, code) = await LookAsync(topic, patience, ct).ConfigureAwait(false);
+        while (view is null)
+        {
+            if (code == ErrorCode.TopicAuthorizationFailed) throw patience.Failure(new Problem(code));
             await hearsay.PauseAsync(new Problem(ErrorCode.UnknownTopicOrPartition), ct).ConfigureAwait(false);
+            (view, code) = await LookAsync(topic, patience, ct).ConfigureAwait(false);
+        }
+
         return new TopicDescription
         {
             Name = view.Name,
@@ -132,33 +137,35 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
 
     /// <summary>
     /// After a lost answer, what a broker refuses because it is there may be this call's own work, or somebody else's. It is as good as the own when the topic
-    /// has the partitions that were asked for.
+    /// has the partitions that were asked for. Who may not look at them is told the refusal.
     /// </summary>
-    private static void CheckIsDone(Problem? refusal, Metadata.TopicView topic, int? partitions, Patience patience)
+    private static void CheckIsDone(Problem? refusal, Metadata.TopicView? topic, int? partitions, Patience patience)
     {
-        if (refusal is null || partitions is not { } asked || asked == topic.Partitions.Length) return;
+        if (refusal is null || partitions is not { } asked || asked == topic?.Partitions.Length) return;
+        if (topic is null) throw patience.Failure(refusal with { Detail = $"{refusal.Sentence} An attempt of this call whose answer was lost may have done that." });
         throw patience.Failure(refusal with { Detail = $"{refusal.Sentence} It has {topic.Partitions.Length} partitions, not {asked}." });
     }
 
     /// <summary>Waits until a topic has so many partitions, and each of them a leader.</summary>
-    private async Task<Metadata.TopicView> WaitAsync(string topic, int partitions, Patience patience, CancellationToken ct, Problem? refusal = null)
+    /// <returns>Null when the user may not describe it: the permission to create a topic does not include that.</returns>
+    private async Task<Metadata.TopicView?> WaitAsync(string topic, int partitions, Patience patience, CancellationToken ct, Problem? refusal = null)
     {
         while (true)
         {
-            var view = await LookAsync(topic, patience, ct).ConfigureAwait(false);
+            var (view, code) = await LookAsync(topic, patience, ct).ConfigureAwait(false);
+            if (code == ErrorCode.TopicAuthorizationFailed) return null;
             if (view is not null && view.Partitions.Length >= partitions && view.Led.Length == view.Partitions.Length) return view;
             await patience.PauseAsync(refusal ?? new Problem(ErrorCode.LeaderNotAvailable), ct).ConfigureAwait(false);
         }
     }
 
-    private async Task<Metadata.TopicView?> LookAsync(string topic, Patience patience, CancellationToken ct, bool needsPermission = false)
+    private async Task<(Metadata.TopicView? Topic, ErrorCode Code)> LookAsync(string topic, Patience patience, CancellationToken ct)
     {
         while (true)
         {
             try
             {
-                var (view, code) = await client.Metadata.AskForAsync(topic, mayCreate: false, ct, patience).ConfigureAwait(false);
-                return needsPermission && code == ErrorCode.TopicAuthorizationFailed ? throw patience.Failure(new Problem(code)) : view;
+                return await client.Metadata.AskForAsync(topic, mayCreate: false, ct, patience).ConfigureAwait(false);
             }
             catch (CallFailedException e)
             {

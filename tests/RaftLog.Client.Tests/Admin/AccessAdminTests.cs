@@ -15,13 +15,13 @@ public class AccessAdminTests
     public async Task A_new_user_logs_in_and_may_do_what_rules_allow_while_they_exist(SaslMechanism mechanism)
     {
         await using var broker = await StartAsync();
-        await using var admin = Connect("admin", "first-secret");
+        await using var admin = Connect(broker, "admin", "first-secret", mechanism);
         var create = new AclRule("User:anna", AclOperation.Create, AclResource.Topic, "shop.") { Pattern = AclPattern.Prefixed };
         var describe = create with { Operation = AclOperation.Describe };
 
         await admin.Admin.SetUserPasswordAsync("anna", "größer", mechanism, ct: Ct);
         await admin.Admin.CreateAclsAsync([describe, create], Ct);
-        await using var anna = Connect("anna", "größer");
+        await using var anna = Connect(broker, "anna", "größer", mechanism);
         await anna.Admin.CreateTopicAsync(new("shop.orders"), ct: Ct);
         var applying = await admin.Admin.ListAclsAsync(new() { Name = "shop.orders", Pattern = AclPattern.Match }, Ct).ToListAsync(Ct);
         await admin.Admin.DeleteAclsAsync([AclFilter.Of(create)], Ct);
@@ -30,10 +30,27 @@ public class AccessAdminTests
         Assert.Equal([describe], await admin.Admin.ListAclsAsync(ct: Ct).ToListAsync(Ct));
         var refusal = await Assert.ThrowsAsync<RaftLogException>(() => anna.Admin.CreateTopicAsync(new("shop.returns"), ct: Ct));
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, refusal.ErrorCode);
-
-        RaftLogClient Connect(string user, string password) =>
-            new(new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, Sasl = new() { Mechanism = mechanism, Username = user, Password = password } });
     }
+
+    [Fact]
+    public async Task A_user_who_may_create_topics_and_not_describe_them_does_not_wait_to_see_one()
+    {
+        await using var broker = await StartAsync();
+        await using var admin = Connect(broker, "admin", "first-secret");
+        await admin.Admin.SetUserPasswordAsync("anna", "secret", ct: Ct);
+        await admin.Admin.CreateAclsAsync([new AclRule("User:anna", AclOperation.Create, AclResource.Topic, "orders")], Ct);
+        await using var anna = Connect(broker, "anna", "secret");
+        var topic = new NewTopic("orders") { Partitions = 2 };
+
+        await anna.Admin.CreateTopicAsync(topic, ct: Ct);
+        await anna.Admin.CreateTopicAsync(topic, ifNotExists: true, Ct);
+
+        Assert.Equal(2, (await admin.Admin.DescribeTopicAsync("orders", Ct)).Partitions.Count);
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, (await Assert.ThrowsAsync<RaftLogException>(() => anna.Admin.DescribeTopicAsync("orders", Ct))).ErrorCode);
+    }
+
+    private static RaftLogClient Connect(BrokerServer broker, string user, string password, SaslMechanism mechanism = SaslMechanism.ScramSha512) =>
+        new(new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, Sasl = new() { Mechanism = mechanism, Username = user, Password = password } });
 
     private static Task<BrokerServer> StartAsync()
     {
