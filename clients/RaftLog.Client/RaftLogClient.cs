@@ -115,7 +115,10 @@ public sealed class RaftLogClient : IAsyncDisposable
         return consumer;
     }
 
-    /// <summary>Connects, to find out early whether the cluster can be reached: asks each broker of the list once, and does not try again.</summary>
+    /// <summary>
+    /// Connects, to find out early whether the cluster can be reached: asks each broker of the list once, and does not try again. One that is silent is
+    /// left for the next after two seconds; the last one has <see cref="RaftLogClientOptions.ConnectTimeout"/>.
+    /// </summary>
     /// <exception cref="RaftLogException">No broker answers.</exception>
     public async Task ConnectAsync(CancellationToken ct = default)
     {
@@ -123,7 +126,7 @@ public sealed class RaftLogClient : IAsyncDisposable
         var patience = new Patience($"Connecting to {Options.BootstrapServers}", Options.ConnectTimeout, Options);
         try
         {
-            await Metadata.AskAsync([], mayCreate: false, ct).ConfigureAwait(false);
+            await Metadata.AskAsync([], mayCreate: false, ct, lastTimeout: Options.ConnectTimeout).ConfigureAwait(false);
         }
         catch (CallFailedException e)
         {

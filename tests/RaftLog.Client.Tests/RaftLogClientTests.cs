@@ -4,6 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Client.Tests;
 
@@ -90,11 +91,31 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
         var connecting = client.ConnectAsync(Ct);
         using var connection = await silent.AcceptTcpClientAsync(Ct);
         await connection.GetStream().ReadExactlyAsync(new byte[1], Ct);
-        clock.Advance(TimeSpan.FromSeconds(2));
+        clock.Advance(client.Options.ConnectTimeout);
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => connecting);
 
-        Assert.Contains(": It accepted the connection, and did not answer on it within 2 s.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(": It accepted the connection, and did not answer on it within 10 s.", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.NetworkException, failure.ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_silent_broker_is_soon_left_for_the_next_and_the_last_one_may_be_slow()
+    {
+        using var silent = Silent();
+        var clock = new FakeTimeProvider();
+        await using var client = broker.Connect(o => (o.BootstrapServers, o.TimeProvider) = ($"{silent.LocalEndpoint},{broker.Door.Address}", clock));
+        var before = broker.Door.Requests.GetValueOrDefault(ApiKey.ApiVersions);
+        broker.Door.Plan(ApiKey.ApiVersions, Fault.HoldAnswer);
+
+        var connecting = client.ConnectAsync(Ct);
+        clock.Advance(TimeSpan.FromSeconds(2));
+        await TestCluster.EventuallyAsync(() => broker.Door.Requests.GetValueOrDefault(ApiKey.ApiVersions) > before);
+        clock.Advance(TimeSpan.FromSeconds(9));
+        broker.Door.LetGo();
+        await connecting;
+
+        Assert.NotNull(client.ClusterId);
     }
 
     [Fact]

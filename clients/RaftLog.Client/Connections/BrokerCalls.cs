@@ -18,19 +18,22 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
     /// <param name="timeout">How long each may take to accept a connection, and again to answer.</param>
     /// <param name="ct">Ends the wait.</param>
     /// <param name="patience">How long the call that this belongs to is tried; null when it has no end.</param>
+    /// <param name="lastTimeout">The same for the last one, when it may take longer: nobody is left to turn to.</param>
     /// <exception cref="CallFailedException">None did. Only when none of them can get better by itself does the problem say so.</exception>
     internal async Task<Answer<TResponse>> AskAnyAsync<TRequest, TResponse>(
-        ClusterView view, TRequest request, TimeSpan timeout, CancellationToken ct, Patience? patience = null)
+        ClusterView view, TRequest request, TimeSpan timeout, CancellationToken ct, Patience? patience = null, TimeSpan lastTimeout = default)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         Problem? problem = null;
         var mayHaveArrived = false;
-        foreach (var broker in Any(view))
+        var brokers = Any(view).ToList();
+        foreach (var broker in brokers)
         {
             try
             {
-                return await AskAsync<TRequest, TResponse>(broker, request, timeout, ct, patience).ConfigureAwait(false);
+                var limit = broker == brokers[^1] && lastTimeout > timeout ? lastTimeout : timeout;
+                return await AskAsync<TRequest, TResponse>(broker, request, limit, ct, patience).ConfigureAwait(false);
             }
             catch (CallFailedException e)
             {

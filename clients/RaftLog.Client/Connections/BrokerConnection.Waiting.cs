@@ -5,6 +5,9 @@ namespace RaftLog.Client.Connections;
 /// <content>The end of the wait for answers. One timer serves all calls, and rests while there are none.</content>
 internal sealed partial class BrokerConnection
 {
+    /// <summary>What is said of a broker that does not answer a connection's first request, as the beginning of a sentence.</summary>
+    internal const string SilentOpening = "It accepted the connection, and did not answer on it";
+
     private readonly ITimer _clock;
     private long _looksAt = long.MaxValue;
 
@@ -59,9 +62,12 @@ internal sealed partial class BrokerConnection
         }
     }
 
-    private Problem Silent(PendingCall call, bool isLate) => isLate
-        ? new(ErrorCode.RequestTimedOut, _address.ToString(), $"It did not answer {call.Api} within {call.Timeout.TotalSeconds} s.")
-        : new(ErrorCode.NetworkException, _address.ToString(), $"It did not answer {call.Api}, and another broker leads.");
+    private Problem Silent(PendingCall call, bool isLate) => (isLate, IsOpening: _versions is null) switch
+    {
+        (true, true) => new(ErrorCode.NetworkException, _address.ToString(), $"{SilentOpening} within {call.Timeout.TotalSeconds} s."),
+        (true, false) => new(ErrorCode.RequestTimedOut, _address.ToString(), $"It did not answer {call.Api} within {call.Timeout.TotalSeconds} s."),
+        _ => new(ErrorCode.NetworkException, _address.ToString(), $"It did not answer {call.Api}, and another broker leads."),
+    };
 
     private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * Time.TimestampFrequency);
 }

@@ -30,7 +30,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
     /// <summary>What to say of a broker whose connection takes too long to open, as the beginning of a sentence.</summary>
     internal string DescribeOpening(BrokerAddress address)
     {
-        lock (_gate) return _accepted.Contains(address) ? "It accepted the connection, and did not answer on it" : "It did not accept the connection";
+        lock (_gate) return _accepted.Contains(address) ? BrokerConnection.SilentOpening : "It did not accept the connection";
     }
 
     public void Dispose()

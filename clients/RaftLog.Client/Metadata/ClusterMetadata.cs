@@ -78,10 +78,11 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerCalls 
 
     /// <summary>Asks some broker, and takes over what it says.</summary>
     /// <exception cref="CallFailedException">No broker answers.</exception>
-    internal async Task<MetadataResponse> AskAsync(IEnumerable<string> topics, bool mayCreate, CancellationToken ct, Patience? patience = null)
+    internal async Task<MetadataResponse> AskAsync(
+        IEnumerable<string> topics, bool mayCreate, CancellationToken ct, Patience? patience = null, TimeSpan lastTimeout = default)
     {
-        using var answer = await calls
-            .AskAnyAsync<MetadataRequest, MetadataResponse>(_view, RequestFor(topics, mayCreate), calls.LookTimeout, ct, patience).ConfigureAwait(false);
+        using var answer = await calls.AskAnyAsync<MetadataRequest, MetadataResponse>(
+            _view, RequestFor(topics, mayCreate), calls.LookTimeout, ct, patience, lastTimeout).ConfigureAwait(false);
         Take(answer.Body);
         return answer.Body;
     }
