@@ -47,6 +47,26 @@ public class ClusterTests(LiveCluster live)
         outcome.Fails(ExitCode.NotAuthorized, "that you may not see");
     }
 
+    /// <summary>Only the brokers' disks give away the topics that a user may not see.</summary>
+    [Fact]
+    public async Task No_broker_is_drained_while_one_that_runs_does_not_say_what_it_holds()
+    {
+        await using var own = await LiveCluster.StartAsync(3);
+        var scene = new Scene(own);
+        await scene.DoAsync("topic create orders -p 3 -r 1");
+        var before = await ReplicasAsync(scene);
+        own.Cluster[2].Faults.LoseNextAnswer("DescribeLogDirs", times: int.MaxValue);
+
+        // An election is another reason to refuse, and is told first.
+        var refusal = await scene.Shell.UntilAsync(
+            "cluster node drain 3 --yes", static outcome => outcome.ExitCode != ExitCode.Conflict || outcome.Error.Contains("Broker 2 has not said", StringComparison.Ordinal));
+
+        refusal.Fails(ExitCode.Conflict, "Nothing was changed.", "Broker 2 has not said within 5 s what it holds.", "raftlog cluster health");
+        Assert.Equal(before, await ReplicasAsync(scene));
+        await own.Cluster[2].Faults.HealAsync();
+        await OperatorScene.ChangeAsync(scene, "cluster node drain 3 --dry-run");
+    }
+
     [Fact]
     public async Task A_broker_leaves_and_no_record_is_lost()
     {

@@ -1,7 +1,14 @@
+using RaftLog.Coordination;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Testing.Tests;
+
 namespace RaftLog.Cli.Tests.Operating;
 
 public class TransactionTests(LiveCluster live)
 {
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
     [Fact]
     public async Task An_open_transaction_is_found_by_its_topic_and_aborted_by_its_id()
     {
@@ -37,6 +44,32 @@ public class TransactionTests(LiveCluster live)
 
         Assert.Equal("Hanging", Assert.Single(aborted.Expect(ExitCode.Done).Items).GetProperty("state").GetString());
         await NothingIsOpenAsync(scene);
+    }
+
+    [Fact]
+    public async Task One_whose_coordinator_has_no_leader_is_not_taken_for_lost()
+    {
+        await using var own = await LiveCluster.StartAsync(3);
+        var scene = await Scene.SetAsync(own, hasGroup: false);
+        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+        await CoordinateOnlyAtAsync(scene, 3);
+        await OperatorScene.StopAsync(scene, 3);
+
+        var refusal = await scene.RunAsync("txn abort --hanging-in orders --silent-for 1ms --yes");
+
+        await own.Cluster[3].StartAgainAsync(Ct);
+        refusal.Fails(ExitCode.Conflict, "Nothing was aborted.", "A partition of __transaction_state has no leader", "raftlog cluster health");
+        await scene.Shell.UntilAsync(scene.Own("txn list --topic orders"), static outcome => outcome.Out.Contains(" Ongoing ", StringComparison.Ordinal));
+    }
+
+    /// <summary>Leaves the partition that coordinates <c>payments</c> one replica.</summary>
+    private static async Task CoordinateOnlyAtAsync(Scene scene, int broker)
+    {
+        var admin = scene.Live.Client.Admin;
+        var partitions = (await admin.DescribeTopicAsync(TopicNames.TransactionState, Ct)).Partitions.Count;
+        var home = new TopicPartition(TopicNames.TransactionState, KeyPartitioner.PartitionOf(scene.Payments, partitions));
+        await admin.ReassignPartitionsAsync(new Dictionary<TopicPartition, IReadOnlyList<int>> { [home] = [broker] }, Ct);
+        await Waiting.UntilAsync(async () => (await admin.ListReassignmentsAsync(Ct)).Count == 0);
     }
 
     private static Task<Outcome> NothingIsOpenAsync(Scene scene) =>
