@@ -63,6 +63,21 @@ public sealed class ControlTests
     }
 
     [Fact]
+    public void A_late_beat_does_not_bring_back_a_broker_that_stops()
+    {
+        var sessions = Sessions();
+        var fenced = Broker(1) with { IsFenced = true };
+
+        Assert.True(sessions.Heard(new(1), Beat(applied: 10) with { IsStopping = true }));
+        Assert.True(sessions.Heard(new(1), Beat(applied: 10)));
+        Assert.Null(sessions.DueFence(fenced));
+
+        sessions.Registered(new(1), Uuid(2), new LogIndex(10));
+        Assert.True(sessions.Heard(new(1), Beat(applied: 10) with { Incarnation = Uuid(2) }));
+        Assert.False(sessions.DueFence(fenced));
+    }
+
+    [Fact]
     public void One_process_at_a_time_is_a_broker()
     {
         var sessions = Sessions();

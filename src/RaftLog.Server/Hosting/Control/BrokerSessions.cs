@@ -59,7 +59,9 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
             var isKnown = _sessions.TryGetValue(node, out var session);
             if (isKnown && session.Incarnation != beat.Incarnation) return false;
             var required = isKnown ? session.Required : _takenOverAt;
-            _sessions[node] = new Session(beat.Incarnation, time.GetTimestamp(), beat.Applied, required, beat.IsStopping);
+
+            // A beat that was sent again may arrive after the one that says goodbye, and no process takes that back.
+            _sessions[node] = new Session(beat.Incarnation, time.GetTimestamp(), beat.Applied, required, beat.IsStopping || session.IsStopping);
             return true;
         }
     }
