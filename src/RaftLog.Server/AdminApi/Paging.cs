@@ -21,7 +21,7 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
     internal static readonly ApiParameter Token = new("pageToken", "The nextPageToken of the page before, which had the same other parameters.");
 
     /// <summary>What the list is sorted by, in either direction.</summary>
-    internal string Key => Sort.TrimStart('-');
+    internal string Key { get; } = Sort.TrimStart('-');
 
     internal static ApiParameter SortBy(params string[] keys) => new("sort", "What to sort by; descending with - before it.")
     {
@@ -56,14 +56,23 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
 
     internal static ApiException ForeignToken() => ApiException.Invalid("The pageToken is not from this list in this order. Begin again without it.");
 
-    /// <summary>The items of the page in their order, and one more if there is one.</summary>
-    internal List<T> Cut<T>(IEnumerable<T> items, Func<T, Place> placeOf) =>
-    [
-        .. items
-            .Where(item => After is null || Compare(placeOf(item), After) > 0)
-            .OrderBy(placeOf, Comparer<Place>.Create(Compare))
-            .Take(Limit + 1),
-    ];
+    /// <summary>The items of the page in their order, and one more if there is one. No others are held meanwhile, so a long list may be made as it is read.</summary>
+    internal List<T> Cut<T>(IEnumerable<T> items, Func<T, Place> placeOf)
+    {
+        var lastFirst = new PriorityQueue<T, Place>(Comparer<Place>.Create((a, b) => Compare(b, a)));
+        foreach (var item in items)
+        {
+            var place = placeOf(item);
+            if (After is not null && Compare(place, After) <= 0) continue;
+            if (lastFirst.Count <= Limit) lastFirst.Enqueue(item, place);
+            else lastFirst.EnqueueDequeue(item, place);
+        }
+
+        List<T> cut = new(lastFirst.Count);
+        while (lastFirst.Count > 0) cut.Add(lastFirst.Dequeue());
+        cut.Reverse();
+        return cut;
+    }
 
     internal Page<T> PageOf<T>(IEnumerable<T> items, Func<T, Place> placeOf, int total, IReadOnlyList<Gap> missing)
     {

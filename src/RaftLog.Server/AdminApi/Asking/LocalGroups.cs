@@ -25,34 +25,34 @@ internal sealed class LocalGroups(HandlerServices services, PartitionEnds ends, 
         var coordinated = services.Groups.Led.Count(static shard => shard.State == ShardState.Active);
         var samples = await new GroupMetricsSource(services.Groups, ends).GroupsAsync(CancellationToken.None);
         var groups = samples
-            .Where(sample => Paging.Finds(question.Search, sample.GroupId))
-            .Where(sample => question.State is null || sample.StateName.Equals(question.State, StringComparison.OrdinalIgnoreCase))
-            .Select(Screen)
-            .Where(group => question.Topic is null || group.Summary.Topics.Contains(question.Topic))
+            .Where(group => Paging.Finds(question.Search, group.GroupId))
+            .Where(group => question.State is null || group.StateName.Equals(question.State, StringComparison.OrdinalIgnoreCase))
+            .Where(group => question.Topic is null || OffsetsOf(group).Any(offset => offset.Topic == question.Topic))
             .ToList();
         var total = groups.Count;
-        if (question.Paging.Key != "lag") groups = question.Paging.Cut(groups, group => question.PlaceOf(group.Summary));
+        if (question.Paging.Key != "lag") groups = question.Paging.Cut(groups, group => question.PlaceOf(Outline(group, lag: null)));
 
         using var patience = new CancellationTokenSource(EndsPatience, services.Time);
-        var known = await ends.FindAsync(groups.SelectMany(static group => group.Offsets).Select(PartitionOf).ToHashSet(), patience.Token);
-        var summaries = groups.Select(group => group.Summary with
-        {
-            Lag = Figures.Sum(group.Offsets.Select(offset => known.TryGetValue(PartitionOf(offset), out var end) ? Figures.Lag(offset.Position, end) : null)),
-        });
-        return new GroupShare(question.Paging.Cut(summaries, question.PlaceOf), total, coordinated);
+        var known = await ends.FindAsync(groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(), patience.Token);
+        var page = question.Paging.Cut(groups.Select(group => (Group: group, Summary: Outline(group, LagOf(group, known)))), each => question.PlaceOf(each.Summary));
+        return new GroupShare(page.ConvertAll(each => each.Summary with { Topics = TopicsOf(each.Group) }), total, coordinated);
     }
 
     private static TopicPartition PartitionOf(OffsetSample offset) => new(offset.Topic, offset.Partition);
 
-    private (GroupSummary Summary, List<OffsetSample> Offsets) Screen(GroupSample sample)
-    {
-        var isSeen = caller.May(AclOperation.Describe, AclResource.Group, sample.GroupId);
-        List<OffsetSample> offsets = isSeen ? [.. sample.Offsets.Where(offset => offset.Position >= 0 && Sees(offset.Topic))] : [];
-        var summary = new GroupSummary(
-            sample.GroupId, sample.Type == GroupType.Classic ? "classic" : "consumer", sample.StateName, services.Cluster.SelfId.Value, isSeen ? sample.Members : null,
-            [.. offsets.Select(static offset => offset.Topic).Distinct().Order(StringComparer.Ordinal)], Lag: null);
-        return (summary, offsets);
-    }
+    /// <summary>Without its topics, which no order needs.</summary>
+    private GroupSummary Outline(GroupSample group, long? lag) => new(
+        group.GroupId, group.Type == GroupType.Classic ? "classic" : "consumer", group.StateName, services.Cluster.SelfId.Value, Sees(group) ? group.Members : null, Topics: [], lag);
+
+    private long? LagOf(GroupSample group, IReadOnlyDictionary<TopicPartition, long> known) =>
+        Figures.Sum(OffsetsOf(group).Select(offset => known.TryGetValue(PartitionOf(offset), out var end) ? Figures.Lag(offset.Position, end) : null));
+
+    private List<string> TopicsOf(GroupSample group) => [.. OffsetsOf(group).Select(static offset => offset.Topic).Distinct().Order(StringComparer.Ordinal)];
+
+    /// <summary>Those that are the caller's to see.</summary>
+    private IEnumerable<OffsetSample> OffsetsOf(GroupSample group) => Sees(group) ? group.Offsets.Where(offset => offset.Position >= 0 && Sees(offset.Topic)) : [];
+
+    private bool Sees(GroupSample group) => caller.May(AclOperation.Describe, AclResource.Group, group.GroupId);
 
     private bool Sees(string topic) => _seenTopics.TryGetValue(topic, out var isSeen) ? isSeen : _seenTopics[topic] = caller.Sees(topic);
 }

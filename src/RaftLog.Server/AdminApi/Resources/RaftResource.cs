@@ -16,14 +16,14 @@ internal static class RaftResource
         var paging = Paging.Of(request, request.Text(Sort)!); // it has a default
         var (search, onlyTroubled) = (request.Text(Paging.Search), request.Flag(Troubled));
         var partitions = Standing.Of(request, request.Image.TopicsByName.Values.Where(topic => request.Caller.Sees(topic.Name)))
-            .FindAll(each => (!onlyTroubled || each.Condition != PartitionCondition.Healthy) && Paging.Finds(search, each.ToString()));
+            .FindAll(each => (!onlyTroubled || each.Condition != PartitionCondition.Healthy) && (search is null || Paging.Finds(search, each.ToString())));
         var total = partitions.Count;
         if (paging.Key != "lag") partitions = paging.Cut(partitions, each => PlaceOf(paging, each.Topic.Name, each.Partition.Index, each.View.LeaderEpoch, null));
 
         var question = new ReportQuestion(Vitals: true, Topics: [.. partitions.Select(static each => each.Topic.Id).Distinct()]);
         var (reports, missing) = await request.Services.Reports.GatherAsync(request, question);
         var survey = new PartitionSurvey(request.Image, reports);
-        var page = paging.PageOf(partitions.ConvertAll(survey.Describe), each => PlaceOf(paging, each.Topic, each.Partition, each.Term, each.Lag), total, missing);
+        var page = paging.PageOf(partitions.Select(survey.Describe), each => PlaceOf(paging, each.Topic, each.Partition, each.Term, each.Lag), total, missing);
         return new RaftOverview(
             MetadataOf(request, reports), [.. reports.Select(static report => report.Vitals?.Elections).OfType<ElectionCounts>()], page.Items, total, page.NextPageToken, missing);
     }

@@ -29,12 +29,19 @@ internal static class TopicResource
 
         // Where the metadata decide the order, brokers are asked about the topics of this page only.
         if (paging.Key is Paging.ByName or "partitions") topics = paging.Cut(topics, topic => PlaceOf(paging, topic.Name, topic.Partitions.Length, null, null));
-        var (details, missing) = await DescribeAsync(request, topics);
-        return paging.PageOf(details.Select(static each => each.Summary), each => PlaceOf(paging, each.Name, each.Partitions, each.Bytes, each.Records), total, missing);
+        var (survey, missing) = await SurveyAsync(request, topics);
+        var summaries = topics.Select(topic => Summarize(topic, Standing.Of(request, [topic]).ConvertAll(survey.Describe)));
+        var page = paging.PageOf(summaries, each => PlaceOf(paging, each.Name, each.Partitions, each.Bytes, each.Records), total, missing);
+        return page with { Items = [.. page.Items.Select(summary => WithCleanupPolicy(request, summary))] };
     }
 
-    internal static async Task<TopicDetail> GetAsync(ApiRequest request) =>
-        (await DescribeAsync(request, [request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe)])).Details[0];
+    internal static async Task<TopicDetail> GetAsync(ApiRequest request)
+    {
+        var topic = request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe);
+        var (survey, missing) = await SurveyAsync(request, [topic]);
+        var partitions = Standing.Of(request, [topic]).ConvertAll(survey.Describe);
+        return new TopicDetail(topic.Id.ToKafkaString(), WithCleanupPolicy(request, Summarize(topic, partitions)), partitions, missing);
+    }
 
     internal static async Task<TopicReceipt> CreateAsync(ApiRequest request, TopicCreation topic)
     {
@@ -60,24 +67,18 @@ internal static class TopicResource
     private static Paging.Place PlaceOf(Paging paging, string name, int partitions, long? bytes, long? records) =>
         new(paging.Key switch { "partitions" => partitions, "bytes" => bytes ?? -1, "records" => records ?? -1, _ => 0 }, name);
 
-    private static async Task<(List<TopicDetail> Details, List<Gap> Missing)> DescribeAsync(ApiRequest request, List<TopicImage> topics)
+    private static async Task<(PartitionSurvey Survey, List<Gap> Missing)> SurveyAsync(ApiRequest request, List<TopicImage> topics)
     {
         var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Topics: topics.ConvertAll(static topic => topic.Id)));
-        var survey = new PartitionSurvey(request.Image, reports);
-        return (topics.ConvertAll(Describe), missing);
-
-        TopicDetail Describe(TopicImage topic)
-        {
-            var partitions = Standing.Of(request, [topic]).ConvertAll(survey.Describe);
-            var summary = new TopicSummary(
-                topic.Name, topic.IsInternal, partitions.Count, topic.ReplicationFactor, CleanupPolicyOf(request, topic),
-                Figures.Sum(partitions.Select(static each => each.Bytes)), Figures.Sum(partitions.Select(static each => each.EndOffset?.Value - each.StartOffset?.Value)),
-                partitions.Count(static each => each.State == PartitionCondition.Leaderless), partitions.Count(static each => each.State == PartitionCondition.UnderReplicated));
-            return new TopicDetail(topic.Id.ToKafkaString(), summary, partitions, missing);
-        }
+        return (new PartitionSurvey(request.Image, reports), missing);
     }
 
-    private static string? CleanupPolicyOf(ApiRequest request, TopicImage topic) => request.Caller.May(AclOperation.DescribeConfigs, AclResource.Topic, topic.Name)
-        ? request.Services.Handlers.Cluster.Configs.TopicConfig(request.Image, topic, CleanupPolicy).Value
-        : null;
+    private static TopicSummary Summarize(TopicImage topic, List<PartitionDetail> partitions) => new(
+        topic.Name, topic.IsInternal, partitions.Count, topic.ReplicationFactor, CleanupPolicy: null,
+        Figures.Sum(partitions.Select(static each => each.Bytes)), Figures.Sum(partitions.Select(static each => each.EndOffset?.Value - each.StartOffset?.Value)),
+        partitions.Count(static each => each.State == PartitionCondition.Leaderless), partitions.Count(static each => each.State == PartitionCondition.UnderReplicated));
+
+    private static TopicSummary WithCleanupPolicy(ApiRequest request, TopicSummary summary) => request.Caller.May(AclOperation.DescribeConfigs, AclResource.Topic, summary.Name)
+        ? summary with { CleanupPolicy = request.Services.Handlers.Cluster.Configs.TopicConfig(request.Image, request.Image.TopicsByName[summary.Name], CleanupPolicy).Value }
+        : summary;
 }
