@@ -18,6 +18,9 @@ internal sealed record Happening(HappeningKind Kind, LogLevel Level)
     /// <summary>The line; empty for an election, which is put into words when somebody asks.</summary>
     internal string Text { get; init; } = "";
 
+    /// <summary>True for what tells nothing new beside the others, and is listed only for who asks for its kind.</summary>
+    internal bool IsAside { get; init; }
+
     /// <summary>The topic that the line names.</summary>
     internal string? Topic { get; init; }
 

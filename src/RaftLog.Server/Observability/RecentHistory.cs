@@ -5,7 +5,7 @@ namespace RaftLog.Server.Observability;
 
 /// <summary>
 /// What happened lately on this broker, in memory. Each kind has a ring of its own, so that a storm of elections or rebalances does not push out the
-/// line that says why. Any thread.
+/// line that says why; so have its asides. Any thread.
 /// </summary>
 /// <param name="time">The broker's clock.</param>
 internal sealed class RecentHistory(TimeProvider time)
@@ -14,7 +14,7 @@ internal sealed class RecentHistory(TimeProvider time)
     internal const int PerKindMax = 200;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<HappeningKind, Queue<Happening>> _rings = [];
+    private readonly Dictionary<(HappeningKind Kind, bool IsAside), Queue<Happening>> _rings = [];
     private long _count;
 
     /// <summary>When the broker started, in milliseconds since 1970.</summary>
@@ -31,7 +31,8 @@ internal sealed class RecentHistory(TimeProvider time)
     {
         lock (_lock)
         {
-            if (!_rings.TryGetValue(happening.Kind, out var ring)) _rings.Add(happening.Kind, ring = new());
+            var key = (happening.Kind, happening.IsAside);
+            if (!_rings.TryGetValue(key, out var ring)) _rings.Add(key, ring = new());
             if (ring.Count == PerKindMax) ring.Dequeue();
             ring.Enqueue(happening with { Number = ++_count, TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds() });
         }

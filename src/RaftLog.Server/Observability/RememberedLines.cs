@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Protocol;
 
 namespace RaftLog.Server.Observability;
 
@@ -33,8 +34,22 @@ internal sealed class RememberedLines(ILoggerFactory inner, RecentHistory histor
         _ => HappeningKind.Other,
     };
 
-    private static string? ValueIn(object? state, string name) =>
-        (state as IEnumerable<KeyValuePair<string, object?>>)?.FirstOrDefault(value => value.Key == name).Value as string;
+    /// <summary>The routine, and what another line tells, too. A warning is never one when it comes first.</summary>
+    private static bool IsAside(int eventId, LogLevel level, object? state) => eventId switch
+    {
+        // Connections between brokers. Those to one that is away fail again and again, and the controller tells when it is back.
+        >= 3000 and < 3100 => level == LogLevel.Information || (level == LogLevel.Warning && ValueIn(state, "Repeated") is not null),
+        _ when level > LogLevel.Information => false,
+
+        // A round of compaction; the steps of a start; a coordinator that follows an election; the keys for tokens, read again.
+        2100 or 4002 or 4010 or 4011 or 4021 or 4041 or 4200 or 4201 or 5100 => true,
+
+        // The audit trail. The controller tells of topics that come, grow and go; Metadata is audited where it creates one.
+        5150 => ValueIn(state, "Action") is "Login" or nameof(ApiKey.CreateTopics) or nameof(ApiKey.Metadata) or nameof(ApiKey.CreatePartitions) or nameof(ApiKey.DeleteTopics),
+        _ => false,
+    };
+
+    private static object? ValueIn(object? state, string name) => (state as IEnumerable<KeyValuePair<string, object?>>)?.FirstOrDefault(value => value.Key == name).Value;
 
     private sealed class Logger(ILogger inner, RecentHistory history) : ILogger
     {
@@ -52,9 +67,10 @@ internal sealed class RememberedLines(ILoggerFactory inner, RecentHistory histor
                 history.Add(new Happening(kind, logLevel)
                 {
                     EventId = eventId.Id,
+                    IsAside = IsAside(eventId.Id, logLevel, state),
                     Text = text.Length <= TextCharsMax ? text : text[..TextCharsMax] + "...",
-                    Topic = ValueIn(state, "Topic"),
-                    ConsumerGroup = kind == HappeningKind.Group ? ValueIn(state, "Group") : null,
+                    Topic = ValueIn(state, "Topic") as string,
+                    ConsumerGroup = kind == HappeningKind.Group ? ValueIn(state, "Group") as string : null,
                 });
             }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
@@ -91,6 +92,17 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
         Assert.Equal(3, audited.Broker);
         Assert.Contains("on listener admin", audited.Message, StringComparison.Ordinal);
         Assert.Contains((await cluster.Api.GetAsync<Page<ClusterEvent>>("events?kind=topic&limit=1000")).Items, static each => each.Topic == "made");
+    }
+
+    [Fact]
+    public async Task Events_tell_a_creation_once_and_its_audit_only_by_that_kind()
+    {
+        await cluster.CreateAsync("told");
+
+        await cluster.Api.UntilAsync<Page<ClusterEvent>>("events?kind=audit&search=CreateTopics topic told (", static page => page.Total > 0);
+        var told = await cluster.Api.UntilAsync<Page<ClusterEvent>>("events?search=topic told (", static page => page.Items.Any(static each => each.Kind == HappeningKind.Topic));
+
+        Assert.StartsWith("Created topic told ", Assert.Single(told.Items, static each => each.Level == Severity.Info).Message, StringComparison.Ordinal);
     }
 
     [Fact]

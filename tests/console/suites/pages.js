@@ -128,9 +128,16 @@ export async function pages({ tab, kafka, admin, send }) {
         await sees(tab.getByRole('table', { name: 'Largest partitions of broker 3' }), 'oddities/0');
     });
 
-    await check('events: a topic that was created is among them', tab, async () => {
-        await tab.go('events?q=oddities');
-        await sees(tab.getByRole('table', { name: 'Events' }), /oddities/);
+    await check("events: a topic's creation is told once, and the routine only with its kind", tab, async () => {
+        await tab.go('events?q=topic oddities');
+        await sees(tab, 'Created topic oddities');
+        assert.equal((await column(tab, 'Events', 'Level')).filter((level) => level === 'Info').length, 1);
+        await tab.getByLabel('Kind').selectOption('audit');
+        await sees(tab.getByRole('table', { name: 'Events' }), /CreateTopics topic oddities/);
+        await tab.go('events?q=connected at');
+        await sees(tab, 'No event matches');
+        await tab.getByLabel('Kind').selectOption('cluster');
+        await sees(tab.getByRole('table', { name: 'Events' }), /connected at/);
     });
 
     const notFound = async () => {

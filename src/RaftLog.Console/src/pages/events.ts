@@ -11,8 +11,10 @@ import { visible } from '../text/decode';
 import { ago, timeOfDay, timestamp, words } from '../text/format';
 
 const tones = { info: 'quiet', warning: 'warn', error: 'bad' } as const;
+
+/** Without a kind the API leaves out the routine. */
 const kinds: Options = [
-    ['', 'All'],
+    ['', 'Notable'],
     ...['election', 'cluster', 'topic', 'group', 'storage', 'audit', 'other'].map((kind) => [kind, words(kind)] as const),
 ];
 const levels: Options = [

@@ -20,7 +20,7 @@ internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory histor
     internal Page<ClusterEvent> List(EventQuestion question)
     {
         var events = history.List()
-            .Where(happening => (question.Kind is null || happening.Kind == question.Kind) && SeverityOf(happening.Level) >= question.Level)
+            .Where(happening => (question.Kind is null ? !happening.IsAside : happening.Kind == question.Kind) && SeverityOf(happening.Level) >= question.Level)
             .Select(Tell)
             .OfType<ClusterEvent>()
             .Where(each => Paging.Finds(question.Search, each.Message))
