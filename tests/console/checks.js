@@ -64,6 +64,25 @@ export function click(scope, name, role = 'button') {
     return scope.getByRole(role, { name, exact: true }).click();
 }
 
+/**
+ * Keeps the answer to the tab's next request for such an address from it.
+ * @param cause Has the tab ask, unless it does by itself.
+ * @param first Is done before the broker gets the request.
+ * @returns Resolves, once the broker has answered, with the function that lets the answer through.
+ */
+export function withhold(tab, address, { cause, first }) {
+    return new Promise((answered, failed) => {
+        const keep = async (route) => {
+            await first?.();
+            const response = await route.fetch();
+            answered(() => route.fulfill({ response }));
+        };
+        const routed = tab.route(address, (route) => keep(route).catch(failed), { times: 1 });
+        routed.then(cause).catch(failed);
+        setTimeout(() => failed(new Error(`Nothing asks for ${address}.`)), 60_000).unref();
+    });
+}
+
 /** Waits until the overview knows of no problem. Only the machine's disk may be low, which the tests cannot help. */
 export function seesHealth(tab) {
     return eventually(async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { check, click, column, hasColumn, sees } from '../checks.js';
+import { check, click, column, hasColumn, sees, withhold } from '../checks.js';
 import { eventually } from '../cluster.js';
 import { firstOrderAt, markup, oddGroup } from '../data.js';
 
@@ -53,6 +53,32 @@ export async function records({ tab, send }) {
         await hasColumn(tab, 'Records', 'Value', ['hello']);
         await send('greetings', [{ value: 'again' }]);
         await hasColumn(tab, 'Records', 'Value', ['again', 'hello']);
+    });
+
+    await check('records: one that is opened stays, though newer ones were already on their way', tab, async () => {
+        await tab.go('topics/greetings');
+        await hasColumn(tab, 'Records', 'Value', ['again', 'hello']);
+        const newer = Array.from({ length: 50 }, () => ({ value: 'newer' }));
+        const release = await withhold(tab, /records\?/, { first: () => send('greetings', newer) });
+        await open(0);
+        await valueIs('hello');
+        await Promise.all([tab.waitForEvent('requestfinished', (request) => request.url().includes('/records?')), release()]);
+        await tab.waitForResponse('**/topics/greetings');
+        await hasColumn(tab, 'Records', 'Value', ['again', 'hello']);
+        await open(0);
+        await tab.getByRole('heading', { level: 1 }).click();
+        await beginsAt('51');
+    });
+
+    await check('records: a search that is given up does not hold back the next', tab, async () => {
+        await tab.go('topics/orders');
+        await beginsAt('119');
+        // Requests are given up after a while in any case.
+        await tab.evaluate(() => (AbortSignal.timeout = () => new AbortController().signal));
+        await withhold(tab, /search=hay/, { cause: () => enter('Search keys, values and headers', 'hay') });
+        await enter('Search keys, values and headers', 'needle');
+        await hasColumn(tab, 'Records', 'Key', ['order-7']);
+        await tab.reload();
     });
 
     await check('records: HTML in a key, a value and a header stays text', tab, async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import kafkajs from 'kafkajs';
-import { check, click, hasColumn, sees } from '../checks.js';
+import { check, click, hasColumn, sees, withhold } from '../checks.js';
 import { commit, connected, eventually } from '../cluster.js';
 
 /** What the console says it has done is looked up through Kafka's protocol. */
@@ -72,7 +72,11 @@ export async function writes({ tab, kafka, admin }) {
         await hasColumn(tab, 'What would change', 'Offset', ['100 → 70']);
         assert.equal(await committed(), '100');
 
-        await click(dialog, 'Move');
+        // What was sent cannot be cancelled, and its receipt is not lost.
+        const release = await withhold(tab, /offsets$/, { cause: () => click(dialog, 'Move') });
+        await tab.keyboard.press('Escape');
+        assert.ok(await dialog.getByRole('button', { name: 'Cancel' }).isDisabled());
+        await release();
         await sees(tab, 'The offsets are moved. 30 records will be read again.');
         await hasColumn(tab, 'Offsets', 'Lag', ['50']);
         assert.equal(await committed(), '70');

@@ -7,6 +7,9 @@ const pauseMinMs = 2000;
 const pausePerAnswer = 20;
 const pauseMaxMs = 10_000;
 
+/** A request that is not wanted any more may end by itself within this time, which keeps its connection for the next key that is typed. */
+const graceMs = 250;
+
 export interface PollOptions<T> {
     /** The shortest pause between two requests. */
     readonly pauseMs?: number;
@@ -59,13 +62,18 @@ export class Poll<T> implements ReactiveController {
         if (path !== this.#wanted) {
             this.#wanted = path;
             this.problem = undefined;
-            if (!this.#request) void this.refresh();
+            if (this.#request) this.#timer ??= setTimeout(() => this.refresh(), graceMs);
+            else void this.refresh();
         } else if (!this.#request && this.#timer === undefined && this.#goesOn) {
             this.#askAgain(pauseMinMs);
         }
     }
 
-    async refresh(): Promise<void> {
+    refresh(): Promise<void> {
+        return this.#ask(false);
+    }
+
+    async #ask(isRepeat: boolean): Promise<void> {
         this.#stop();
         const path = this.#wanted;
         if (path === undefined || document.hidden) return;
@@ -75,7 +83,9 @@ export class Poll<T> implements ReactiveController {
         if (signal.aborted) return;
         if (path !== this.#wanted) return this.refresh();
 
-        this.#request = undefined;
+        this.#stop();
+        // The user has begun to read meanwhile, and what they look at is not to be taken away.
+        if (isRepeat && !this.#goesOn) return;
         this.#take(answer);
         const tookMs = performance.now() - started;
         const earned = Math.min(pauseMaxMs, pausePerAnswer * Math.min(tookMs, this.#tookMs));
@@ -104,7 +114,7 @@ export class Poll<T> implements ReactiveController {
     }
 
     #askAgain(pauseMs: number): void {
-        this.#timer = setTimeout(() => (this.#goesOn ? this.refresh() : this.#stop()), pauseMs);
+        this.#timer = setTimeout(() => (this.#goesOn ? this.#ask(true) : this.#stop()), pauseMs);
     }
 
     #stop(): void {
@@ -115,6 +125,6 @@ export class Poll<T> implements ReactiveController {
 
     readonly #visibilityChanged = () => {
         if (document.hidden) this.#stop();
-        else if (this.#goesOn) void this.refresh();
+        else if (this.#goesOn) void this.#ask(true);
     };
 }

@@ -23,7 +23,10 @@ export abstract class Dialog extends View {
     }
 }
 
-/** A dialog that changes something. It stays open with what was typed when that fails, and says why. */
+/**
+ * A dialog that changes something. It stays open with what was typed when that fails, and says why. What was sent cannot be called back, so
+ * it cannot be cancelled until the answer is there.
+ */
 export abstract class FormDialog extends Dialog {
     @state() protected failure = '';
     @state() private isBusy = false;
@@ -61,12 +64,16 @@ export abstract class FormDialog extends Dialog {
 
     protected override render() {
         return html`
-            <dialog aria-labelledby="dialog-heading">
+            <dialog
+                aria-labelledby="dialog-heading"
+                closedby=${this.isBusy ? 'none' : nothing}
+                @cancel=${(event: Event) => this.isBusy && event.preventDefault()}
+            >
                 <form @submit=${this.submitted} autocomplete="off" spellcheck="false">
                     <h2 id="dialog-heading">${visible(this.heading)}</h2>
                     ${this.fields()} ${this.failure ? notice('bad', visible(this.failure)) : nothing}
                     <div class="actions">
-                        <button type="button" @click=${this.close}>Cancel</button>
+                        <button type="button" aria-disabled=${this.isBusy} @click=${() => this.isBusy || this.close()}>Cancel</button>
                         <button class="primary" aria-disabled=${this.isBusy || !this.isReady}>${this.verb}</button>
                     </div>
                 </form>

@@ -25,7 +25,8 @@ export class Listing<Row, Answer extends Paged<Row> = Paged<Row>> extends Poll<A
 
     /** @param summary What stands beside the buttons; by default how many of `noun` there are. Who gives it also says that nothing matches. */
     show(noun: string, of: Table<Row>, summary?: string) {
-        const none = parameter('q') && !summary ? empty(`No ${noun} matches`) : of.empty;
+        const excuse = parameter('page') ? `No more ${noun}s` : parameter('q') && `No ${noun} matches`;
+        const none = excuse && !summary ? empty(excuse) : of.empty;
         const content = (list: Answer) => [
             table({ ...of, empty: none }, list.items),
             this.#pager(list, summary ?? plural(list.total ?? 0, noun)),
@@ -37,10 +38,13 @@ export class Listing<Row, Answer extends Paged<Row> = Paged<Row>> extends Poll<A
         const page = parameter('page');
         if (items.length === 0 && !page && !nextPageToken) return nothing;
         const turn = (to: string) => this.isOutdated || refine({ page: to, open: null });
-        if (nextPageToken && !this.isOutdated) this.#previous.set(nextPageToken, page);
+        const next = (token: string) => {
+            if (!this.isOutdated) this.#previous.set(token, page);
+            turn(token);
+        };
         return pager(summary, {
             Previous: page ? () => turn(this.#previous.get(page) ?? '') : undefined,
-            Next: nextPageToken ? () => turn(nextPageToken) : undefined,
+            Next: nextPageToken ? () => next(nextPageToken) : undefined,
         });
     }
 }

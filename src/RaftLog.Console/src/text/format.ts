@@ -45,9 +45,10 @@ export function ago(epochMs: number): string {
 }
 
 /** `2031-04-05 06:07:08.009`, in the browser's time zone. A record may carry any number, which then is shown as it is. */
-export function timestamp(epochMs: number): string {
+export function timestamp(given: number | string): string {
+    const epochMs = Number(given);
     const local = new Date(epochMs - new Date(epochMs).getTimezoneOffset() * 60_000);
-    return local.getUTCFullYear() <= 9999 && epochMs >= 0 ? local.toISOString().slice(0, -1).replace('T', ' ') : String(epochMs);
+    return local.getUTCFullYear() <= 9999 && epochMs >= 0 ? local.toISOString().slice(0, -1).replace('T', ' ') : String(given);
 }
 
 /** As an input of the type `datetime-local` takes it. */

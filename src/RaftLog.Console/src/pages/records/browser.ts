@@ -86,7 +86,7 @@ export class RecordBrowser extends Page {
             columns: [
                 { title: 'Offset', cell: opener },
                 { title: 'Partition', cell: (record) => record.partition, look: 'number minor' },
-                { title: 'Time', cell: (record) => timestamp(Number(record.timestamp)), look: 'quiet minor' },
+                { title: 'Time', cell: (record) => timestamp(record.timestamp), look: 'quiet minor' },
                 { title: 'Key', cell: (record) => glimpse(record.key), look: 'name minor' },
                 { title: 'Value', cell: (record) => glimpse(record.value), look: 'fill most' },
                 { title: 'Size', cell: (record) => bytes(record.value?.size), look: 'number quiet minor' },

@@ -34,7 +34,7 @@ export class RecordView extends View {
 
         return html`
             <p class="quiet">
-                Partition ${record.partition} · offset ${record.offset} · ${timestamp(Number(record.timestamp))} ·
+                Partition ${record.partition} · offset ${record.offset} · ${timestamp(record.timestamp)} ·
                 <a href=${recordHref(this.topic, record)}>Link to this record</a>
             </p>
             ${this.#whole.problem ? notice('warn', this.#whole.problem.message) : nothing}

@@ -33,6 +33,7 @@ export class CreateTopicDialog extends FormDialog {
             replicationFactor: numberIn('replicas'),
             configs: Object.fromEntries(this.pairs('configs')),
         });
-        location.hash = href(['topics', name]);
+        // Who has left by the browser's own buttons meanwhile stays where they went.
+        if (this.isConnected) location.hash = href(['topics', name]);
     }
 }
