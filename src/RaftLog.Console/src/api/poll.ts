@@ -2,17 +2,18 @@ import type { ReactiveController, ReactiveElement } from 'lit';
 import { get, Problem } from './client';
 
 const pauseMinMs = 2000;
+const pauseMaxMs = 30_000;
 
 /** An answer that takes long twice in a row is asked for less often, so that an open page adds little to a busy broker's work. */
 const pausePerAnswer = 20;
-const pauseMaxMs = 10_000;
+const earnedMaxMs = 10_000;
 
 /** A request that is not wanted any more may end by itself within this time, which keeps its connection for the next key that is typed. */
 const graceMs = 250;
 
 export interface PollOptions<T> {
-    /** The shortest pause between two requests. */
-    readonly pauseMs?: number;
+    /** The shortest pause after this answer. */
+    readonly pauseMs?: (value: T) => number;
     /** Whether to ask again after an answer. After a broker that was away it always is. */
     readonly repeats?: () => boolean;
     readonly answered?: (value: T) => void;
@@ -88,9 +89,10 @@ export class Poll<T> implements ReactiveController {
         if (isRepeat && !this.#goesOn) return;
         this.#take(answer);
         const tookMs = performance.now() - started;
-        const earned = Math.min(pauseMaxMs, pausePerAnswer * Math.min(tookMs, this.#tookMs));
+        const earned = Math.min(earnedMaxMs, pausePerAnswer * Math.min(tookMs, this.#tookMs));
         this.#tookMs = tookMs;
-        if (this.#goesOn) this.#askAgain(this.problem ? pauseMinMs : Math.max(this.options.pauseMs ?? pauseMinMs, earned));
+        const wished = answer instanceof Problem ? 0 : Math.max(earned, this.options.pauseMs?.(answer) ?? 0);
+        if (this.#goesOn) this.#askAgain(Math.min(pauseMaxMs, Math.max(pauseMinMs, wished)));
         this.host.requestUpdate();
     }
 

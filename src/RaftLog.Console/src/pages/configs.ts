@@ -33,7 +33,7 @@ export class Configs extends Page {
     /** The topic's or the broker's path in the API. */
     @property() owner = '';
 
-    readonly #configs = new Poll<{ items: Config[] }>(this, () => `${this.owner}/configs`, { pauseMs: 5000 });
+    readonly #configs = new Poll<{ items: Config[] }>(this, () => `${this.owner}/configs`, { pauseMs: () => 5000 });
 
     protected override render() {
         const isDefault = (config: Config) => config.source === 'default';

@@ -1,5 +1,6 @@
 import { html } from 'lit';
 import { customElement } from 'lit/decorators.js';
+import { pace } from '../api/pace';
 import { Poll } from '../api/poll';
 import type { Disk, Items } from '../api/shapes';
 import { answer, caveats } from '../parts/answer';
@@ -11,7 +12,7 @@ import { bytes, largest } from '../text/format';
 
 @customElement('rl-disks')
 export class DisksPage extends Page {
-    readonly #disks = new Poll<Items<Disk>>(this, () => 'disks', { pauseMs: 5000 });
+    readonly #disks = new Poll<Items<Disk>>(this, () => 'disks', { pauseMs: () => Math.max(5000, pace.sums()) });
 
     protected override render() {
         return [

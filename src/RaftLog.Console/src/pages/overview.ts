@@ -1,6 +1,7 @@
 import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import type { Cluster } from '../api/cluster';
+import { pace } from '../api/pace';
 import { Poll } from '../api/poll';
 import type { Broker, ClusterEvent, GroupSummary, Items, Overview, Paged, TopicSummary } from '../api/shapes';
 import { answer, caveats } from '../parts/answer';
@@ -19,23 +20,29 @@ import { trafficCharts } from './traffic';
 
 const verdicts = { healthy: ['good', 'healthy'], degraded: ['warn', 'degraded'], critical: ['bad', 'in a critical state'] };
 
+const cardRows = 5;
+
 /** For answers that take a look at every topic or group. */
-const seldom = { pauseMs: 15_000 };
+const seldomMs = 15_000;
 
 @customElement('rl-overview')
 export class OverviewPage extends Page {
     @property({ attribute: false }) cluster!: Cluster;
 
-    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { pauseMs: 5000 });
-    readonly #events = new Poll<Paged<ClusterEvent>>(this, () => 'events?limit=4', { pauseMs: 5000 });
-    readonly #topics = new Poll<Paged<TopicSummary>>(this, () => 'topics?sort=-bytes&limit=5', seldom);
-    readonly #groups = new Poll<Paged<GroupSummary>>(this, () => 'groups?sort=-lag&limit=5', seldom);
+    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { pauseMs: () => Math.max(5000, pace.sums()) });
+    readonly #events = new Poll<Paged<ClusterEvent>>(this, () => 'events?limit=4', { pauseMs: () => 5000 });
+    readonly #topics = new Poll<Paged<TopicSummary>>(this, () => `topics?sort=-bytes&limit=${cardRows}`, {
+        pauseMs: () => Math.max(seldomMs, pace.replicas()),
+    });
+    readonly #groups = new Poll<Paged<GroupSummary>>(this, () => `groups?sort=-lag&limit=${cardRows}`, {
+        pauseMs: ({ total = 0 }) => Math.max(seldomMs, pace.lags(total)),
+    });
     #seen?: string;
 
-    /** A new topic or a broker that goes is shown at once in what is asked for seldom. */
+    /** The first topics and records, and a broker that goes, are shown at once in what is asked for seldom. Other counts may change all the time. */
     protected override willUpdate(): void {
         const { counts, traffic } = this.cluster.overview.value ?? {};
-        const seen = counts && JSON.stringify([counts, traffic?.some((one) => one.recordsIn > 0)]);
+        const seen = counts && [counts.brokersUp, Math.min(counts.topics, cardRows), traffic?.some((one) => one.recordsIn > 0)].join();
         if (this.#seen && seen !== this.#seen) for (const poll of [this.#brokers, this.#topics, this.#groups]) void poll.refresh();
         this.#seen = seen;
     }

@@ -1,5 +1,6 @@
 import { html, nothing } from 'lit';
 import { customElement } from 'lit/decorators.js';
+import { pace } from '../api/pace';
 import { Poll } from '../api/poll';
 import type { Broker, ClusterEvent, Items, Paged, Partition, Raft } from '../api/shapes';
 import { answer, caveats } from '../parts/answer';
@@ -20,9 +21,10 @@ export class RaftPage extends Page {
         this,
         () => 'raft',
         () => ({ sort: parameter('sort') || '-term', troubled: parameter('troubled') && 'true' }),
+        { pauseMs: () => (parameter('sort').endsWith('lag') ? pace.replicas() : pace.sums()) },
     );
-    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers');
-    readonly #elections = new Poll<Paged<ClusterEvent>>(this, () => 'events?kind=election&limit=4');
+    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { pauseMs: pace.sums });
+    readonly #elections = new Poll<Paged<ClusterEvent>>(this, () => 'events?kind=election&limit=4', { pauseMs: () => 5000 });
 
     protected override render() {
         const metadata = this.#raft.value?.metadata;

@@ -1,6 +1,7 @@
 import { html, nothing, type PropertyValues } from 'lit';
 import { customElement, query, state } from 'lit/decorators.js';
 import { TrafficHistory } from '../api/history';
+import { notePartitions, pace } from '../api/pace';
 import { Poll } from '../api/poll';
 import type { Overview } from '../api/shapes';
 import logo from '../icon.svg';
@@ -25,7 +26,10 @@ export class App extends View {
     @query('main') private main!: HTMLElement;
 
     readonly #traffic = new TrafficHistory();
-    readonly #overview = new Poll<Overview>(this, () => 'overview', { answered: (overview) => this.sample(overview) });
+    readonly #overview = new Poll<Overview>(this, () => 'overview', {
+        pauseMs: pace.overview,
+        answered: (overview) => this.sample(overview),
+    });
     #hasLooked = false;
 
     override connectedCallback(): void {
@@ -96,7 +100,8 @@ export class App extends View {
         return status(({ healthy: 'good', degraded: 'warn', critical: 'bad' } as const)[value.health], words(value.health));
     }
 
-    private sample({ traffic }: Overview): void {
+    private sample({ counts, traffic }: Overview): void {
+        notePartitions(counts.partitions);
         this.#traffic.add(traffic);
         if (!this.#hasLooked) setTimeout(() => this.#overview.refresh(), secondLookMs);
         this.#hasLooked = true;

@@ -1,6 +1,7 @@
 import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import type { Cluster } from '../../api/cluster';
+import { pace } from '../../api/pace';
 import { Poll } from '../../api/poll';
 import type { Broker, Items } from '../../api/shapes';
 import { answer } from '../../parts/answer';
@@ -43,7 +44,7 @@ export class BrokerPage extends Page {
     @property() tab = '';
     @property({ attribute: false }) cluster!: Cluster;
 
-    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers');
+    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { pauseMs: pace.sums });
 
     protected override render() {
         const broker = this.#brokers.value?.items.find(({ id }) => String(id) === this.name);

@@ -2,6 +2,7 @@ import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import type { Cluster } from '../../api/cluster';
 import type { TrafficHistory } from '../../api/history';
+import { pace } from '../../api/pace';
 import { Poll } from '../../api/poll';
 import type { Broker, Items } from '../../api/shapes';
 import { answer, caveats } from '../../parts/answer';
@@ -15,7 +16,7 @@ import { bytes, count, duration, largest, unknown } from '../../text/format';
 export class BrokersPage extends Page {
     @property({ attribute: false }) cluster!: Cluster;
 
-    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers');
+    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { pauseMs: pace.sums });
 
     protected override render() {
         return html`

@@ -1,5 +1,6 @@
 import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
+import { pace } from '../../api/pace';
 import type { GroupSummary } from '../../api/shapes';
 import { caveats } from '../../parts/answer';
 import { choice, clipped, empty, filterBox, link, meter, status, type Options } from '../../parts/blocks';
@@ -25,7 +26,14 @@ export class GroupsPage extends Page {
         this,
         () => 'groups',
         () => ({ topic: this.topic, state: parameter('state') }),
+        { pauseMs: ({ total = 0 }) => this.pauseMs(total) },
     );
+
+    /** A filter leaves unknown how many groups were looked at. */
+    private pauseMs(total: number): number {
+        const leastMs = this.topic ? 10_000 : parameter('q') || parameter('state') ? 5000 : 0;
+        return Math.max(leastMs, parameter('sort').endsWith('lag') ? pace.lags(total) : pace.groups(total));
+    }
 
     protected override render() {
         const groups = groupTable(this.#groups.value?.items ?? [], this.topic);

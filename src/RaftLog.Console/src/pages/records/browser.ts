@@ -1,5 +1,6 @@
 import { html, nothing } from 'lit';
 import { customElement, property, state } from 'lit/decorators.js';
+import { pace } from '../../api/pace';
 import type { LogRecord, Records } from '../../api/shapes';
 import { caveats } from '../../parts/answer';
 import { choice, empty, status, valueOf, type Options } from '../../parts/blocks';
@@ -34,6 +35,7 @@ export class RecordBrowser extends Page {
     @state() private isAimedAt = false;
 
     readonly #records = new Listing<LogRecord, Records>(this, () => `topics/${encodeURIComponent(this.topic)}/records`, seek, {
+        pauseMs: ({ scannedBytes }) => pace.records(parameter('partition') ? 1 : this.partitions, scannedBytes),
         repeats: () => this.isLive,
     });
 

@@ -1,5 +1,6 @@
 import { html, nothing } from 'lit';
 import { customElement } from 'lit/decorators.js';
+import { pace } from '../../api/pace';
 import type { TopicSummary } from '../../api/shapes';
 import { caveats } from '../../parts/answer';
 import { empty, filterBox, link, meter, tag, toggle } from '../../parts/blocks';
@@ -8,7 +9,7 @@ import { Listing } from '../../parts/listing';
 import { heading, Page } from '../../parts/page';
 import { numbers, type Table } from '../../parts/table';
 import { parameter } from '../../shell/route';
-import { bytes, largest, unknown } from '../../text/format';
+import { bytes, largest, sum, unknown } from '../../text/format';
 import { partitionStatus } from '../partitions';
 import { CreateTopicDialog } from './create';
 
@@ -18,6 +19,7 @@ export class TopicsPage extends Page {
         this,
         () => 'topics',
         () => ({ internal: parameter('internal') && 'true' }),
+        { pauseMs: ({ items }) => pace.replicas(partitionsLookedAt(items)) },
     );
 
     protected override render() {
@@ -28,6 +30,11 @@ export class TopicsPage extends Page {
             ${caveats(this.#topics)} ${this.#topics.show('topic', topicTable(this.#topics.value?.items ?? []))}
         `;
     }
+}
+
+/** An order by what only the replicas know takes all of them. */
+function partitionsLookedAt(page: readonly TopicSummary[]): number | undefined {
+    return /bytes|records/.test(parameter('sort')) ? undefined : sum(page, (topic) => topic.partitions);
 }
 
 export function topicTable(topics: readonly TopicSummary[]): Table<TopicSummary> {

@@ -1,5 +1,6 @@
 import { html, nothing } from 'lit';
 import { customElement, property, state } from 'lit/decorators.js';
+import { pace } from '../../api/pace';
 import { Poll } from '../../api/poll';
 import type { Partition, Produced, Topic } from '../../api/shapes';
 import { answer, caveats } from '../../parts/answer';
@@ -22,7 +23,7 @@ export class TopicPage extends Page {
     @property() tab = '';
     @state() private produced?: Produced;
 
-    readonly #topic = new Poll<Topic>(this, () => this.path);
+    readonly #topic = new Poll<Topic>(this, () => this.path, { pauseMs: ({ partitions }) => pace.replicas(partitions.length) });
 
     private get path(): string {
         return `topics/${encodeURIComponent(this.name)}`;
