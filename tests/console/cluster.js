@@ -33,6 +33,11 @@ export class Cluster {
         return `http://127.0.0.1:${this.#ports.get(id).admin}`;
     }
 
+    /** The brokers' processes, by ascending broker. */
+    get pids() {
+        return [...this.#processes.values()].map((broker) => broker.pid);
+    }
+
     /** Kafka's protocol is the way by which the tests make data, and see what the console has written. */
     kafka(options = {}) {
         const brokers = [...this.#ports.values()].map((ports) => `127.0.0.1:${ports.kafka}`);

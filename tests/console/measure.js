@@ -2,26 +2,11 @@
 import { resolve } from 'node:path';
 import { launch, openTab, settled } from './browser.js';
 import { seesHealth } from './checks.js';
-import { Cluster, commit, connected, eventually } from './cluster.js';
+import { startLarge } from './large.js';
 
-const [topics, groups, runs] = [1000, 10_000, 5];
-const topicAt = (i) => `topic-${String(i % topics).padStart(4, '0')}`;
+const runs = 5;
 
-const cluster = await Cluster.start(resolve(process.argv[2]), 3, { 'logging.level': 'warn', 'cluster.electionTimeout': '2s' });
-const kafka = cluster.kafka();
-const admin = await connected(kafka.admin());
-await inBatches(topics, 100, (batch) =>
-    eventually(() =>
-        admin.createTopics({
-            topics: batch.map((i) => ({ topic: topicAt(i), numPartitions: 1, replicationFactor: 3 })),
-            waitForLeaders: false,
-        }),
-    ),
-);
-await inBatches(groups, 200, (batch) =>
-    Promise.all(batch.map((i) => commit(kafka, `group-${String(i).padStart(5, '0')}`, topicAt(i), [0]))),
-);
-
+const cluster = await startLarge(resolve(process.argv[2]));
 const tab = await openTab(await launch(), cluster.origin());
 
 await tab.addInitScript(() => {
@@ -81,8 +66,4 @@ async function measure(name, take) {
     const sorted = (part) => times.map((time) => Math.round(time[part])).sort((a, b) => a - b);
     const median = (part) => sorted(part)[runs >> 1];
     results[name] = { 'median ms': median('total'), 'slowest ms': sorted('total').at(-1), "the broker's answer": median('broker') };
-}
-
-async function inBatches(count, size, run) {
-    for (let first = 0; first < count; first += size) await run(Array.from({ length: size }, (_, i) => first + i));
 }

@@ -2,10 +2,11 @@
 # The console in a browser, against brokers that are started for it.
 #   tests/console/run.sh BROKER            checks the sources, and every page and write
 #   tests/console/run.sh BROKER measure    how quick it is with 1,000 topics and 10,000 groups
+#   tests/console/run.sh BROKER cpu        what an open page costs those brokers, and what none does (Linux only)
 #   tests/console/run.sh BROKER picture    makes docs/console.png
 # BROKER is the executable. Needs Node.js 20.19 or newer, and Chromium on the PATH or named by RAFTLOG_CHROMIUM.
 set -u
-broker=${1:?usage: run.sh BROKER [measure|picture]}
+broker=${1:?usage: run.sh BROKER [measure|cpu|picture]}
 here=$(cd "$(dirname "$0")" && pwd)
 sources=$here/../../src/RaftLog.Console
 . "$here/../interop/lib.sh"
@@ -23,8 +24,8 @@ install() { # FOLDER: unless it has what its lock file says
 
 case ${2:-} in
   "") ;;
-  measure | picture) install "$here" && exec node "$here/$2.js" "$broker" || exit ;;
-  *) echo "run.sh: '$2' is neither measure nor picture" >&2 && exit 2 ;;
+  measure | cpu | picture) install "$here" && exec node "$here/$2.js" "$broker" || exit ;;
+  *) echo "run.sh: '$2' is none of measure, cpu and picture" >&2 && exit 2 ;;
 esac
 
 work=$(mktemp -d)
