@@ -42,17 +42,14 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
         context.Decision.Answer(caller.Ticket, new DeleteGroupsResponse.DeletableGroupResult { GroupId = groupId, ErrorCode = error });
     }
 
-    internal void DecideSample(in GroupCaller caller)
+    internal void DecideSample(in GroupCaller caller, Func<string, bool> isWanted, bool withOffsets)
     {
-        List<GroupSample> samples =
-        [
-            .. context.Groups.Values.Select(group => new GroupSample(
-                group.Id,
-                group.Type,
-                group.StateName,
-                group.MembersCount,
-                [.. offsets.Valid(group.Id).Select(static row => new OffsetSample(row.Topic, row.Partition, row.Committed.Position))])),
-        ];
+        List<GroupSample> samples = [];
+        foreach (var (id, group) in context.Groups)
+        {
+            if (isWanted(id)) samples.Add(new GroupSample(id, group.Type, group.StateName, group.MembersCount, withOffsets ? offsets.Sample(id) : []));
+        }
+
         context.Decision.NeedNotWait();
         context.Decision.Answer(caller.Ticket, samples);
     }

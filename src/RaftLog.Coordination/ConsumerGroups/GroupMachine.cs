@@ -245,10 +245,13 @@ public sealed class GroupMachine
     }
 
     /// <summary>What metrics show; the answer is a list of <see cref="GroupSample"/>, of what may not be committed yet.</summary>
-    public GroupDecision DecideSample(in GroupCaller caller)
+    public GroupDecision DecideSample(in GroupCaller caller) => DecideSample(caller, static _ => true, withOffsets: true);
+
+    /// <summary>The same of the groups whose id is wanted. Their offsets are most of the work, and are empty unless asked for.</summary>
+    public GroupDecision DecideSample(in GroupCaller caller, Func<string, bool> isWanted, bool withOffsets)
     {
         var decision = _context.Decision.Begin();
-        _administration.DecideSample(caller);
+        _administration.DecideSample(caller, isWanted, withOffsets);
         return decision;
     }
 

@@ -13,12 +13,16 @@ namespace RaftLog.Server.Hosting;
 internal sealed class GroupMetricsSource(GroupCoordinator groups, PartitionEnds ends) : IGroupMetricsSource
 {
     /// <inheritdoc/>
-    public async Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken) =>
+        await GroupsAsync(static _ => true, withOffsets: true, cancellationToken);
+
+    /// <summary>The groups whose id is wanted, which is asked on their coordinator's drain.</summary>
+    internal async Task<List<GroupSample>> GroupsAsync(Func<string, bool> isWanted, bool withOffsets, CancellationToken cancellationToken)
     {
         var samples = new List<GroupSample>();
         foreach (var shard in groups.Led.Where(static shard => shard.State == ShardState.Active))
         {
-            var call = new SampleCall();
+            var call = new SampleCall(isWanted, withOffsets);
             shard.Post(call);
             samples.AddRange(await call.Task.WaitAsync(cancellationToken));
         }
@@ -30,7 +34,7 @@ internal sealed class GroupMetricsSource(GroupCoordinator groups, PartitionEnds 
     public Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(
         IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) => ends.FindAsync(partitions, cancellationToken);
 
-    private sealed class SampleCall : GroupCall
+    private sealed class SampleCall(Func<string, bool> isWanted, bool withOffsets) : GroupCall
     {
         private readonly TaskCompletionSource<List<GroupSample>> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -38,7 +42,7 @@ internal sealed class GroupMetricsSource(GroupCoordinator groups, PartitionEnds 
 
         internal override bool AppendsNothing => true;
 
-        internal override GroupDecision Decide(GroupMachine machine, in Moment now) => machine.DecideSample(new GroupCaller(this, 0, "", ""));
+        internal override GroupDecision Decide(GroupMachine machine, in Moment now) => machine.DecideSample(new GroupCaller(this, 0, "", ""), isWanted, withOffsets);
 
         internal override void Answer(object response) => _completion.TrySetResult((List<GroupSample>)response);
 

@@ -37,6 +37,27 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     }
 
     [Theory]
+    [InlineData("name", "0 1")]
+    [InlineData("-name", "4 3")]
+    [InlineData("members", "0 1")]
+    [InlineData("lag", "4 3")]
+    public async Task A_page_in_any_order_has_the_topics_and_lags_of_its_groups(string sort, string expected)
+    {
+        var prefix = $"ordered{sort}.";
+        foreach (var topic in "ba") await FillAsync(prefix + topic);
+        for (var i = 0; i < 5; i++)
+        {
+            foreach (var topic in "ba") await cluster.CommitAsync(prefix + i, prefix + topic, i, 10);
+        }
+
+        var page = await cluster.Api.UntilAsync<Page<GroupSummary>>(
+            $"groups?search={prefix}&sort={sort}&limit=2", p => string.Join(' ', p.Items.Where(static g => g.Lag is not null).Select(static g => g.Id[^1])) == expected);
+
+        Assert.Equal(5, page.Total);
+        Assert.All(page.Items, group => Assert.Equal(($"{prefix}a {prefix}b", 2 * (10 - (group.Id[^1] - '0'))), (string.Join(' ', group.Topics), (int?)group.Lag)));
+    }
+
+    [Theory]
     [InlineData("a/b")]
     [InlineData("a%2Fb")]
     [InlineData("<b>grüße?#& +")]

@@ -126,6 +126,20 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         }
     }
 
+    /// <summary>The positions of <see cref="Valid"/>, in its order. This is asked of all groups at once, so it makes little besides its answer.</summary>
+    internal List<OffsetSample> Sample(string groupId)
+    {
+        var rows = context.Offsets.Unsorted(groupId);
+        List<OffsetSample> samples = new(rows.Length);
+        foreach (var (topic, partition, committed) in rows)
+        {
+            if (!IsOfFormerTopic(topic, committed)) samples.Add(new OffsetSample(topic, partition, committed.Position));
+        }
+
+        samples.Sort(static (a, b) => a.Topic == b.Topic ? a.Partition.CompareTo(b.Partition) : string.CompareOrdinal(a.Topic, b.Topic));
+        return samples;
+    }
+
     /// <summary>The records that end the offsets of topics that have been deleted: of these and not of others that have their names by now.</summary>
     /// <param name="topics">The topics' names by their ids.</param>
     internal void DecideTopicsDeleted(IReadOnlyDictionary<Guid, string> topics)

@@ -41,6 +41,22 @@ internal sealed class OffsetStore
         }
     }
 
+    /// <summary>What <see cref="Of"/> has, in any order.</summary>
+    internal (string Topic, int Partition, CommittedOffset Committed)[] Unsorted(string groupId)
+    {
+        if (!_groups.TryGetValue(groupId, out var topics)) return [];
+        var count = 0;
+        foreach (var (_, rows) in topics) count += rows.Count;
+        var all = new (string, int, CommittedOffset)[count];
+        var next = 0;
+        foreach (var (topic, rows) in topics)
+        {
+            foreach (var (partition, stored) in rows) all[next++] = (topic, partition, stored.Committed);
+        }
+
+        return all;
+    }
+
     /// <summary>The groups that have offsets, committed or about to be.</summary>
     internal IEnumerable<string> Groups => _groups.Keys.Union(_pending.Groups, StringComparer.Ordinal);
 

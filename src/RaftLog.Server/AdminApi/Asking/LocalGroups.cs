@@ -18,19 +18,20 @@ internal sealed class LocalGroups(HandlerServices services, PartitionEnds ends, 
     /// <summary>Less than the asking broker's patience: a leader that hangs costs the lags that depend on it, and not this whole share.</summary>
     private static readonly TimeSpan EndsPatience = TimeSpan.FromSeconds(1);
 
+    private readonly GroupMetricsSource _source = new(services.Groups, ends);
     private readonly Dictionary<string, bool> _seenTopics = [];
 
     internal async Task<GroupShare> ListAsync(GroupQuestion question)
     {
         var coordinated = services.Groups.Led.Count(static shard => shard.State == ShardState.Active);
-        var samples = await new GroupMetricsSource(services.Groups, ends).GroupsAsync(CancellationToken.None);
-        var groups = samples
-            .Where(group => Paging.Finds(question.Search, group.GroupId))
-            .Where(group => question.State is null || group.StateName.Equals(question.State, StringComparison.OrdinalIgnoreCase))
-            .Where(group => question.Topic is null || OffsetsOf(group).Any(offset => offset.Topic == question.Topic))
-            .ToList();
+        var isByLag = question.Paging.Key == "lag";
+        var takesAllOffsets = isByLag || question.Topic is not null;
+        var groups = await _source.GroupsAsync(id => Paging.Finds(question.Search, id), takesAllOffsets, CancellationToken.None);
+        if (question.State is { } state) groups.RemoveAll(group => !group.StateName.Equals(state, StringComparison.OrdinalIgnoreCase));
+        if (question.Topic is { } topic) groups.RemoveAll(group => !OffsetsOf(group).Any(offset => offset.Topic == topic));
         var total = groups.Count;
-        if (question.Paging.Key != "lag") groups = question.Paging.Cut(groups, group => question.PlaceOf(Outline(group, lag: null)));
+        if (!isByLag) groups = question.Paging.Cut(groups, group => question.PlaceOf(Outline(group, lag: null)));
+        if (!takesAllOffsets) groups = await WithOffsetsAsync(groups);
 
         using var patience = new CancellationTokenSource(EndsPatience, services.Time);
         var known = await ends.FindAsync(groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(), patience.Token);
@@ -39,6 +40,15 @@ internal sealed class LocalGroups(HandlerServices services, PartitionEnds ends, 
     }
 
     private static TopicPartition PartitionOf(OffsetSample offset) => new(offset.Topic, offset.Partition);
+
+    /// <summary>All else stays as it was when the page was cut, though a group may have changed or gone since.</summary>
+    private async Task<List<GroupSample>> WithOffsetsAsync(List<GroupSample> groups)
+    {
+        var byId = groups.DistinctBy(static group => group.GroupId).ToDictionary(static group => group.GroupId);
+        foreach (var now in await _source.GroupsAsync(byId.ContainsKey, withOffsets: true, CancellationToken.None))
+            byId[now.GroupId] = byId[now.GroupId] with { Offsets = now.Offsets };
+        return [.. byId.Values];
+    }
 
     /// <summary>Without its topics, which no order needs.</summary>
     private GroupSummary Outline(GroupSample group, long? lag) => new(
