@@ -9,8 +9,9 @@ const fontLicenses = {
     name: 'font-licenses',
     writeBundle({ dir }) {
         for (const font of ['@fontsource-variable/geist', '@fontsource-variable/geist-mono']) {
-            const text = readFileSync(new URL(`node_modules/${font}/LICENSE`, import.meta.url), 'utf8');
-            appendFileSync(join(dir, licenses), `\n## ${font} (OFL-1.1)\n\n${text.replaceAll('\r', '').trim()}\n`);
+            const read = (file) => readFileSync(new URL(`node_modules/${font}/${file}`, import.meta.url), 'utf8');
+            const [text, { version }] = [read('LICENSE'), JSON.parse(read('package.json'))];
+            appendFileSync(join(dir, licenses), `\n## ${font} - ${version} (OFL-1.1)\n\n${text.replaceAll('\r', '').trim()}\n`);
         }
     },
 };

@@ -4,6 +4,7 @@ import { launch, openTab } from './browser.js';
 import { finish } from './checks.js';
 import { Cluster } from './cluster.js';
 import { fill } from './data.js';
+import { explain } from './suites/explain.js';
 import { looks } from './suites/looks.js';
 import { firstSteps, pages } from './suites/pages.js';
 import { records } from './suites/records.js';
@@ -23,6 +24,6 @@ const tab = await openTab(browser, cluster.origin());
 
 await firstSteps({ cluster, tab });
 const scene = { cluster, browser, tab, executable, ...(await fill(cluster)) };
-for (const suite of [pages, records, writes, shell, looks, permissions, trouble]) await suite(scene);
+for (const suite of [pages, records, writes, explain, shell, looks, permissions, trouble]) await suite(scene);
 await browser.close();
 finish();

@@ -18,7 +18,7 @@ export const pace = {
     /** Each broker sends the figures of all its replicas, or of those of so many partitions. */
     replicas: (count = partitions) => 25 * count,
     /** Coordinators look at the names and states of so many groups. */
-    groups: (count: number) => count / 2,
+    groups: (count: number) => count / 3,
     /** And at their offsets, and leaders tell where those partitions end. */
     lags: (count: number) => 2 * count,
     /** There is a fetch for each partition, and whole batches are read, however few of their records are shown. */

@@ -3,6 +3,8 @@
 /** An offset, an index or a record's timestamp: 64 bits, which JavaScript's numbers cannot hold. */
 export type Long = string;
 
+export type Severity = 'info' | 'warning' | 'error';
+
 /** An answer that is gathered from several brokers, and says what it lacks. */
 export interface Gathered {
     missing: { broker: number | null; reason: string }[];
@@ -203,9 +205,23 @@ export interface ClusterEvent {
     id: string;
     time: number;
     broker: number;
-    level: 'info' | 'warning' | 'error';
+    level: Severity;
     kind: string;
     message: string;
     topic: string | null;
     group: string | null;
+}
+
+export interface Explanation extends Gathered {
+    answer: string;
+    causes: Cause[];
+    watchedMs: number;
+}
+
+export interface Cause {
+    severity: Severity;
+    message: string;
+    evidence: string[];
+    advice: string;
+    command: string | null;
 }

@@ -2,15 +2,13 @@ import { html, nothing } from 'lit';
 import { customElement } from 'lit/decorators.js';
 import type { ClusterEvent } from '../api/shapes';
 import { caveats } from '../parts/answer';
-import { choice, empty, filterBox, link, status, type Options } from '../parts/blocks';
+import { choice, empty, filterBox, link, severity, severityTones, type Options } from '../parts/blocks';
 import { Listing } from '../parts/listing';
 import { heading, Page } from '../parts/page';
 import type { Table } from '../parts/table';
 import { parameter } from '../shell/route';
 import { visible } from '../text/decode';
 import { ago, timeOfDay, timestamp, words } from '../text/format';
-
-const tones = { info: 'quiet', warning: 'warn', error: 'bad' } as const;
 
 /** Without a kind the API leaves out the routine. */
 const kinds: Options = [
@@ -32,7 +30,7 @@ const events: Table<ClusterEvent> = {
             cell: when,
             look: 'quiet',
         },
-        { title: 'Level', cell: ({ level }) => status(tones[level], words(level)) },
+        { title: 'Level', cell: ({ level }) => severity(level) },
         { title: 'Kind', cell: ({ kind }) => words(kind), look: 'minor' },
         { title: 'What happened', cell: ({ message }) => visible(message), look: 'prose' },
         { title: 'About', cell: about, look: 'minor name' },
@@ -66,7 +64,7 @@ export function timeline(items: readonly ClusterEvent[], none = 'Nothing has hap
             ${items.map(
                 ({ level, message, time }) => html`
                     <li>
-                        <span class="state ${tones[level]}"><span class="unseen">${level}</span></span>
+                        <span class="state ${severityTones[level]}"><span class="unseen">${level}</span></span>
                         <span class="clip" title=${visible(message)}>${visible(message)}</span>
                         <time class="quiet" title=${timestamp(time)}>${ago(time)}</time>
                     </li>

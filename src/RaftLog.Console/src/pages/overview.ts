@@ -14,6 +14,7 @@ import { visible } from '../text/decode';
 import { count, plural } from '../text/format';
 import { brokerTable } from './brokers/list';
 import { timeline } from './events';
+import { ExplainDialog } from './explain';
 import { groupTable } from './groups/list';
 import { noTopics, topicTable } from './topics/list';
 import { trafficCharts } from './traffic';
@@ -59,7 +60,7 @@ export class OverviewPage extends Page {
                 caveats(overview, this.#topics, this.#groups),
                 value.counts.topics === 0 ? html`<div class="card">${noTopics()}</div>` : nothing,
                 this.figures(value),
-                trafficCharts(traffic.cluster),
+                trafficCharts(traffic.cluster, explainLatency()),
                 this.lists(value),
             ]),
         ];
@@ -99,6 +100,11 @@ export class OverviewPage extends Page {
 /** A list's table with a few of its columns, in the order that the rows have. */
 function brief<T extends { columns: readonly { title: string }[] }>(whole: T, ...titles: string[]): T {
     return { ...whole, sort: undefined, columns: whole.columns.filter((column) => titles.includes(column.title)) };
+}
+
+function explainLatency() {
+    const explain = () => new ExplainDialog('Where produces spend their time', ['slow']).show();
+    return html` · <button class="link" aria-label="Explain the latency" @click=${explain}>Explain</button>`;
 }
 
 function health({ health, problems, counts, controller }: Overview, isCurrent: boolean) {

@@ -5,10 +5,13 @@ import '../parts/chart';
 import type { Line } from '../parts/chart';
 import { bytes, compact, duration } from '../text/format';
 
-/** The charts of one broker, or of all. */
-export function trafficCharts(rates: Rates) {
+/**
+ * The charts of one broker, or of all.
+ * @param more Stands beside the title of the latency.
+ */
+export function trafficCharts(rates: Rates, more?: unknown) {
     const line = (name: string, of: Parameters<Rates['valuesOf']>[0]): Line => ({ name, values: rates.valuesOf(of) });
-    const chart = (title: string, aside: string, steps: string, format: (value: number) => string, ...lines: Line[]) =>
+    const chart = (title: string, aside: unknown, steps: string, format: (value: number) => string, ...lines: Line[]) =>
         card(
             title,
             html`<rl-chart label=${title} steps=${steps} .times=${rates.times} .lines=${lines} .format=${format}></rl-chart>`,
@@ -18,7 +21,7 @@ export function trafficCharts(rates: Rates) {
         <div class="columns narrow">
             ${chart('Throughput', 'per second', 'bytes', bytes, line('in', 'bytesIn'), line('out', 'bytesOut'))}
             ${chart('Records', 'per second', 'whole', compact, line('produced', 'recordsIn'))}
-            ${chart('Latency', 'mean', 'any', duration, line('produce', 'produceMs'), line('disk sync', 'fsyncMs'))}
+            ${chart('Latency', ['mean', more], 'any', duration, line('produce', 'produceMs'), line('disk sync', 'fsyncMs'))}
         </div>
     `;
 }

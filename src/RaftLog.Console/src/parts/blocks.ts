@@ -2,8 +2,10 @@
 
 import { html, nothing } from 'lit';
 import { live } from 'lit/directives/live.js';
+import type { Severity } from '../api/shapes';
 import { href, parameter, refine, type Query } from '../shell/route';
 import { visible } from '../text/decode';
+import { words } from '../text/format';
 import './copy';
 import { icon } from './icons';
 
@@ -39,6 +41,12 @@ export function figures(...items: (readonly [name: string, value: unknown, note?
 /** A coloured dot and a word, since not everybody sees colours. */
 export function status(tone: Tone, text: string) {
     return html`<span class="state ${tone}">${text}</span>`;
+}
+
+export const severityTones = { info: 'quiet', warning: 'warn', error: 'bad' } as const;
+
+export function severity(level: Severity) {
+    return status(severityTones[level], words(level));
 }
 
 export function tag(text: string, tone: Tone = 'quiet') {
@@ -80,9 +88,13 @@ export function empty(title: string, text?: unknown, command?: string) {
         <div class="empty">
             <strong>${title}</strong>
             ${text ? html`<p>${text}</p>` : nothing}
-            ${command ? html`<div class="command"><code>${command}</code><rl-copy what="command" .text=${command}></rl-copy></div>` : nothing}
+            ${command ? commandLine(command) : nothing}
         </div>
     `;
+}
+
+export function commandLine(command: string) {
+    return html`<div class="command"><code>${visible(command)}</code><rl-copy what="command" .text=${command}></rl-copy></div>`;
 }
 
 /** The box of the parameter `q`. */

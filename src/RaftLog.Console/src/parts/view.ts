@@ -18,8 +18,13 @@ export abstract class View extends LitElement {
         this.#presence.abort();
     }
 
+    /** Is aborted when this element leaves the page. */
+    protected get presence(): AbortSignal {
+        return this.#presence.signal;
+    }
+
     /** Listens to `window` until this element leaves the page. */
     protected listen(type: string, listener: (event: Event) => void): void {
-        addEventListener(type, listener, { signal: this.#presence.signal });
+        addEventListener(type, listener, { signal: this.presence });
     }
 }

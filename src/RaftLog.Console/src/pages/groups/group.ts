@@ -10,6 +10,7 @@ import { heading, Page } from '../../parts/page';
 import { numbers, pagedTable, type Table } from '../../parts/table';
 import { visible } from '../../text/decode';
 import { compact, count, largest, unknown } from '../../text/format';
+import { ExplainDialog } from '../explain';
 import { groupStatus } from './list';
 import { MoveOffsetsDialog } from './move';
 
@@ -47,7 +48,11 @@ export class GroupPage extends Page {
 
     protected override render() {
         const group = this.#group.value;
-        const actions = group?.positions.length ? html`<button @click=${() => this.move(group)}>Move offsets</button>` : nothing;
+        const explain = () => new ExplainDialog(`The lag of ${this.name}`, ['groups', this.name]).show();
+        const actions = group && [
+            html`<button @click=${explain}>Explain the lag</button>`,
+            group.positions.length > 0 ? html`<button @click=${() => this.move(group)}>Move offsets</button>` : nothing,
+        ];
         return [
             heading(this.name, { up: 'Groups', beside: group && groupStatus(group.state), actions }),
             caveats(this.#group),

@@ -10,6 +10,7 @@ import { heading, Page, tabs } from '../../parts/page';
 import { numbers, pagedTable, type Table } from '../../parts/table';
 import { bytes, count, largest, unknown } from '../../text/format';
 import '../configs';
+import { ExplainDialog } from '../explain';
 import '../groups/list';
 import { placement, raftColumns, replicaLegend } from '../partitions';
 import '../records/browser';
@@ -110,6 +111,12 @@ function partitionTable(partitions: readonly Partition[]): Table<Partition> {
                 look: 'number minor',
             },
             numbers('Size', (one) => one.bytes, { sort: 'bytes', look: 'minor', cell: (one) => meter(bytes(one.bytes), one.bytes, most) }),
+            { title: 'Why', cell: explainButton },
         ],
     };
+}
+
+function explainButton({ topic, partition }: Partition) {
+    const explain = () => new ExplainDialog(`Partition ${topic}/${partition}`, ['partitions', topic, partition]).show();
+    return html`<button class="link" aria-label="Explain partition ${partition}" @click=${explain}>Explain</button>`;
 }

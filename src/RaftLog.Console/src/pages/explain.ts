@@ -1,0 +1,76 @@
+import { html, nothing } from 'lit';
+import { customElement, state } from 'lit/decorators.js';
+import { get, Problem } from '../api/client';
+import type { Cause, Explanation } from '../api/shapes';
+import { caveats } from '../parts/answer';
+import { commandLine, notice, severity } from '../parts/blocks';
+import { Dialog } from '../parts/dialog';
+import { visible } from '../text/decode';
+import { duration } from '../text/format';
+
+/** Asks why something is as it is. The brokers watch themselves for seconds to say that, so it is asked when the user wants it, and never again by itself. */
+@customElement('rl-explain')
+export class ExplainDialog extends Dialog {
+    /** Undefined while the brokers watch. */
+    @state() private outcome?: Explanation | Problem;
+
+    /** @param subject Its path below `api/v1/explain/`, in parts. */
+    constructor(
+        private readonly heading: string,
+        private readonly subject: readonly (string | number)[],
+    ) {
+        super();
+    }
+
+    override connectedCallback(): void {
+        super.connectedCallback();
+        void this.ask();
+    }
+
+    protected override render() {
+        const { outcome } = this;
+        return html`
+            <dialog class="explanation" aria-labelledby="dialog-heading">
+                <div class="stack">
+                    <h2 id="dialog-heading">${visible(this.heading)}</h2>
+                    <div class="stack" aria-live="polite">
+                        ${outcome ? told(outcome) : html`<p class="quiet">The brokers are watching themselves for a few seconds…</p>`}
+                    </div>
+                    <div class="actions">
+                        <button aria-disabled=${!outcome} @click=${() => outcome && this.ask()}>Watch again</button>
+                        <button autofocus @click=${this.close}>Close</button>
+                    </div>
+                </div>
+            </dialog>
+        `;
+    }
+
+    private async ask(): Promise<void> {
+        this.outcome = undefined;
+        const path = `explain/${this.subject.map(encodeURIComponent).join('/')}`;
+        this.outcome = await get<Explanation>(path, this.presence).catch((problem: Problem) => problem);
+    }
+}
+
+function told(outcome: Explanation | Problem) {
+    if (outcome instanceof Problem) return notice('bad', visible(outcome.message));
+    return html`
+        <p>${visible(outcome.answer)}</p>
+        ${outcome.causes.map(cause)} ${caveats({ value: outcome, at: 0 })}
+        <p class="quiet">Watched for ${duration(outcome.watchedMs)}.</p>
+    `;
+}
+
+function cause({ severity: level, message, evidence, advice, command }: Cause) {
+    return html`
+        <section class="cause">
+            ${severity(level)}
+            <h3>${visible(message)}</h3>
+            <ul class="quiet">
+                ${evidence.map((seen) => html`<li>${visible(seen)}</li>`)}
+            </ul>
+            <p>${visible(advice)}</p>
+            ${command ? commandLine(command) : nothing}
+        </section>
+    `;
+}
