@@ -4,7 +4,7 @@
 // 1. Every page is open while a producer runs, and the browser says how often it asks for which address.
 // 2. Without the producer each address is asked for again, and the brokers' time is counted, less that of doing nothing.
 // 3. A page costs the sum of its addresses, each times how often it is asked for.
-// 4. As a check of that, the dearest page is opened alone, without the producer, and the brokers' time is counted directly.
+// 4. As a check of that, two pages are opened alone, without the producer, and the brokers' time is counted directly.
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { launch, openTab, settled } from './browser.js';
@@ -24,6 +24,12 @@ const watchMs = 35_000;
 /** Apart, because requests that follow each other at once find everything in the processor's caches. */
 const [repeats, apartMs] = [20, 80];
 
+/** Partitions that nobody uses have fallen asleep by then. */
+const asleepMs = 5000;
+
+// Each cluster ends with this process.
+process.setMaxListeners(20);
+
 const executable = resolve(process.argv[2]);
 const [cluster, browser] = await Promise.all([startLarge(executable), launch()]);
 const lone = {
@@ -35,8 +41,7 @@ for (const one of lone['a page was open before']) await (await open(one, 'overvi
 
 const rates = await whileProducing(ratesOfPages);
 
-// Partitions fall asleep.
-await pause(5000);
+await pause(asleepMs);
 const [idle, ...unwatched] = await Promise.all(
     [[cluster], ...Object.values(lone)].map((some) => some.flatMap((one) => one.pids)).map((pids) => during(pids, () => pause(20_000))),
 );
@@ -46,12 +51,8 @@ const costs = new Map();
 for (const address of new Set([...rates.values()].flatMap((ofPage) => [...ofPage.keys()]))) costs.set(address, await costOf(address));
 
 const shares = new Map(pages.map((page) => [page, shareOf(rates.get(page))]));
-const dearest = pages.reduce((one, other) => (Math.max(...shares.get(other)) > Math.max(...shares.get(one)) ? other : one));
-const alone = await open(cluster, dearest);
-await pause(3000);
-const direct = await during(cluster.pids, () => pause(30_000));
-await alone.close();
-shares.set(`${dearest}, counted directly`, percent(beyondIdle(direct), direct.seconds));
+for (const page of ['overview', `topics/${busy}`]) shares.set(`${page}, counted directly`, await countedDirectly(page));
+const isMet = [...shares.values()].flat().every((share) => share < 1);
 shares.set('for comparison: the idle brokers', percent(idle.ms, idle.seconds));
 
 console.log('Milliseconds of a core for one answer. The browser asks broker 1.');
@@ -64,7 +65,7 @@ const idling = ({ ms, turns, seconds }) => ({
     'wakes a second': turns.map((count) => round(count / seconds, 0)),
 });
 console.table(Object.fromEntries(Object.keys(lone).map((name, i) => [name, idling(unwatched[i])])));
-process.exit([...shares].some(([name, share]) => pages.includes(name) && Math.max(...share) >= 1) ? 1 : 0);
+process.exit(isMet ? 0 : 1);
 
 /** Several, because how often a broker wakes depends on whether its timers happen to fall together. */
 async function startLone(settings) {
@@ -133,6 +134,14 @@ async function costOf(address) {
         }
     });
     return beyondIdle(counted).map((ms) => ms / repeats);
+}
+
+async function countedDirectly(page) {
+    const tab = await open(cluster, page);
+    await pause(asleepMs);
+    const counted = await during(cluster.pids, () => pause(30_000));
+    await tab.close();
+    return percent(beyondIdle(counted), counted.seconds);
 }
 
 function shareOf(ofPage) {

@@ -55,11 +55,25 @@ export async function records({ tab, send }) {
         await hasColumn(tab, 'Records', 'Value', ['again', 'hello']);
     });
 
+    await check('records: a quiet topic is not read again and again', tab, async () => {
+        await tab.go('topics/orders');
+        await beginsAt('119');
+        let reads = 0;
+        const count = (request) => (reads += request.url().includes('/records?'));
+        tab.on('request', count);
+        for (let look = 0; look < 4; look++) await tab.waitForResponse('**/topics/orders');
+        tab.off('request', count);
+        assert.ok(reads <= 1, `${reads} reads, of which an election may cause one`);
+    });
+
     await check('records: one that is opened stays, though newer ones were already on their way', tab, async () => {
         await tab.go('topics/greetings');
         await hasColumn(tab, 'Records', 'Value', ['again', 'hello']);
         const newer = Array.from({ length: 50 }, () => ({ value: 'newer' }));
-        const release = await withhold(tab, /records\?/, { first: () => send('greetings', newer) });
+        const release = await withhold(tab, /records\?/, {
+            cause: () => send('greetings', [{ value: 'new' }]),
+            first: () => send('greetings', newer),
+        });
         await open(0);
         await valueIs('hello');
         await Promise.all([tab.waitForEvent('requestfinished', (request) => request.url().includes('/records?')), release()]);
@@ -67,7 +81,7 @@ export async function records({ tab, send }) {
         await hasColumn(tab, 'Records', 'Value', ['again', 'hello']);
         await open(0);
         await tab.getByRole('heading', { level: 1 }).click();
-        await beginsAt('51');
+        await beginsAt('52');
     });
 
     await check('records: a search that is given up does not hold back the next', tab, async () => {

@@ -3,6 +3,7 @@ import { get, Problem } from './client';
 
 const pauseMinMs = 2000;
 const pauseMaxMs = 30_000;
+const versionLookMs = 250;
 
 /** An answer that takes long twice in a row is asked for less often, so that an open page adds little to a busy broker's work. */
 const pausePerAnswer = 20;
@@ -16,6 +17,8 @@ export interface PollOptions<T> {
     readonly pauseMs?: (value: T) => number;
     /** Whether to ask again after an answer. After a broker that was away it always is. */
     readonly repeats?: () => boolean;
+    /** Tells from elsewhere that the answer may have changed. While it is what it was before the last request, none follows. */
+    readonly version?: () => string | undefined;
     readonly answered?: (value: T) => void;
 }
 
@@ -30,6 +33,7 @@ export class Poll<T> implements ReactiveController {
 
     #wanted?: string;
     #answered?: string;
+    #version?: string;
     #request?: AbortController;
     #timer?: number;
     #tookMs = 0;
@@ -79,7 +83,7 @@ export class Poll<T> implements ReactiveController {
         const path = this.#wanted;
         if (path === undefined || document.hidden) return;
         const { signal } = (this.#request = new AbortController());
-        const started = performance.now();
+        const [started, version] = [performance.now(), this.options.version?.()];
         const answer = await get<T>(path, signal).catch((problem: Problem) => problem);
         if (signal.aborted) return;
         if (path !== this.#wanted) return this.refresh();
@@ -88,6 +92,7 @@ export class Poll<T> implements ReactiveController {
         // The user has begun to read meanwhile, and what they look at is not to be taken away.
         if (isRepeat && !this.#goesOn) return;
         this.#take(answer);
+        this.#version = answer instanceof Problem ? undefined : version;
         const tookMs = performance.now() - started;
         const earned = Math.min(earnedMaxMs, pausePerAnswer * Math.min(tookMs, this.#tookMs));
         this.#tookMs = tookMs;
@@ -100,6 +105,10 @@ export class Poll<T> implements ReactiveController {
     get #goesOn(): boolean {
         if (this.#wanted === undefined || this.problem?.status === 401) return false;
         return (this.options.repeats?.() ?? true) || (this.problem?.isPassing ?? this.isOutdated);
+    }
+
+    get #isCurrent(): boolean {
+        return !this.isOutdated && this.#version !== undefined && this.#version === this.options.version?.();
     }
 
     #take(answer: T | Problem): void {
@@ -116,7 +125,11 @@ export class Poll<T> implements ReactiveController {
     }
 
     #askAgain(pauseMs: number): void {
-        this.#timer = setTimeout(() => (this.#goesOn ? this.#ask(true) : this.#stop()), pauseMs);
+        this.#timer = setTimeout(() => {
+            if (!this.#goesOn) this.#stop();
+            else if (this.#isCurrent) this.#askAgain(versionLookMs);
+            else void this.#ask(true);
+        }, pauseMs);
     }
 
     #stop(): void {

@@ -99,6 +99,7 @@ export interface Partition {
     term: number | null;
     startOffset: Long | null;
     endOffset: Long | null;
+    stableOffset: Long | null;
     bytes: number | null;
     lag: number | null;
     isMoving: boolean;

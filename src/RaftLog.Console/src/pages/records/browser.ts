@@ -1,7 +1,7 @@
 import { html, nothing } from 'lit';
 import { customElement, property, state } from 'lit/decorators.js';
 import { pace } from '../../api/pace';
-import type { LogRecord, Records } from '../../api/shapes';
+import type { LogRecord, Partition, Records } from '../../api/shapes';
 import { caveats } from '../../parts/answer';
 import { choice, empty, status, valueOf, type Options } from '../../parts/blocks';
 import { icon } from '../../parts/icons';
@@ -30,14 +30,21 @@ const turned = { page: null, open: null };
 @customElement('rl-records')
 export class RecordBrowser extends Page {
     @property() topic = '';
-    @property({ type: Number }) partitions = 0;
+    @property({ attribute: false }) partitions: readonly Partition[] = [];
 
     @state() private isAimedAt = false;
 
     readonly #records = new Listing<LogRecord, Records>(this, () => `topics/${encodeURIComponent(this.topic)}/records`, seek, {
-        pauseMs: ({ scannedBytes }) => pace.records(parameter('partition') ? 1 : this.partitions, scannedBytes),
+        pauseMs: ({ scannedBytes }) => pace.records(parameter('partition') ? 1 : this.partitions.length, scannedBytes),
         repeats: () => this.isLive,
+        version: () => this.extent,
     });
+
+    /** Reading wakes a partition's Raft group, and telling where it ends does not. So a quiet topic is not read again, unless a part was missing. */
+    private get extent(): string | undefined {
+        if (this.#records.value?.missing.length) return undefined;
+        return this.partitions.map((one) => [one.startOffset, one.stableOffset, one.bytes]).join();
+    }
 
     /** Rows of a busy topic would move away under the pointer or the keyboard's focus. */
     private get isLive(): boolean {
@@ -77,7 +84,7 @@ export class RecordBrowser extends Page {
 
     /** An offset means something in one partition only, which is the first until another is chosen. */
     private partitionOptions(): Options {
-        const each = Array.from({ length: this.partitions }, (_, i) => [String(i), String(i)] as const);
+        const each = Array.from({ length: this.partitions.length }, (_, i) => [String(i), String(i)] as const);
         return parameter('from') === 'offset' ? each : [['', 'All'], ...each];
     }
 

@@ -66,7 +66,7 @@ export class TopicPage extends Page {
             case 'configs':
                 return html`<rl-configs .owner=${this.path}></rl-configs>`;
             default:
-                return html`<rl-records .topic=${this.name} .partitions=${partitions.length}></rl-records>`;
+                return html`<rl-records .topic=${this.name} .partitions=${partitions}></rl-records>`;
         }
     }
 
