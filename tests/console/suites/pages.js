@@ -47,6 +47,7 @@ export async function pages({ tab, kafka, admin, send }) {
         await hasColumn(tab, 'Topics', 'Topic', ['oddities']);
         await tab.getByRole('searchbox').fill('d');
         await click(tab, 'Records');
+        await tab.waitForURL(/sort=-records/);
         await tab.reload();
         await hasColumn(tab, 'Topics', 'Records', ['120', '7']);
         await tab.getByRole('searchbox').fill('__');

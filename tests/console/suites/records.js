@@ -92,6 +92,7 @@ export async function records({ tab, send }) {
         await withhold(tab, /search=hay/, { cause: () => enter('Search keys, values and headers', 'hay') });
         await enter('Search keys, values and headers', 'needle');
         await hasColumn(tab, 'Records', 'Key', ['order-7']);
+        await tab.waitForURL(/q=needle/);
         await tab.reload();
     });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { openTab, settled } from '../browser.js';
-import { check, click, sees } from '../checks.js';
+import { check, click, hasColumn, sees, withhold } from '../checks.js';
 
 export async function shell({ tab, browser, cluster }) {
     const press = async (...keys) => {
@@ -33,6 +33,37 @@ export async function shell({ tab, browser, cluster }) {
         assert.equal(await tab.title(), 'billing · Groups · RaftLog');
         await tab.goBack();
         await sees(tab.locator('rl-record'), 'order-118');
+    });
+
+    await check('the address follows a search, and Back leads to it though a link was followed at once', tab, async () => {
+        await tab.go('topics');
+        await tab.getByRole('searchbox').fill('ord');
+        await tab.waitForURL(/topics\?q=ord$/);
+        await tab.getByRole('searchbox').evaluate((box) => {
+            box.value = 'odd';
+            box.dispatchEvent(new Event('input'));
+            document.querySelector('nav a[href="#/disks"]').click();
+        });
+        await isAt('Disks');
+        await tab.goBack();
+        await hasColumn(tab, 'Topics', 'Topic', ['oddities']);
+    });
+
+    await check('a row keeps the focus while the rows around it come and go', tab, async () => {
+        await tab.go('topics');
+        await tab.getByRole('link', { name: 'orders' }).focus();
+        await tab.evaluate(() => (location.hash += '?q=orders'));
+        await hasColumn(tab, 'Topics', 'Topic', ['orders']);
+        assert.equal(await tab.locator(':focus').textContent(), 'orders');
+    });
+
+    await check('rows fade while their successors take long', tab, async () => {
+        const opacityIs = (value) =>
+            tab.waitForFunction((value) => getComputedStyle(document.querySelector('tbody')).opacity === value, value);
+        const release = await withhold(tab, /search=odd/, { cause: () => tab.getByRole('searchbox').fill('odd') });
+        await opacityIs('0.55');
+        await release();
+        await opacityIs('1');
     });
 
     await check("the theme is the system's, until the user chooses", tab, async () => {

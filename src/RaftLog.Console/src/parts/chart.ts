@@ -35,7 +35,6 @@ export class Chart extends View {
     override connectedCallback(): void {
         super.connectedCallback();
         this.listen(themeChanged, () => this.draw());
-        void document.fonts.ready.then(() => this.#plot?.redraw(false, true));
     }
 
     override disconnectedCallback(): void {
@@ -73,7 +72,10 @@ export class Chart extends View {
     }
 
     protected override firstUpdated(): void {
-        this.#resizes.observe(this.frame);
+        this.afterFrame(() => {
+            this.#resizes.observe(this.frame);
+            void document.fonts.ready.then(() => this.#plot?.redraw(false, true));
+        });
     }
 
     protected override updated(changed: PropertyValues): void {

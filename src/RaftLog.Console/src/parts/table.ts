@@ -1,8 +1,8 @@
 import { html, nothing } from 'lit';
-import { repeat } from 'lit/directives/repeat.js';
 import { parameter, refine } from '../shell/route';
 import { count } from '../text/format';
 import { icon } from './icons';
+import { recycle } from './recycle';
 
 export interface Column<Row> {
     readonly title: string;
@@ -42,7 +42,7 @@ export function table<Row>(of: Table<Row>, rows: readonly Row[]) {
                 <thead>
                     <tr>${of.columns.map((column) => head(of, column))}</tr>
                 </thead>
-                <tbody>${repeat(rows, of.key, (row) => line(of, row))}</tbody>
+                <tbody>${recycle(rows, of.key, (row) => line(of, row))}</tbody>
             </table>
         </div>
     `;

@@ -23,6 +23,12 @@ export abstract class View extends LitElement {
         return this.#presence.signal;
     }
 
+    /** For work that is not to hold up what can be shown already. A hidden tab has no frames, so there it waits. */
+    protected afterFrame(work: () => void): void {
+        const { presence } = this;
+        requestAnimationFrame(() => setTimeout(() => presence.aborted || work()));
+    }
+
     /** Listens to `window` until this element leaves the page. */
     protected listen(type: string, listener: (event: Event) => void): void {
         addEventListener(type, listener, { signal: this.presence });

@@ -2,7 +2,7 @@ import { html } from 'lit';
 import { customElement } from 'lit/decorators.js';
 import { Dialog } from '../parts/dialog';
 import { Palette } from './palette';
-import { href } from './route';
+import { visit } from './route';
 import { sections } from './sections';
 
 /** The shortcuts. Everything that they do can be reached with Tab, too. */
@@ -23,7 +23,7 @@ export class Keyboard {
         if (ctrlKey || metaKey || altKey || (target as Element).matches('input:not([type=checkbox]), textarea, select')) return undefined;
 
         const section = isAfterG && sections.find((one) => one.key === key);
-        if (section) return () => (location.hash = href([section.name]));
+        if (section) return () => visit([section.name]);
         return {
             g: () => (this.#isAfterG = true),
             j: () => focusRow(1),

@@ -5,7 +5,7 @@ import type { GroupSummary, Paged, TopicSummary } from '../api/shapes';
 import { clipped, valueOf } from '../parts/blocks';
 import { Dialog } from '../parts/dialog';
 import { icon, type Icon } from '../parts/icons';
-import { href, queryString } from './route';
+import { visit, queryString } from './route';
 import { sections } from './sections';
 
 interface Target {
@@ -89,6 +89,6 @@ export class Palette extends Dialog {
 
     private go(target: Target | undefined): void {
         this.close();
-        if (target) location.hash = href(target.path);
+        if (target) visit(target.path);
     }
 }

@@ -6,8 +6,18 @@ export interface Route {
 
 export type Query = Record<string, string | number | null | undefined>;
 
+/** A browser takes long to note an address, and refuses one that changes all the time. So it is told when the user pauses. */
+const pauseMs = 300;
+
+/** The view's address, while the browser still has `shown`. */
+let untold: { readonly address: string; readonly shown: string; readonly timer: number } | undefined;
+
+// Back from a link is to lead to the view as it was left.
+addEventListener('click', (event) => (event.target as Element).closest('a') && tell(), { capture: true });
+
 export function currentRoute(): Route {
-    const [path = '', ...query] = location.hash.replace(/^#\/?/, '').split('?');
+    if (untold?.shown !== location.hash) forget();
+    const [path = '', ...query] = (untold?.address ?? location.hash).replace(/^#\/?/, '').split('?');
     return { path: path.split('/').filter(Boolean).map(unescaped), query: new URLSearchParams(query.join('?')) };
 }
 
@@ -29,8 +39,25 @@ export function parameter(name: string): string {
 /** Changes parameters of the current view without a new step in the browser's history. */
 export function refine(changes: Query): void {
     const { path, query } = currentRoute();
-    history.replaceState(null, '', href(path, { ...Object.fromEntries(query), ...changes }));
+    forget();
+    untold = { address: href(path, { ...Object.fromEntries(query), ...changes }), shown: location.hash, timer: setTimeout(tell, pauseMs) };
     dispatchEvent(new HashChangeEvent('hashchange'));
+}
+
+/** Goes to another view, as a link does. */
+export function visit(path: readonly string[]): void {
+    tell();
+    location.hash = href(path);
+}
+
+function tell(): void {
+    if (untold?.shown === location.hash) history.replaceState(null, '', untold.address);
+    forget();
+}
+
+function forget(): void {
+    clearTimeout(untold?.timer);
+    untold = undefined;
 }
 
 function unescaped(part: string): string {

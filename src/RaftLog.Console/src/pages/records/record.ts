@@ -30,7 +30,7 @@ export class RecordView extends View {
 
     protected override render() {
         // Compaction may have removed it meanwhile, and then the answer is the next one.
-        const record = this.#whole.value?.items.find(({ offset }) => offset === this.record.offset) ?? this.record;
+        const record = this.#whole.value?.items.find((one) => idOf(one) === idOf(this.record)) ?? this.record;
 
         return html`
             <p class="quiet">

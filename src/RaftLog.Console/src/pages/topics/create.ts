@@ -2,7 +2,7 @@ import { html } from 'lit';
 import { customElement } from 'lit/decorators.js';
 import { post } from '../../api/client';
 import { field, FormDialog } from '../../parts/dialog';
-import { href } from '../../shell/route';
+import { visit } from '../../shell/route';
 
 @customElement('rl-create-topic')
 export class CreateTopicDialog extends FormDialog {
@@ -34,6 +34,6 @@ export class CreateTopicDialog extends FormDialog {
             configs: Object.fromEntries(this.pairs('configs')),
         });
         // Who has left by the browser's own buttons meanwhile stays where they went.
-        if (this.isConnected) location.hash = href(['topics', name]);
+        if (this.isConnected) visit(['topics', name]);
     }
 }
