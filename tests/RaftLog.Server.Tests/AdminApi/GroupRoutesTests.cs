@@ -1,6 +1,8 @@
+using System.Text.Json;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
+using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.Tests.AdminApi;
@@ -136,7 +138,33 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         async Task<IEnumerable<long?>> OffsetsAsync() => (await cluster.Api.GetAsync<GroupDetail>($"groups/{name}")).Positions.Select(static each => each.CommittedOffset?.Value);
     }
 
+    [Fact]
+    public async Task A_plan_does_what_its_dry_run_said_once_and_only_from_where_that_was()
+    {
+        await FillAsync("planned");
+        await cluster.CommitAsync("planned", "planned", 4);
+        var preview = await cluster.Api.PostAsync<MoveEffect>("groups/planned/offsets", """{"topic":"planned","to":"end","dryRun":true}""");
+        var plan = $$"""{"topic":"planned","to":"plan","plan":{{JsonSerializer.SerializeToNode(preview, ApiJson.Default.MoveEffect)?["partitions"]}}}""";
+        var later = new RecordBatchBuilder();
+        later.Append(Epoch, null, new byte[1]);
+        await cluster.ProduceAsync("planned", 0, later.ToArray());
+
+        var done = await cluster.Api.PostAsync<MoveEffect>("groups/planned/offsets", plan);
+        Assert.Equal([(10, 6, 1), (10, 0, 0)], done.Partitions.Select(static each => (each.After.Value, each.Skipped, each.LagAfter)));
+        var again = await cluster.Api.PostAsync<MoveEffect>("groups/planned/offsets", plan);
+        Assert.Equal([(10, 0), (10, 0)], again.Partitions.Select(static each => (each.After.Value, each.Skipped)));
+
+        await cluster.CommitAsync("planned", "planned", 4, 7);
+        (await cluster.Api.SettledAsync("groups/planned/offsets", plan)).AssertProblem(409, "planned/1 has changed since the preview");
+        Assert.Equal([4, 7], (await cluster.Api.GetAsync<GroupDetail>("groups/planned")).Positions.Select(static each => each.CommittedOffset?.Value));
+    }
+
     [Theory]
+    [InlineData(""" "to":"plan" """, 400, "takes the field plan")]
+    [InlineData(""" "to":"end","plan":[] """, 400, "no other move takes it")]
+    [InlineData(""" "to":"plan","plan":[] """, 400, "at least one partition")]
+    [InlineData(""" "to":"plan","plan":[null] """, 400, "at least one partition")]
+    [InlineData(""" "to":"plan","plan":[{"partition":0,"before":4,"after":1},{"partition":0,"before":4,"after":2}] """, 400, "none twice")]
     [InlineData(""" "to":"sideways" """, 400, "wrong at $.to")]
     [InlineData(""" "to":"offset" """, 400, "takes a value")]
     [InlineData(""" "to":"end","value":1 """, 400, "takes none")]

@@ -4,7 +4,7 @@ import { check, click, hasColumn, sees, withhold } from '../checks.js';
 import { commit, connected, eventually } from '../cluster.js';
 
 /** What the console says it has done is looked up through Kafka's protocol. */
-export async function writes({ tab, kafka, admin }) {
+export async function writes({ tab, kafka, admin, send }) {
     const dialog = tab.getByRole('dialog');
     const fill = async (fields) => {
         for (const [name, text] of Object.entries(fields)) await dialog.locator(`[name=${name}]`).fill(text);
@@ -81,6 +81,30 @@ export async function writes({ tab, kafka, admin }) {
         await hasColumn(tab, 'Offsets', 'Lag', ['50']);
         assert.equal(await committed(), '70');
     });
+
+    const outdated = async () => {
+        await commit(kafka, 'couriers', 'prices', [0, 0]);
+        await tab.go('groups/couriers');
+        await click(tab, 'Move offsets');
+        await dialog.locator('[name=to]').selectOption('end');
+        await sees(dialog, '1 record will be skipped.');
+        await send('prices', [{ key: 'tea', value: '4', partition: 1 }]);
+        await click(dialog, 'Move');
+        await hasColumn(tab, 'Offsets', 'Committed', ['0', '1']);
+
+        await click(tab, 'Move offsets');
+        await sees(dialog, '1 record will be read again.');
+        await commit(kafka, 'couriers', 'prices', [0, 2]);
+        await click(dialog, 'Move');
+        await sees(dialog, 'has changed since the preview');
+        await sees(dialog, '2 records will be read again.');
+    };
+    await check(
+        'offsets: what came after the preview is not skipped, and an outdated preview is made anew',
+        tab,
+        outdated,
+        /status of 409/,
+    );
 
     await check('offsets: those of a group at work cannot be moved, and the preview says why', tab, async () => {
         await tab.go('groups/watchers');

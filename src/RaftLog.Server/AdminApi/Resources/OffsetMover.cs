@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -18,14 +19,15 @@ internal static class OffsetMover
         request.Caller.Require(ApiKey.OffsetCommit, AclOperation.Read, AclResource.Group, request.Name);
         var topic = request.Topic(move.Topic, ApiKey.OffsetCommit, AclOperation.Read);
         Check(move);
-        List<int> partitions = [.. (move.Partitions ?? Enumerable.Range(0, topic.Partitions.Length)).Distinct().Order().Select(partition => ApiRequest.PartitionOf(topic, partition))];
+        var named = move.Plan?.Select(static step => step.Partition) ?? move.Partitions ?? Enumerable.Range(0, topic.Partitions.Length);
+        List<int> partitions = [.. named.Distinct().Order().Select(partition => ApiRequest.PartitionOf(topic, partition))];
         var group = await DescribedGroup.FindAsync(request);
         var effects = await PlanAsync(request, move, group, topic, partitions);
         var obstacle = group.Members.Count == 0
             ? null
             : $"Group '{request.Name}' has {(group.Members.Count == 1 ? "a member" : $"{group.Members.Count} members")}, which would commit over the move. Stop its consumers first.";
         if (move.DryRun) return new MoveEffect(IsApplied: false, obstacle, effects);
-        if (obstacle is not null) throw new ApiException(Microsoft.AspNetCore.Http.StatusCodes.Status409Conflict, ErrorCode.NonEmptyGroup, obstacle);
+        if (obstacle is not null) throw new ApiException(StatusCodes.Status409Conflict, ErrorCode.NonEmptyGroup, obstacle);
 
         var rows = effects.ConvertAll(static effect => new OffsetCommitRequest.Partition { PartitionIndex = effect.Partition, CommittedOffset = effect.After.Value });
         var commit = new OffsetCommitRequest { GroupId = request.Name, Topics = [new() { Name = topic.Name, Partitions = rows }] };
@@ -36,15 +38,21 @@ internal static class OffsetMover
 
     private static void Check(OffsetMove move)
     {
-        if (!Enum.IsDefined(move.To)) throw ApiException.Invalid("The field to takes one of start, end, time, offset and shift.");
+        if (!Enum.IsDefined(move.To)) throw ApiException.Invalid("The field to takes one of start, end, time, offset, shift and plan.");
+        if ((move.To is MoveTarget.Plan) != (move.Plan is not null) || move is { Plan: not null, Partitions: not null })
+            throw ApiException.Invalid("A move to plan takes the field plan in place of partitions, and no other move takes it.");
+        if (move.Plan is { } plan && (plan is [] || plan.Any(static step => step is null) || plan.DistinctBy(static step => step.Partition).Count() < plan.Count))
+            throw ApiException.Invalid("A plan names at least one partition, and none twice. Send the partitions of a dry run's answer.");
         if (move.Partitions is []) throw ApiException.Invalid("The list of partitions is empty. Leave it out to move all.");
-        if ((move.To is MoveTarget.Start or MoveTarget.End) != (move.Value is null)) throw ApiException.Invalid("A move to time, offset or shift takes a value; one to start or end takes none.");
+        if ((move.To is MoveTarget.Time or MoveTarget.Offset or MoveTarget.Shift) == (move.Value is null))
+            throw ApiException.Invalid("A move to time, offset or shift takes a value; any other takes none.");
         if (move is { To: MoveTarget.Time or MoveTarget.Offset, Value.Value: < 0 }) throw ApiException.Invalid("A time or an offset cannot be negative.");
     }
 
     private static async Task<List<MovedOffset>> PlanAsync(ApiRequest request, OffsetMove move, DescribedGroup group, TopicImage topic, List<int> partitions)
     {
         var value = move.Value?.Value ?? 0;
+        var plan = move.Plan?.ToDictionary(static step => step.Partition) ?? [];
         var starts = await OffsetsAtAsync(Leaders.Earliest);
         var timed = move.To == MoveTarget.Time ? await OffsetsAtAsync(value) : [];
         var ends = await OffsetsAtAsync(Leaders.Latest);
@@ -58,6 +66,7 @@ internal static class OffsetMover
                 MoveTarget.End => end,
                 MoveTarget.Time => timed[partition] < 0 ? end : timed[partition],
                 MoveTarget.Offset => value,
+                MoveTarget.Plan => Planned(plan[partition], before),
                 _ => (Int128)value + (before ?? throw ApiException.Invalid(
                     $"Group '{request.Name}' has no offset in {topic.Name}/{partition} to shift. Name the other partitions, or move to an offset.")),
             };
@@ -67,6 +76,13 @@ internal static class OffsetMover
             var distance = after - Math.Clamp(before ?? after, start, end);
             return new MovedOffset(partition, before, after, start, end, Figures.Lag(before, end), end - after, Math.Max(0, distance), Math.Max(0, -distance));
         });
+
+        // One that is done already passes, so that a request whose answer was lost can be sent again.
+        long Planned(PlannedOffset step, long? now) => now == step.Before?.Value || now == step.After.Value
+            ? step.After.Value
+            : throw new ApiException(
+                StatusCodes.Status409Conflict, ErrorCode.InvalidRequest,
+                $"The offset of group '{request.Name}' in {topic.Name}/{step.Partition} has changed since the preview, so nothing was moved. Look at a new one.");
 
         async Task<Dictionary<int, long>> OffsetsAtAsync(long timestamp)
         {

@@ -8,8 +8,16 @@ namespace RaftLog.Server.AdminApi.Shapes;
 /// <param name="Value">With time, milliseconds since 1970; with offset, the offset; with shift, how many records ahead, or back if negative.</param>
 /// <param name="Partitions">Without it, all.</param>
 /// <param name="DryRun">True only says what would happen.</param>
+/// <param name="Plan">With plan, and in place of partitions: the partitions of a dry run's answer. Just that is done, however the topic has grown since.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record OffsetMove(string Topic, MoveTarget To, Int64Text? Value = null, IReadOnlyList<int>? Partitions = null, bool DryRun = false);
+internal sealed record OffsetMove(
+    string Topic, MoveTarget To, Int64Text? Value = null, IReadOnlyList<int>? Partitions = null, bool DryRun = false, IReadOnlyList<PlannedOffset>? Plan = null);
+
+/// <summary>What is to become of one partition's offset.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Before">The committed offset that the plan was made for. With another than this or the one after, nothing is moved.</param>
+/// <param name="After">The committed offset after.</param>
+internal sealed record PlannedOffset(int Partition, Int64Text? Before, Int64Text After);
 
 /// <summary>The kind of place that offsets move to.</summary>
 [JsonConverter(typeof(InWords<MoveTarget>))]
@@ -20,6 +28,7 @@ internal enum MoveTarget
     Time,
     Offset,
     Shift,
+    Plan,
 }
 
 /// <summary>What a move of offsets did, or would do.</summary>

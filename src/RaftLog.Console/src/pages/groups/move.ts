@@ -35,7 +35,7 @@ export class MoveOffsetsDialog extends FormDialog {
     protected override readonly verb = 'Move';
 
     @state() private to = 'start';
-    @state() private preview?: { request: object; move: OffsetMove };
+    @state() private preview?: OffsetMove;
     #previews = 0;
 
     constructor(
@@ -50,7 +50,7 @@ export class MoveOffsetsDialog extends FormDialog {
     }
 
     protected override get isReady(): boolean {
-        return this.preview?.move.obstacle === null;
+        return this.preview?.obstacle === null;
     }
 
     protected override firstUpdated(): void {
@@ -60,7 +60,7 @@ export class MoveOffsetsDialog extends FormDialog {
     }
 
     protected override fields() {
-        const move = this.preview?.move;
+        const move = this.preview;
         return html`
             <div class="fields">
                 ${field('Topic', html`<select name="topic">${options(this.topics.map((topic) => [topic, topic]))}</select>`)}
@@ -76,8 +76,16 @@ export class MoveOffsetsDialog extends FormDialog {
         `;
     }
 
+    /** The preview's own offsets are sent: the end of a topic moves on while the user reads, and a shift that is tried again would be made twice. */
     protected override async submit(): Promise<void> {
-        this.receipt = `The offsets are moved. ${effectOf(await this.send({ ...this.preview?.request }))}`;
+        const { preview } = this;
+        if (!preview) return;
+        const plan = preview.partitions.map(({ partition, before, after }) => ({ partition, before, after }));
+        await this.send({ topic: this.entered('topic'), to: 'plan', plan }).catch(async (problem: Problem) => {
+            if (problem.status === 409) await this.rehearse();
+            throw problem;
+        });
+        this.receipt = `The offsets are moved. ${effectOf(preview)}`;
     }
 
     private valueField() {
@@ -96,7 +104,7 @@ export class MoveOffsetsDialog extends FormDialog {
         try {
             const request = this.request();
             const move = request && (await this.send({ ...request, dryRun: true }));
-            if (move && turn === this.#previews) this.preview = { request, move };
+            if (move && turn === this.#previews) this.preview = move;
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
             if (turn === this.#previews) this.failure = error.message;
