@@ -33,6 +33,10 @@ export class Cluster {
         return `http://127.0.0.1:${this.#ports.get(id).admin}`;
     }
 
+    address(id = 1) {
+        return `127.0.0.1:${this.#ports.get(id).kafka}`;
+    }
+
     /** The brokers' processes, by ascending broker. */
     get pids() {
         return [...this.#processes.values()].map((broker) => broker.pid);
@@ -40,7 +44,7 @@ export class Cluster {
 
     /** Kafka's protocol is the way by which the tests make data, and see what the console has written. */
     kafka(options = {}) {
-        const brokers = [...this.#ports.values()].map((ports) => `127.0.0.1:${ports.kafka}`);
+        const brokers = [...this.#ports.keys()].map((id) => this.address(id));
         const retry = { retries: 30, initialRetryTime: 50, maxRetryTime: 1000 };
         return new kafkajs.Kafka({ brokers, retry, logLevel: kafkajs.logLevel.NOTHING, ...options });
     }

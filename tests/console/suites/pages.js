@@ -6,7 +6,7 @@ import { longTopic } from '../data.js';
 export async function firstSteps({ cluster, tab }) {
     await check('a new user is told what to type, and sees the first record come', tab, async () => {
         await tab.goto(cluster.origin());
-        await sees(tab, 'echo hello | raftlog produce greetings');
+        await sees(tab, `echo hello | raftlog -b ${cluster.address()} produce greetings`);
         const producer = await producerOf(cluster.kafka());
         await eventually(() => producer.send({ topic: 'greetings', messages: [{ value: 'hello' }] }));
         await click(tab.getByRole('table', { name: 'Topics' }), 'greetings', 'link');

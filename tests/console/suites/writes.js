@@ -22,7 +22,7 @@ export async function writes({ tab, kafka, admin, send }) {
         await sees(dialog, /exists/);
         await fill({ name: 'prices' });
         await tab.keyboard.press('Enter');
-        await sees(tab, 'echo hello | raftlog produce prices');
+        await sees(tab, /echo hello \| raftlog -b \S+ produce prices/);
 
         await eventually(async () => {
             const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: ['prices'] })).topics;

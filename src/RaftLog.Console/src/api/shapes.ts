@@ -23,6 +23,7 @@ export interface Overview extends Gathered {
     clusterId: string | null;
     version: string;
     broker: number;
+    bootstrapServer: string | null;
     controller: number | null;
     user: string;
     health: 'healthy' | 'degraded' | 'critical';

@@ -6,7 +6,7 @@ import type { Severity } from '../api/shapes';
 import { href, parameter, refine, type Query } from '../shell/route';
 import { visible } from '../text/decode';
 import { words } from '../text/format';
-import './copy';
+import './command';
 import { icon } from './icons';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'quiet' | 'accent' | 'second';
@@ -94,7 +94,7 @@ export function empty(title: string, text?: unknown, command?: string) {
 }
 
 export function commandLine(command: string) {
-    return html`<div class="command"><code>${visible(command)}</code><rl-copy what="command" .text=${command}></rl-copy></div>`;
+    return html`<rl-command .text=${command}></rl-command>`;
 }
 
 /** The box of the parameter `q`. */

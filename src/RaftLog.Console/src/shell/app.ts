@@ -6,6 +6,7 @@ import { Poll } from '../api/poll';
 import type { Overview } from '../api/shapes';
 import logo from '../icon.svg';
 import { notice, status } from '../parts/blocks';
+import { noteServer } from '../parts/command';
 import { icon } from '../parts/icons';
 import { View } from '../parts/view';
 import { visible } from '../text/decode';
@@ -100,7 +101,8 @@ export class App extends View {
         return status(({ healthy: 'good', degraded: 'warn', critical: 'bad' } as const)[value.health], words(value.health));
     }
 
-    private sample({ counts, traffic }: Overview): void {
+    private sample({ bootstrapServer, counts, traffic }: Overview): void {
+        noteServer(bootstrapServer);
         notePartitions(counts.partitions);
         this.#traffic.add(traffic);
         if (!this.#hasLooked) setTimeout(() => this.#overview.refresh(), secondLookMs);

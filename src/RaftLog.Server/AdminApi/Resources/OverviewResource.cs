@@ -1,3 +1,4 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Server.AdminApi.Asking;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Observability;
@@ -25,8 +26,9 @@ internal static class OverviewResource
             [{ Severity: Severity.Error }, ..] => ClusterHealth.Critical,
             _ => ClusterHealth.Degraded,
         };
+        var address = image.TryGetBroker(cluster.SelfId, out var self) && self.Endpoints is [var first, ..] ? $"{new PeerAddress(first.Host, first.Port)}" : null;
         return new Overview(
-            cluster.ClusterId, BuildIdentity.Version, cluster.SelfId.Value, controller.IsNone ? null : controller.Value, request.Caller.Client.Principal, health, problems,
-            counts, vitals.ConvertAll(static each => each.Traffic), missing);
+            cluster.ClusterId, BuildIdentity.Version, cluster.SelfId.Value, address, controller.IsNone ? null : controller.Value, request.Caller.Client.Principal, health,
+            problems, counts, vitals.ConvertAll(static each => each.Traffic), missing);
     }
 }

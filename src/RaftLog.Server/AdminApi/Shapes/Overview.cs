@@ -6,6 +6,7 @@ namespace RaftLog.Server.AdminApi.Shapes;
 /// <param name="ClusterId">The cluster's id.</param>
 /// <param name="Version">The release of the broker that answers.</param>
 /// <param name="Broker">The broker that answers.</param>
+/// <param name="BootstrapServer">Where Kafka's clients reach it, by its first listener; null until it has registered.</param>
 /// <param name="Controller">The leader of the metadata group.</param>
 /// <param name="User">The principal that asks.</param>
 /// <param name="Health">Critical with an error among the problems, degraded with a warning.</param>
@@ -14,8 +15,8 @@ namespace RaftLog.Server.AdminApi.Shapes;
 /// <param name="Traffic">The counters of each broker that answered.</param>
 /// <param name="Missing">What the answer lacks.</param>
 internal sealed record Overview(
-    string ClusterId, string Version, int Broker, int? Controller, string User, ClusterHealth Health, IReadOnlyList<Finding> Problems, ClusterCounts Counts,
-    IReadOnlyList<Traffic> Traffic, IReadOnlyList<Gap> Missing);
+    string ClusterId, string Version, int Broker, string? BootstrapServer, int? Controller, string User, ClusterHealth Health, IReadOnlyList<Finding> Problems,
+    ClusterCounts Counts, IReadOnlyList<Traffic> Traffic, IReadOnlyList<Gap> Missing);
 
 /// <summary>How a cluster does.</summary>
 [JsonConverter(typeof(InWords<ClusterHealth>))]

@@ -2,6 +2,7 @@ import { html, nothing } from 'lit';
 import { customElement, property, state } from 'lit/decorators.js';
 import type { Bytes } from '../../api/shapes';
 import { tag } from '../../parts/blocks';
+import '../../parts/copy';
 import { View } from '../../parts/view';
 import { asText, detect, fromBase64, hex, hexDump, indented, isJson, visible, type Format } from '../../text/decode';
 import { bytes } from '../../text/format';
