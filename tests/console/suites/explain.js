@@ -29,6 +29,14 @@ export async function explain({ tab }) {
         await isPresentable(tab);
     });
 
+    await check('explain: a group whose coordinator does not answer', tab, async () => {
+        await tab.route('**/v1/groups/billing', (route) => route.fulfill({ status: 503, json: { detail: 'No coordinator.' } }));
+        await tab.go('groups/billing');
+        await sees(tab, 'Not available at the moment');
+        await explained(tab, 'Explain the lag', 'groups/billing');
+        await tab.unroute('**/v1/groups/billing');
+    });
+
     await check('explain: a partition, and once more when that is asked for', tab, async () => {
         await tab.go('topics/clicks/partitions');
         await explained(tab, 'Explain partition 4', 'partitions/clicks/4');

@@ -49,9 +49,10 @@ export class GroupPage extends Page {
     protected override render() {
         const group = this.#group.value;
         const explain = () => new ExplainDialog(`The lag of ${this.name}`, ['groups', this.name]).show();
-        const actions = group && [
-            html`<button @click=${explain}>Explain the lag</button>`,
-            group.positions.length > 0 ? html`<button @click=${() => this.move(group)}>Move offsets</button>` : nothing,
+        const actions = [
+            // Also while the group cannot be shown for want of a coordinator: that is one of the causes.
+            group || this.#group.problem?.isPassing ? html`<button @click=${explain}>Explain the lag</button>` : nothing,
+            group?.positions.length ? html`<button @click=${() => this.move(group)}>Move offsets</button>` : nothing,
         ];
         return [
             heading(this.name, { up: 'Groups', beside: group && groupStatus(group.state), actions }),
