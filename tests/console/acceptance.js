@@ -17,6 +17,7 @@ const settings = {
     // On a busy machine no leader is to change but where a check kills one.
     'cluster.electionTimeout': '1500ms',
     'groups.offsets.topic.num.partitions': 3,
+    'transactions.transaction.state.log.num.partitions': 1,
     'groups.group.initial.rebalance.delay.ms': 0,
 };
 const [cluster, browser] = await Promise.all([Cluster.start(executable, 3, settings), launch()]);

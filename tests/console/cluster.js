@@ -99,8 +99,8 @@ export async function connected(client) {
     return client;
 }
 
-export function producerOf(kafka) {
-    return connected(kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner }));
+export function producerOf(kafka, options = {}) {
+    return connected(kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner, ...options }));
 }
 
 /** Tries until `attempt` throws nothing, for a minute at most. */

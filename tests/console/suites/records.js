@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { check, click, column, hasColumn, sees, withhold } from '../checks.js';
-import { eventually } from '../cluster.js';
+import { eventually, producerOf } from '../cluster.js';
 import { firstOrderAt, markup, oddGroup } from '../data.js';
 
-export async function records({ tab, send }) {
+export async function records({ tab, kafka, admin, send }) {
     const beginsAt = (offset) => eventually(async () => assert.equal((await column(tab, 'Records', 'Offset'))[0], offset));
     const enter = async (label, text) => {
         await tab.getByLabel(label, { exact: true }).fill(text);
@@ -82,6 +82,30 @@ export async function records({ tab, send }) {
         await open(0);
         await tab.getByRole('heading', { level: 1 }).click();
         await beginsAt('52');
+    });
+
+    await check('records: a link to an open one that is no longer among the newest leaves them live', tab, async () => {
+        await tab.go('topics/greetings?open=0-0');
+        await beginsAt('52');
+        await send('greetings', [{ value: 'newest' }]);
+        await beginsAt('53');
+    });
+
+    await check('records: the page says that an open transaction holds them back', tab, async () => {
+        await eventually(() =>
+            admin.createTopics({ topics: [{ topic: 'ledger', numPartitions: 1, replicationFactor: 3 }], waitForLeaders: false }),
+        );
+        const transaction = await eventually(async () => {
+            const producer = await producerOf(kafka, { transactionalId: 'clerk', transactionTimeout: 600_000, maxInFlightRequests: 1 });
+            const begun = await producer.transaction();
+            await begun.send({ topic: 'ledger', messages: [{ value: 'pending' }] });
+            return begun;
+        });
+        await tab.go('topics/ledger');
+        await sees(tab, 'Those behind an open transaction');
+        await transaction.commit();
+        await hasColumn(tab, 'Records', 'Value', ['pending']);
+        await tab.getByText('An open transaction holds back').waitFor({ state: 'detached' });
     });
 
     await check('records: a search that is given up does not hold back the next', tab, async () => {

@@ -48,8 +48,14 @@ export class RecordBrowser extends Page {
 
     /** Rows of a busy topic would move away under the pointer or the keyboard's focus. */
     private get isLive(): boolean {
-        const isHeld = this.isAimedAt && this.#records.value?.nextPageToken != null;
-        return !isHeld && !['q', 'from', 'page', 'open'].some(parameter);
+        const { value } = this.#records;
+        const isHeld = this.isAimedAt && value?.nextPageToken != null;
+        return !isHeld && !value?.items.some(isOpen) && !['q', 'from', 'page'].some(parameter);
+    }
+
+    private get awaitsTransaction(): boolean {
+        const chosen = String(seek().partition ?? '');
+        return this.partitions.some((one) => (!chosen || chosen === String(one.partition)) && one.stableOffset !== one.endOffset);
     }
 
     protected override firstUpdated(): void {
@@ -74,6 +80,7 @@ export class RecordBrowser extends Page {
                 ${choice('Partition', 'partition', this.partitionOptions(), turned)}
                 ${choice('Show', 'from', starts, { ...turned, at: null })} ${startBox()}
                 <div class="actions">
+                    ${this.awaitsTransaction ? status('quiet', 'An open transaction holds back newer records') : nothing}
                     ${this.isLive && !problem ? status('accent', 'Live') : html`<button @click=${() => this.#records.refresh()}>Refresh</button>`}
                 </div>
             </div>
@@ -108,6 +115,7 @@ export class RecordBrowser extends Page {
     private nothingFound(searched: string) {
         if (this.#records.value?.nextPageToken) return empty('Nothing so far', `${searched}. Next goes on from there.`);
         if (parameter('q')) return empty('No record matches', `${searched}.`);
+        if (this.awaitsTransaction) return empty('No records here yet', 'Those behind an open transaction are shown when it has ended.');
         if (parameter('at') || parameter('partition') || parameter('page'))
             return empty('No records here', 'Try another partition, or an earlier start.');
         return empty('No records yet', 'Write one, and it shows up here.', `echo hello | raftlog produce ${this.topic}`);
