@@ -45,4 +45,7 @@ public sealed record PeerStatus(NodeId Node, PeerAddress Address)
 
     /// <summary>Why the last attempt failed or the last connection ended; null when nothing did.</summary>
     public string? LastFailure { get; init; }
+
+    /// <summary><see cref="LastFailure"/> was a <see cref="PeerCertificateException"/>.</summary>
+    public bool IsCertificateRefused { get; init; }
 }

@@ -47,6 +47,30 @@ public sealed class TlsTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public async Task The_status_tells_a_refused_certificate_from_other_failures(bool isTlsRequired)
+    {
+        await using var a = await TestPeer.StartAsync(1, configure: options => Throwing(options, new PeerCertificateException("it has expired")));
+        await using var b = await TestPeer.StartAsync(2, configure: options => With(options, _broker));
+        await using var c = await TestPeer.StartAsync(3, configure: options => Throwing(options, new IOException("no certificate is to blame")));
+        a.Introduce(b);
+        c.Introduce(b);
+
+        await FailsAsync(a, "its certificate is refused: it has expired", isCertificateRefused: true);
+        await FailsAsync(c, "no certificate is to blame", isCertificateRefused: false);
+
+        PeerTransportOptions Throwing(PeerTransportOptions options, Exception failure) => With(options, _broker) with
+        {
+            IsTlsRequired = isTlsRequired,
+            ClientTls = address => new SslClientAuthenticationOptions { TargetHost = address.Host, RemoteCertificateValidationCallback = (_, _, _, _) => throw failure },
+        };
+
+        static Task FailsAsync(TestPeer peer, string words, bool isCertificateRefused) => peer.Pulse.UntilAsync(
+            () => peer.Status is { LastFailure: { } failure } status && failure.StartsWith(words, StringComparison.Ordinal) && status.IsCertificateRefused == isCertificateRefused, words);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     public async Task While_tls_is_switched_on_brokers_with_and_without_it_talk_in_both_directions(bool otherHasBegun)
     {
         await using var a = await TestPeer.StartAsync(1, configure: options => With(options, _broker) with { IsTlsRequired = false });

@@ -126,14 +126,14 @@ internal sealed class OutboundLane : IAsyncDisposable
 
     private async Task<OutboundConnection?> TryDialAsync()
     {
-        string reason;
+        LinkFailure failure;
         try
         {
             return await _dialler.DialAsync(this, _link.Address, _link.Node, _stop.Token);
         }
         catch (HandshakeRefusedException refused)
         {
-            reason = refused.Message;
+            failure = LinkFailure.Of(refused);
             LogRefusal(refused);
 
             // What is configured wrongly does not mend within milliseconds.
@@ -141,19 +141,19 @@ internal sealed class OutboundLane : IAsyncDisposable
         }
         catch (Exception failed) when (failed is IOException or SocketException or AuthenticationException or OperationCanceledException or ObjectDisposedException)
         {
-            reason = failed.Message;
-            if (!_stop.IsCancellationRequested) Log.Unreachable(_context.Logger, _link.Node, _link.Address, reason);
+            failure = LinkFailure.Of(failed);
+            if (!_stop.IsCancellationRequested) Log.Unreachable(_context.Logger, _link.Node, _link.Address, failure.Reason);
         }
 #pragma warning disable CA1031 // The seam of a lane: it must go on dialling whatever happens to one attempt.
         catch (Exception unforeseen)
 #pragma warning restore CA1031
         {
-            reason = unforeseen.Message;
+            failure = LinkFailure.Of(unforeseen);
             Log.ConnectionFailed(_context.Logger, _link.Node, unforeseen);
         }
 
-        _link.LastFailure = reason;
-        lock (_gate) Fail(new PeerCallException($"Node {_link.Node} at {_link.Address} cannot be reached: {reason}."));
+        _link.LastFailure = failure;
+        lock (_gate) Fail(new PeerCallException($"Node {_link.Node} at {_link.Address} cannot be reached: {failure.Reason}."));
         return null;
     }
 
@@ -192,7 +192,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         _link.OnDisconnected(this, connection);
         if (connection.Reason is { } reason)
         {
-            _link.LastFailure = reason;
+            _link.LastFailure = new LinkFailure(reason);
             if (!_stop.IsCancellationRequested) Log.Lost(_context.Logger, _link.Node, _link.Address, reason);
         }
 

@@ -28,21 +28,21 @@ internal sealed class PeerDialler(TransportContext context)
         }
         catch (NoTlsException noTls) when (!context.Options.IsTlsRequired && !stopping.IsCancellationRequested)
         {
-            return await DialWithoutTlsAsync(lane, address, peer, noTls.Message, stopping);
+            return await DialWithoutTlsAsync(lane, address, peer, noTls, stopping);
         }
     }
 
-    private async Task<OutboundConnection> DialWithoutTlsAsync(OutboundLane lane, PeerAddress address, NodeId peer, string reason, CancellationToken stopping)
+    private async Task<OutboundConnection> DialWithoutTlsAsync(OutboundLane lane, PeerAddress address, NodeId peer, NoTlsException noTls, CancellationToken stopping)
     {
         try
         {
             var connection = await DialAsync(lane, address, peer, tls: null, stopping);
-            Log.DialledWithoutTls(context.Logger, peer, address, reason);
+            Log.DialledWithoutTls(context.Logger, peer, address, noTls.Message);
             return connection;
         }
         catch (IOException e)
         {
-            throw new IOException($"{reason}; without TLS: {e.Message}", e);
+            throw new IOException($"{noTls.Message}; without TLS: {e.Message}", noTls);
         }
     }
 

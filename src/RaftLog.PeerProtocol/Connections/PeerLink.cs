@@ -35,7 +35,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 
     internal CatchUpQueue CatchUp { get; }
 
-    internal string? LastFailure { get; set; }
+    internal LinkFailure? LastFailure { get; set; }
 
     internal void Start()
     {
@@ -147,6 +147,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         var urgent = Urgent.Current;
         var bulk = Bulk.Current;
         var roundTrip = Volatile.Read(ref Counters.RoundTripTicks);
+        var failure = LastFailure;
         return new PeerStatus(Node, Address)
         {
             IsConnected = Urgent.ForRaft is not null,
@@ -161,7 +162,8 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             Reconnects = Math.Max(0, Interlocked.Read(ref Counters.Connects) - 2),
             Writes = Interlocked.Read(ref Counters.Writes),
             RoundTrip = roundTrip < 0 ? null : TimeSpan.FromTicks(roundTrip),
-            LastFailure = LastFailure,
+            LastFailure = failure?.Reason,
+            IsCertificateRefused = failure is { IsCertificateRefused: true },
         };
     }
 

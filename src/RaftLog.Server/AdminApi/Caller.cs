@@ -19,6 +19,9 @@ internal sealed class Caller(ClientIdentity client, HandlerServices services)
 
     internal ClientIdentity Client => client;
 
+    /// <summary>Lines of the log name users, addresses and whatever they touched, so they are for those who could give themselves every permission.</summary>
+    internal bool MayReadLog() => May(AclOperation.Alter, AclResource.Cluster, IAuthorizer.ClusterName);
+
     /// <summary>For what is left out of an answer without a word.</summary>
     internal bool May(AclOperation operation, AclResource resource, string name) =>
         services.Authorizer.Allows(_listing ??= As(ApiKey.Metadata), operation, resource, name, OnRefusal.LeaveOut);

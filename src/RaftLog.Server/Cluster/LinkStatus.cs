@@ -5,4 +5,5 @@ namespace RaftLog.Server.Cluster;
 /// <param name="IsUp">True while it carries Raft messages.</param>
 /// <param name="RoundTrip">As measured last.</param>
 /// <param name="Failure">Why it is not up, where that is known.</param>
-internal sealed record LinkStatus(int Broker, bool IsUp, TimeSpan? RoundTrip, string? Failure);
+/// <param name="IsCertificateRefused">True when that is the other broker's certificate. A release before this field says so only in words.</param>
+internal sealed record LinkStatus(int Broker, bool IsUp, TimeSpan? RoundTrip, string? Failure, bool IsCertificateRefused = false);

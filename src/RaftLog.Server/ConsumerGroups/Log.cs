@@ -6,10 +6,16 @@ namespace RaftLog.Server.ConsumerGroups;
 /// <remarks>Generations are <c>long</c>: an <c>int</c> names something, and each generation would be a line that has not been written before.</remarks>
 internal static partial class Log
 {
-    [LoggerMessage(4206, LogLevel.Information, "Group {Group}: client {ClientId} at {Address} joined, members: {Members}")]
+    /// <summary>The event id of a member that has joined its group.</summary>
+    internal const int MemberJoinedId = 4206;
+
+    /// <summary>That of one that has left.</summary>
+    internal const int MemberLeftId = 4207;
+
+    [LoggerMessage(MemberJoinedId, LogLevel.Information, "Group {Group}: client {ClientId} at {Address} joined, members: {Members}")]
     internal static partial void MemberJoined(ILogger logger, string group, string clientId, string address, int members);
 
-    [LoggerMessage(4207, LogLevel.Information, "Group {Group}: client {ClientId} at {Address} left ({Reason}), members: {Members}")]
+    [LoggerMessage(MemberLeftId, LogLevel.Information, "Group {Group}: client {ClientId} at {Address} left ({Reason}), members: {Members}")]
     internal static partial void MemberLeft(ILogger logger, string group, string clientId, string address, string reason, int members);
 
     [LoggerMessage(4208, LogLevel.Information, "Group {Group}: rebalance begins, because {Reason}")]

@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RaftLog.PeerProtocol;
@@ -65,10 +64,8 @@ internal sealed class PeerTls : IDisposable
             TargetHost = address.Host,
             ClientCertificateContext = credentials.Own,
             CertificateChainPolicy = authorities.Policy(),
-
-            // Thrown, the reason becomes that of the failed connection, which is what operators are shown.
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) => ProblemWith($"{address}", authorities, certificate, chain, errors) is { } problem
-                ? throw new AuthenticationException($"its certificate is refused: {problem}")
+                ? throw new PeerCertificateException(problem)
                 : true,
         };
     }

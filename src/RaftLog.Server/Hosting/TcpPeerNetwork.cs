@@ -47,7 +47,11 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
 
     /// <inheritdoc/>
     public IReadOnlyList<LinkStatus> Links =>
-        [.. (_transport?.ListPeers() ?? []).Select(static p => new LinkStatus(p.Node.Value, p.IsConnected, p.RoundTrip, p.IsConnected ? null : p.LastFailure))];
+    [
+        .. (_transport?.ListPeers() ?? []).Select(static p => p.IsConnected
+            ? new LinkStatus(p.Node.Value, IsUp: true, p.RoundTrip, Failure: null)
+            : new LinkStatus(p.Node.Value, IsUp: false, p.RoundTrip, p.LastFailure, p.IsCertificateRefused)),
+    ];
 
     /// <inheritdoc/>
     public long MessagesDropped => _transport?.ListPeers().Sum(static p => p.MessagesDropped) ?? 0;

@@ -25,6 +25,28 @@ public class GroupLagTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Who_came_and_went_is_told_to_those_who_may_read_the_log()
+    {
+        await using var own = await LiveCluster.StartAsync(1);
+        var scene = await Scene.SetAsync(own);
+        var alice = await OperatorScene.AliceAsync(scene);
+        foreach (var what in (string[])["--cluster", "--topic orders", "--group billing"]) await scene.DoAsync($"acl add --user alice --operation describe {what}");
+        foreach (var (group, clientId) in ((string, string)[])[(scene.Billing, "worker"), (scene.Payments, "other")])
+        {
+            await using var client = own.NewClient(clientId);
+            await using var consumer = client.CreateConsumer(new ConsumerOptions<string, byte[]> { GroupId = group, Topics = [scene.Orders], AckMode = AckMode.Explicit });
+            await consumer.ReadAsync(Ct).FirstAsync(Ct);
+        }
+
+        var told = await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "noMembers", static seen => seen.Evidence.Contains(" left (", StringComparison.Ordinal));
+        var screened = await Explained.ByAsync(alice, $"group {scene.Billing}", "noMembers");
+
+        Assert.Matches($@"Z Group {scene.Billing}: client worker at 127.0.0.1 joined, .*Z Group {scene.Billing}: client worker at 127.0.0.1 left", told.Evidence);
+        Assert.DoesNotMatch("client other|: rebalance", told.Evidence);
+        Assert.DoesNotContain("worker", screened.Evidence, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_transaction_that_stays_open()
     {
         var scene = await Scene.SetAsync(live);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using RaftLog.PeerProtocol;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Tests.Clusters;
@@ -35,7 +36,7 @@ public sealed class CertificateTrustTests : IDisposable
         listener.Stop();
         Assert.Equal(0, await calls);
         Assert.IsType<AuthenticationException>(accepting);
-        Assert.IsType<AuthenticationException>(dialling);
+        Assert.IsType<PeerCertificateException>(dialling);
         Assert.IsType<BrokerStartException>(own);
     }
 
@@ -53,7 +54,7 @@ public sealed class CertificateTrustTests : IDisposable
 
         Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(theirs.Issue("a"), theirs.Pem, root.Pem), one.ForAccepting())).Accepting);
         Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(root.Issue("b"), root.Pem), one.ForAccepting())).Accepting);
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(one.Dialling(), StrangerAccepting(theirs.Issue("c"), theirs.Pem, root.Pem))).Dialling);
+        Assert.IsType<PeerCertificateException>((await ShakeHandsAsync(one.Dialling(), StrangerAccepting(theirs.Issue("c"), theirs.Pem, root.Pem))).Dialling);
     }
 
     /// <summary>Names and serial numbers can be copied; keys cannot.</summary>
@@ -71,7 +72,7 @@ public sealed class CertificateTrustTests : IDisposable
         foreach (var chain in (string[][])[[], [forged.Pem], [ours.Pem], [forged.Pem, forgedRoot.Pem], [ours.Pem, forged.Pem, root.Pem, forgedRoot.Pem]])
         {
             Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(forged.Issue("intruder"), chain), broker.ForAccepting())).Accepting);
-            Assert.IsType<AuthenticationException>((await ShakeHandsAsync(broker.Dialling(), StrangerAccepting(forged.Issue("intruder"), chain))).Dialling);
+            Assert.IsType<PeerCertificateException>((await ShakeHandsAsync(broker.Dialling(), StrangerAccepting(forged.Issue("intruder"), chain))).Dialling);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
+using RaftLog.PeerProtocol;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Tests.Clusters;
@@ -49,7 +50,7 @@ public sealed class PeerTlsTests : IDisposable
 
         var (dialling, _) = await ShakeHandsAsync(dialler.Dialling(), StrangerAccepting(stranger.Issue("intruder")));
 
-        Assert.IsType<AuthenticationException>(dialling);
+        Assert.IsType<PeerCertificateException>(dialling);
         var line = Assert.Single(_log.Lines);
         Assert.StartsWith("tls: Refused the certificate of localhost:1: CN=intruder is not believed: ", line, StringComparison.Ordinal);
     }

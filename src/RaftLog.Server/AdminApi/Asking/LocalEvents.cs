@@ -1,20 +1,18 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
-using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Observability;
-using RaftLog.Server.Security;
 
 namespace RaftLog.Server.AdminApi.Asking;
 
 /// <summary>
-/// This broker's share of a page of events. Leaders and brokers that come and go are what Metadata tells any client. The other lines of the log name
-/// users, addresses and whatever they touched, so they are for those who may alter the cluster, and could give themselves every permission.
+/// This broker's share of a page of events. Leaders and brokers that come and go are what Metadata tells any client. The other lines are for those
+/// who may read the log.
 /// </summary>
 internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory history, Caller caller)
 {
-    private readonly bool _readsLog = caller.May(AclOperation.Alter, AclResource.Cluster, IAuthorizer.ClusterName);
+    private readonly bool _readsLog = caller.MayReadLog();
 
     /// <returns>The events that could be on the page, and how many pass the filters.</returns>
     internal Page<ClusterEvent> List(EventQuestion question)

@@ -64,7 +64,7 @@ internal static class BrokerCauses
         List<string> evidence = [.. links.Where(static each => !each.Link.IsUp).GroupBy(static each => each.Link.Failure, static each => each.From)
             .Select(static same => Ended($"{Capital(Brokers(same))} cannot reach it{(same.Key is null ? "" : $": {same.Key}")}"))];
         if (inquiry.IsFenced(broker)) evidence.Add("The controller does not hear it, and has fenced it.");
-        if (links.Exists(static each => IsAboutCertificate(each.Link.Failure))) return Distrust(broker, evidence);
+        if (links.Exists(static each => each.Link.IsCertificateRefused)) return Distrust(broker, evidence);
         if (broker != inquiry.Self && !links.Exists(static each => each.Link.IsUp))
         {
             return new Cause(
@@ -85,13 +85,11 @@ internal static class BrokerCauses
         foreach (var (from, link) in inquiry.LinksTo(broker).Where(each => !each.Link.IsUp && brokers.Contains(each.From)))
         {
             string[] evidence = link.Failure is { } failure ? [Ended($"Broker {from} cannot reach broker {broker}: {failure}")] : [];
-            yield return IsAboutCertificate(link.Failure) ? Distrust(broker, evidence) : new Cause(
+            yield return link.IsCertificateRefused ? Distrust(broker, evidence) : new Cause(
                 Severity.Warning, "linkDown", $"{Capital(Brokers([from, broker]))} both run, and do not reach each other.", evidence,
                 "Look at the network and the firewalls between the two, and at the addresses of cluster.listener.");
         }
     }
-
-    private static bool IsAboutCertificate(string? failure) => failure?.Contains("certificate", StringComparison.OrdinalIgnoreCase) == true;
 
     private static Cause Distrust(int broker, IReadOnlyList<string> evidence) => new(
         Severity.Warning, "certificate", $"Broker {broker} is shut out, because of a certificate.", evidence,

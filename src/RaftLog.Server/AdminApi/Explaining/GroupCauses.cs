@@ -43,10 +43,10 @@ internal static class GroupCauses
         return inquiry.Conclude<PositionTrend>(_ => answer, causes, []);
     }
 
-    /// <summary>The last lines of the log about the group.</summary>
+    /// <summary>The last members that came and went, under whichever coordinator.</summary>
     internal static IEnumerable<string> Lately(GroupCase group) =>
-        group.Inquiry.Events.Where(static each => each.Message.Contains(": client ", StringComparison.Ordinal)).TakeLast(NamedMax)
-            .Select(static each => Ended($"{Time(DateTimeOffset.FromUnixTimeMilliseconds(each.Time))}{each.Message[each.Message.IndexOf(": client ", StringComparison.Ordinal)..]}"));
+        group.Inquiry.Watches.Values.SelectMany(static watch => watch.MemberChanges ?? []).OrderBy(static each => each.At).TakeLast(NamedMax)
+            .Select(static each => Ended($"{Time(each.At)} {each.Line}"));
 
     private static IEnumerable<Position> Some(IEnumerable<Position> positions) => positions.OrderByDescending(static each => each.Lag).Take(NamedMax);
 

@@ -4,7 +4,6 @@ using RaftLog.Server.AdminApi.Asking;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.AdminApi.Watching;
 using RaftLog.Server.Cluster;
-using RaftLog.Server.Observability;
 using RaftLog.Server.Security;
 using RaftLog.Server.Taps;
 
@@ -16,8 +15,6 @@ namespace RaftLog.Server.AdminApi.Explaining;
 /// <param name="watches">Of those that answered, by broker.</param>
 internal sealed class Inquiry(MetadataImage image, WatchQuestion question, SortedDictionary<int, BrokerWatch> watches)
 {
-    private const int EventsMax = 100;
-
     private readonly ILookup<PartitionId, (int Broker, ReplicaWatch Replica)> _replicas =
         watches.SelectMany(static watch => watch.Value.Replicas.Select(replica => (watch.Key, replica))).ToLookup(static each => each.replica.Partition);
 
@@ -44,17 +41,12 @@ internal sealed class Inquiry(MetadataImage image, WatchQuestion question, Sorte
     /// <summary>Whether the caller may know who has which quota.</summary>
     internal bool SeesQuotas { get; init; } = true;
 
-    /// <summary>What happened lately to the consumer group that it is about, oldest first, as far as the caller may know.</summary>
-    internal List<ClusterEvent> Events { get; init; } = [];
-
     /// <summary>By producer: what coordinators tell the caller of the transactions that were found open.</summary>
     internal Dictionary<long, KnownTransaction> Transactions { get; } = [];
 
-    internal static async Task<Inquiry> MakeAsync(ApiRequest request, WatchQuestion question, string? ofGroup = null)
+    internal static async Task<Inquiry> MakeAsync(ApiRequest request, WatchQuestion question)
     {
-        var group = ofGroup is null ? null : LoggedId.Of(ofGroup);
-        var events = group is null ? null : new EventQuestion($"Group {group}:", HappeningKind.Group, Severity.Info, new Paging("-time", EventsMax, null));
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Events: events, Watch: question));
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Watch: question));
         SortedDictionary<int, BrokerWatch> watches = [];
         foreach (var report in reports)
         {
@@ -69,7 +61,6 @@ internal sealed class Inquiry(MetadataImage image, WatchQuestion question, Sorte
             Unwatched = [.. reports.Where(static report => report.Watch is null).Select(static report => report.Broker)],
             Sees = request.Caller.Sees,
             SeesQuotas = request.Caller.May(AclOperation.DescribeConfigs, AclResource.Cluster, IAuthorizer.ClusterName),
-            Events = [.. reports.SelectMany(static report => report.Events?.Items ?? []).Where(each => each.Group == group).Reverse().OrderBy(static each => each.Time)],
         };
         List<long> producers = [.. watches.Values.SelectMany(static watch => watch.Replicas).Select(static each => each.Led?.Transaction?.ProducerId).OfType<long>().Distinct()];
         if (producers.Count == 0) return inquiry;

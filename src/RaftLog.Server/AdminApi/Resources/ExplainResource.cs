@@ -41,7 +41,8 @@ internal static class ExplainResource
             if (request.Image.TryGetTopic(position.Topic, out var topic)) partitions.Add(new(new PartitionId(topic.Id, position.Partition), IsRead: true, position.CommittedOffset?.Value));
         }
 
-        var inquiry = await Inquiry.MakeAsync(request, new WatchQuestion(duration, [.. partitions.DistinctBy(static each => each.Id)]), ofGroup: request.Name);
+        var question = new WatchQuestion(duration, [.. partitions.DistinctBy(static each => each.Id)], MembersOf: request.Caller.MayReadLog() ? request.Name : null);
+        var inquiry = await Inquiry.MakeAsync(request, question);
         if (positions.Count > PositionsMax) inquiry.Missing.Add(new Gap(null, $"Of its {positions.Count} partitions, the {PositionsMax} with the largest lag were looked into."));
         var coordinator = home is { } at ? PartitionCase.Of(inquiry, at) : null;
         var (after, laterProblem) = await TryDescribeAsync(request, home);

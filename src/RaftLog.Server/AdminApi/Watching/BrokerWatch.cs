@@ -37,12 +37,18 @@ internal sealed record BrokerWatch
 
     public required IReadOnlyList<ReplicaWatch> Replicas { get; init; }
 
+    /// <summary>The last of <see cref="WatchQuestion.MembersOf"/>, oldest first, also from before the watch. Null when not asked for, or from a release without them.</summary>
+    public IReadOnlyList<MemberChange>? MemberChanges { get; init; }
+
     /// <summary>Null when nothing was synced.</summary>
     internal TimeSpan? MeanSync => Syncs.Mean;
 }
 
 /// <summary>When the certificate of a section of the configuration expires.</summary>
 internal sealed record CertificateEnd(string Section, DateTimeOffset At);
+
+/// <summary>A member has joined or left its consumer group, as the log tells it.</summary>
+internal sealed record MemberChange(DateTimeOffset At, string Line);
 
 /// <summary>How long a quota, which has Kafka's name, has kept a client waiting.</summary>
 internal sealed record ClientPause(string Quota, double Rate, string Principal, ClientName Client, TimeSpan Waited);

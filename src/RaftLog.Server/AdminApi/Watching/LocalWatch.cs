@@ -63,6 +63,7 @@ internal sealed class LocalWatch(BrokerNode node, ClusterMember member, HandlerS
             Pauses = PausesBetween(before, after),
             Produces = new ProduceWatch(tap.Batches, after.Handling - before.Handling, after.Answering - before.Answering, Refusals(question, tap), Stuck(tap, uncommitted)),
             Replicas = [.. await Task.WhenAll(watchers.Select(watcher => watcher.EndAsync(tap))), .. ListUnopened(question)],
+            MemberChanges = question.MembersOf is { } group ? MemberChanges(LoggedId.Of(group)) : null,
         };
     }
 
@@ -105,6 +106,15 @@ internal sealed class LocalWatch(BrokerNode node, ClusterMember member, HandlerS
     private IEnumerable<ReplicaWatch> ListUnopened(WatchQuestion question) => member.Unopened
         .Where(each => question.Partitions.Any(asked => asked.Id.Group == each.Group) && !services.Partitions.TryGet(each.Group, out _))
         .Select(static each => new ReplicaWatch(PartitionId.Of(each.Group), ReplicaFigures.OfUnopened(each.Group)) { Detail = each.Reason });
+
+    private List<MemberChange> MemberChanges(string group) =>
+    [
+        .. metrics.History.List()
+            .Where(each => each.EventId is ConsumerGroups.Log.MemberJoinedId or ConsumerGroups.Log.MemberLeftId && each.ConsumerGroup == group)
+            .OrderBy(static each => each.Number)
+            .TakeLast(ItemsMax)
+            .Select(static each => new MemberChange(DateTimeOffset.FromUnixTimeMilliseconds(each.TimeMs), each.Text)),
+    ];
 
     private Counters Count() => new(
         services.Time.GetTimestamp(),

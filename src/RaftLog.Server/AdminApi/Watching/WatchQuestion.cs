@@ -6,7 +6,8 @@ namespace RaftLog.Server.AdminApi.Watching;
 /// <param name="Duration">For how long.</param>
 /// <param name="Partitions">Those whose replicas are to be looked at.</param>
 /// <param name="Topic">The only topic whose produces count; null for all.</param>
-internal sealed record WatchQuestion(TimeSpan Duration, IReadOnlyList<WatchedPartition> Partitions, Guid? Topic = null);
+/// <param name="MembersOf">The consumer group whose members' comings and goings are wanted.</param>
+internal sealed record WatchQuestion(TimeSpan Duration, IReadOnlyList<WatchedPartition> Partitions, Guid? Topic = null, string? MembersOf = null);
 
 /// <summary>A partition to look at.</summary>
 /// <param name="Id">Which.</param>

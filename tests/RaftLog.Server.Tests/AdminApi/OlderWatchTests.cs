@@ -1,0 +1,48 @@
+using System.Text.Json;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Explaining;
+using RaftLog.Server.AdminApi.Watching;
+
+namespace RaftLog.Server.Tests.AdminApi;
+
+/// <summary>What a broker asks and reports that does not know the newer fields of a watch.</summary>
+public sealed class OlderWatchTests
+{
+    private const string Question = """{ "duration": "00:00:02", "partitions": [], "topic": null }""";
+
+    private const string Watch = """
+        {
+          "duration": "00:00:02", "clock": "2026-01-01T00:00:00Z", "isClockSteady": true, "busy": 0, "catchUpRate": 1, "syncs": { "count": 0, "seconds": 0 },
+          "disk": { "broker": 1, "path": "data", "totalBytes": null, "freeBytes": null, "reserveBytes": 0, "logBytes": 0, "isFull": false, "largest": [] },
+          "links": [{ "broker": 2, "isUp": false, "roundTrip": null, "failure": "its certificate is refused: it has expired" }],
+          "certificates": [], "pauses": [], "replicas": [],
+          "produces": {
+            "batches": {
+              "count": 0, "bytes": 0,
+              "sum": { "queue": "00:00:00", "disk": "00:00:00", "followers": "00:00:00" },
+              "slowest": { "queue": "00:00:00", "disk": "00:00:00", "followers": "00:00:00" }
+            },
+            "handling": { "count": 0, "seconds": 0 }, "answering": { "count": 0, "seconds": 0 }, "refusals": [], "stuck": []
+          }
+        }
+        """;
+
+    [Fact]
+    public void A_refused_certificate_is_evidence_in_its_words_and_the_cause_by_its_field()
+    {
+        var older = JsonSerializer.Deserialize(Watch, ApiJson.Default.BrokerWatch)!;
+        var newer = older with { Links = [older.Links[0] with { IsCertificateRefused = true }] };
+
+        Assert.Null(older.MemberChanges);
+        Assert.Equal(("brokerDown", "Broker 1 cannot reach it: its certificate is refused: it has expired."), Judge(older));
+        Assert.Equal("certificate", Judge(newer).Code);
+    }
+
+    private static (string Code, string Evidence) Judge(BrokerWatch watch)
+    {
+        var inquiry = new Inquiry(MetadataImage.Empty, JsonSerializer.Deserialize(Question, ApiJson.Default.WatchQuestion)!, new() { [1] = watch }) { Self = 1 };
+        var cause = Assert.Single(BrokerCauses.Of(inquiry, [1, 2]));
+        return (cause.Code, cause.Evidence[0]);
+    }
+}
