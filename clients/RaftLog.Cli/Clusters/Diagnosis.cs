@@ -1,6 +1,8 @@
+using RaftLog.Server.AdminApi;
+
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>Finds what is wrong in a <see cref="ClusterSurvey"/>.</summary>
+/// <summary>Finds what is wrong in a <see cref="ClusterSurvey"/>, which may be of Apache Kafka.</summary>
 internal sealed class Diagnosis(ClusterSurvey survey)
 {
     private const int NamesMax = 5;
@@ -19,7 +21,7 @@ internal sealed class Diagnosis(ClusterSurvey survey)
         foreach (var broker in survey.Cluster.Brokers)
         {
             if (broker.IsFenced)
-                yield return new(false, "brokerDown", $"Broker {broker.Id} is down.", $"Start it. If it is gone for good: raftlog cluster node drain {broker.Id}");
+                yield return new(false, "brokerDown", $"Broker {broker.Id} is down.", Troubles.ForDown(broker.Id));
             else if (!survey.LogDirs.ContainsKey(broker.Id))
                 yield return new(false, "brokerSilent", $"Broker {broker.Id} does not answer at {ClusterRows.AddressOf(broker)}.", "raftlog debug ping");
         }
@@ -41,10 +43,11 @@ internal sealed class Diagnosis(ClusterSurvey survey)
     private static IEnumerable<Finding> OfPartitions(ClusterSurvey survey)
     {
         var leaderless = survey.Partitions.Where(static p => p.State.Leader < 0).Select(static p => p.Name).ToList();
-        if (leaderless.Count > 0)
+        if (leaderless is [var first, ..])
         {
             yield return new(
-                true, "leaderless", $"Without a leader, and so neither read nor written: {Name(leaderless)}.", $"Start the brokers of the replicas: raftlog topic describe {leaderless[0].Topic}");
+                true, "leaderless", $"Without a leader, and so neither read nor written: {Name(leaderless)}.",
+                $"Bring back the brokers of the replicas (raftlog topic describe {first.Topic}). {ToExplain(first)}");
         }
 
         // A replica that a move is filling takes nothing away from the partition.
@@ -52,7 +55,11 @@ internal sealed class Diagnosis(ClusterSurvey survey)
             .Where(p => p.State.Leader >= 0 && p.State.Replicas.Except(p.State.InSyncReplicas).Except(survey.Moves?.GetValueOrDefault(p.Name)?.Adding ?? []).Any())
             .Select(static p => p.Name).ToList();
         if (lacking.Count > 0)
-            yield return new(false, "underReplicated", $"With a replica that is away or behind: {Name(lacking)}.", "Stop no other broker until: raftlog cluster health --wait");
+        {
+            yield return new(
+                false, "underReplicated", $"With a replica that is away or behind: {Name(lacking)}.",
+                $"Stop no other broker until they have caught up (raftlog cluster health --wait). {ToExplain(lacking[0])}");
+        }
     }
 
     private static IEnumerable<Finding> OfDisks(ClusterSurvey survey)
@@ -62,9 +69,12 @@ internal sealed class Diagnosis(ClusterSurvey survey)
             if (directory.IsOffline)
                 yield return new(true, "diskOffline", $"Broker {broker} cannot use {directory.Path}.", "Read the broker's log.");
             else if (directory is { TotalBytes: { } total, UsableBytes: { } free } && free < total / 100 * FreePercentMin)
-                yield return new(false, "diskNearlyFull", $"Broker {broker} has {Wording.Bytes(free)} of {Wording.Bytes(total)} free.", "Add room, or shorten the retention of large topics.");
+                yield return new(false, "diskNearlyFull", $"Broker {broker} has {Wording.Bytes(free)} of {Wording.Bytes(total)} free.", Troubles.ForLowDisk);
         }
     }
+
+    /// <summary>Without a controller, nothing in a survey tells RaftLog from Apache Kafka.</summary>
+    private static string ToExplain(TopicPartition name) => $"To see why, if the brokers are RaftLog's: {Troubles.Explain(name.Topic, name.Partition)}";
 
     private static string Name(List<TopicPartition> partitions) =>
         string.Join(", ", partitions.Take(NamesMax)) + (partitions.Count > NamesMax ? $" and {Wording.Count(partitions.Count - NamesMax, "more partition")}" : "");

@@ -19,7 +19,7 @@ public class SlowProduceTests
 
         var seen = await Explained.ByAsync(scene.Shell, "slow --for 1s", "diskFull", static seen => seen.Evidence.Contains("got KAFKA_STORAGE_ERROR", StringComparison.Ordinal));
 
-        Assert.Equal("The disk of broker 1 is full.", seen.Problem);
+        Assert.Equal("The disk of broker 1 is full, and it refuses produces.", seen.Problem);
         Assert.Contains($"The largest: {scene.Orders}/", seen.Evidence, StringComparison.Ordinal);
         Assert.Single(seen.Codes, "diskFull");
         Assert.EndsWith("Clients are refused, or wait.", (await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/1", "diskFull")).Answer, StringComparison.Ordinal);

@@ -34,6 +34,17 @@ public class SurveyTests
     }
 
     [Fact]
+    public void Advice_names_the_partition_to_explain_and_a_step_that_works_with_Kafka()
+    {
+        var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [2, 1], InSyncReplicas = [1] }, new PartitionDescription { Leader = -1, Replicas = [2] });
+
+        Assert.Collection(
+            new Diagnosis(survey).Findings,
+            static leaderless => Assert.Matches(@"\(raftlog topic describe t\).*: raftlog explain partition t/1$", leaderless.Advice),
+            static behind => Assert.Matches(@"\(raftlog cluster health --wait\).*: raftlog explain partition t/0$", behind.Advice));
+    }
+
+    [Fact]
     public void A_vote_is_handed_on_where_that_keeps_their_number_odd()
     {
         Assert.True(Votes.Plan(Survey([1, 2, 3]), 3) is { Heir.Id: 4, Voters: 3 });

@@ -37,7 +37,13 @@ public sealed class LostBrokerTests
             "overview", static o => o.Problems.Select(static p => p.Code).SequenceEqual(["leaderless", "brokerDown", "underReplicated"]) && o.Counts is { Leaderless: 1, BrokersUp: 2 }, isWhole: false);
         Assert.Equal(ClusterHealth.Critical, overview.Health);
         Assert.Equal("1 partition has no leader, and cannot be written or read: lost/0.", overview.Problems[0].Message);
+        Assert.EndsWith("raftlog explain partition lost/0", overview.Problems[0].Advice, StringComparison.Ordinal);
+        Assert.Matches(@"raftlog explain partition \S+/\d+$", overview.Problems[2].Advice);
         Assert.Contains(new Gap(3, "Broker 3 is down."), overview.Missing);
+
+        var why = await api.UntilAsync<Explanation<ReplicaLook>>(
+            "explain/partitions/lost/0?watchMs=100", static seen => seen.Causes.Any(static cause => cause is { Code: "brokerDown", Broker: 3 }), isWhole: false);
+        Assert.Contains((overview.Problems[1].Message, overview.Problems[1].Advice), why.Causes.Select(static cause => (cause.Message, cause.Advice)));
 
         var topics = await api.UntilAsync<Page<TopicSummary>>("topics", static page => page.Items[1] is { UnderReplicated: 3, Records: 0 }, isWhole: false);
         Assert.Equal(("lost", null, 1), (topics.Items[0].Name, topics.Items[0].Bytes, topics.Items[0].Leaderless));

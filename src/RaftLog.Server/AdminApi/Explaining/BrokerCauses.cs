@@ -32,9 +32,7 @@ internal static class BrokerCauses
             ? [$"{Bytes(free)} of {Bytes(total)} are free at {disk.Path}, and produces are refused below {Bytes(disk.ReserveBytes)} (storage.minFreeDisk). Replicas take {Bytes(disk.LogBytes)}."]
             : [];
         if (disk.Largest.Count > 0) evidence.Add($"The largest: {List(disk.Largest.Take(3).Select(static size => $"{size.Topic}/{size.Partition} ({Bytes(size.Bytes)})"))}.");
-        return new Cause(
-            severity, "diskFull", $"The disk of broker {broker} is full.", [.. evidence, .. more],
-            "Make room: enlarge the volume, shorten the retention of a large topic, or trim it. Produces go on by themselves then.", "raftlog topic list", broker);
+        return new Cause(severity, "diskFull", Troubles.FullDisk(broker), [.. evidence, .. more], Troubles.ForFullDisk, "raftlog topic list", broker);
     }
 
     /// <summary>Null for a disk that is quick, or had nothing to do.</summary>
@@ -66,16 +64,11 @@ internal static class BrokerCauses
         if (inquiry.IsFenced(broker)) evidence.Add("The controller does not hear it, and has fenced it.");
         if (links.Exists(static each => each.Link.IsCertificateRefused)) return Distrust(broker, evidence);
         if (broker != inquiry.Self && !links.Exists(static each => each.Link.IsUp))
-        {
-            return new Cause(
-                Severity.Warning, "brokerDown", $"Broker {broker} is down, or cut off.", evidence,
-                $"Start broker {broker}. If it runs, look at its log and at the network between brokers. If it is gone for good, drain it.", "raftlog cluster nodes", broker);
-        }
+            return new Cause(Severity.Warning, "brokerDown", Troubles.Down(broker), evidence, Troubles.ForDown(broker), "raftlog cluster nodes", broker);
 
         return new Cause(
             Severity.Warning, "brokerSilent", $"Broker {broker} runs, and does not answer.",
-            [.. inquiry.Missing.Where(gap => gap.Broker == broker).Select(static gap => Ended(gap.Reason)), .. evidence],
-            "It may be starting, frozen, or out of processor time or memory. Look at its machine, and ask its /readyz?verbose.", Broker: broker);
+            [.. inquiry.Missing.Where(gap => gap.Broker == broker).Select(static gap => Ended(gap.Reason)), .. evidence], Troubles.ForSilence, Broker: broker);
     }
 
     /// <summary>Of two brokers that both answer. The way back breaks with the way there, and is not told again.</summary>
@@ -110,7 +103,6 @@ internal static class BrokerCauses
 
     private static IEnumerable<Cause> Clock(Inquiry inquiry, int broker)
     {
-        const string Advice = "Have all machines follow a time server. Timestamps, retention, timeouts of transactions and certificates go by the clock.";
         if (!inquiry.Watches.TryGetValue(broker, out var watch)) yield break;
         var (usual, reference) = inquiry.Watches.OrderBy(static each => each.Value.Clock).ElementAt((inquiry.Watches.Count - 1) / 2);
         var ahead = watch.Clock - reference.Clock;
@@ -118,13 +110,13 @@ internal static class BrokerCauses
         {
             yield return new Cause(
                 Severity.Warning, "clock", $"The clock of broker {broker} is {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} that of broker {usual}.",
-                [$"It shows {Time(watch.Clock)}, which is off by {Duration(ahead.Duration())}."], Advice, Broker: broker);
+                [$"It shows {Time(watch.Clock)}, which is off by {Duration(ahead.Duration())}."], Troubles.ForClock, Broker: broker);
         }
         else if (!watch.IsClockSteady)
         {
             yield return new Cause(
                 Severity.Warning, "clock", $"The clock of broker {broker} has jumped, or its machine has slept.",
-                ["It deletes nothing by age until its clock has been steady for 10 minutes, or for a day after a leap of more than a day."], Advice, Broker: broker);
+                ["It deletes nothing by age until its clock has been steady for 10 minutes, or for a day after a leap of more than a day."], Troubles.ForClock, Broker: broker);
         }
     }
 }

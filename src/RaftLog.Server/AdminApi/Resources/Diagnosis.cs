@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Explaining;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Hosting;
 
@@ -25,44 +26,33 @@ internal static class Diagnosis
                 $"An election takes a moment. If this lasts, see that most of brokers {string.Join(", ", image.MetadataVoters)} run and reach each other.", null);
         }
 
-        foreach (var broker in image.Brokers.Values.Where(static broker => broker.IsFenced))
-        {
-            yield return new Finding(
-                Severity.Warning, "brokerDown", $"Broker {broker.Id} is down: it has stopped, or the controller does not hear it.",
-                "Start it, or look at its log and its network. If it is gone for good, move its replicas and unregister it.", broker.Id.Value);
-        }
+        foreach (var id in image.Brokers.Values.Where(static broker => broker.IsFenced).Select(static broker => broker.Id.Value))
+            yield return new Finding(Severity.Warning, "brokerDown", Troubles.Down(id), Troubles.ForDown(id), id);
 
         foreach (var gap in missing.Where(gap => gap.Broker is { } id && !image.Brokers[id].IsFenced))
-            yield return new Finding(Severity.Warning, "brokerSilent", gap.Reason, "Its own figures and problems are not shown. Ask its /readyz?verbose.", gap.Broker);
+            yield return new Finding(Severity.Warning, "brokerSilent", gap.Reason, $"Its own figures and problems are not shown. {Troubles.ForSilence}", gap.Broker);
     }
 
     private static IEnumerable<Finding> OfBroker(BrokerVitals vitals)
     {
         var id = vitals.Traffic.Broker;
         if (vitals.Disk.IsFull)
-        {
-            yield return new Finding(
-                Severity.Error, "diskFull", $"The disk of broker {id} is full, and it refuses produces.",
-                "Make room, shorten the retention of large topics, or move partitions. Produces go on by themselves then.", id);
-        }
+            yield return new Finding(Severity.Error, "diskFull", Troubles.FullDisk(id), Troubles.ForFullDisk, id);
         else if (vitals.Disk is { TotalBytes: > 0 and var total, FreeBytes: { } free } && (int)(100.0 * free / total) is < FreePercentMin and var percent)
-        {
-            yield return new Finding(
-                Severity.Warning, "diskLow", $"The disk of broker {id} has {percent} % left.", "Make room, shorten the retention of large topics, or move partitions.", id);
-        }
+            yield return new Finding(Severity.Warning, "diskLow", $"The disk of broker {id} has {percent} % left.", Troubles.ForLowDisk, id);
 
         foreach (var (name, _, detail) in vitals.Checks.Where(static check => !check.IsPassed))
         {
             if (name == "storage") yield return new Finding(Severity.Warning, "replicasUnsound", $"Broker {id} has replicas that are not sound; {detail}.", "Check its disk. Its log says what each replica needs.", id);
             if (name == "metadata") yield return new Finding(Severity.Warning, "metadataUnsound", $"Broker {id} cannot use its copy of the metadata: {detail}.", "Check its disk and its log.", id);
-            if (name == "clock") yield return new Finding(Severity.Warning, "clock", $"Broker {id} doubts the clock: {detail}.", "Have all machines follow a time server.", id);
+            if (name == "clock") yield return new Finding(Severity.Warning, "clock", $"Broker {id} doubts the clock: {detail}.", Troubles.ForClock, id);
         }
 
         if (vitals.UnderMinInSync is { } names)
         {
             yield return new Finding(
                 Severity.Error, "underMinInSync", $"Broker {id} refuses produces with acks=all, because fewer replicas are in sync than min.insync.replicas: {names}.",
-                "Bring back the brokers of the other replicas, or lower min.insync.replicas of the topic.", id);
+                "Bring back the brokers of the other replicas. To see which, and what it would risk to lower the config until then: raftlog explain slow", id);
         }
     }
 
@@ -72,17 +62,24 @@ internal static class Diagnosis
         {
             yield return new Finding(
                 Severity.Error, "leaderless", $"{Have(leaderless.Count)} no leader, and cannot be written or read: {ReplicaCensus.Some(leaderless)}.",
-                "An election takes a moment, and a majority of the replicas. If this lasts, bring back their brokers.", null);
+                $"An election takes a moment, and a majority of the replicas. If this lasts, bring back their brokers. {ToExplain(partitions[PartitionCondition.Leaderless])}", null);
         }
 
         if (NamesOf(partitions[PartitionCondition.UnderReplicated]) is [_, ..] behind)
         {
-            var brokers = partitions[PartitionCondition.UnderReplicated].SelectMany(static each => each.View.Replicas.Where(broker => !each.IsInSync(broker))).Distinct().Order().ToList();
+            var brokers = partitions[PartitionCondition.UnderReplicated].SelectMany(static each => each.View.Replicas.Where(broker => !each.IsInSync(broker))).Distinct().ToList();
             yield return new Finding(
                 Severity.Warning, "underReplicated", $"{Have(behind.Count)} a replica that is not in sync: {ReplicaCensus.Some(behind)}.",
-                $"Look at {(brokers.Count == 1 ? "broker" : "brokers")} {string.Join(", ", brokers)}, and restart no other until these replicas have caught up.",
+                $"Look at {Phrases.Brokers(brokers)}, and restart no other until these replicas have caught up. {ToExplain(partitions[PartitionCondition.UnderReplicated])}",
                 brokers.Count == 1 ? brokers[0] : null);
         }
+    }
+
+    /// <summary>Of the partition that the message names first.</summary>
+    private static string ToExplain(IEnumerable<Standing> partitions)
+    {
+        var first = partitions.OrderBy(static each => each.ToString(), StringComparer.Ordinal).First();
+        return $"To see why: {Troubles.Explain(first.Topic.Name, first.Partition.Index)}";
     }
 
     private static List<string> NamesOf(IEnumerable<Standing> partitions) => [.. partitions.Select(static each => each.ToString())];
