@@ -12,8 +12,11 @@ internal readonly record struct ClientName(string Id, string Host)
 
     internal static ClientName Of(RequestContext request) => new(Cut(request.ClientId), ConnectionLimiter.Normalise(request.Client.Address.Address).ToString());
 
-    /// <summary>From what a coordinator says of a member. Kafka writes addresses with a slash before them.</summary>
-    internal static ClientName OfMember(string clientId, string clientHost) => new(Cut(clientId), clientHost.TrimStart('/'));
+    /// <summary>From what a coordinator says of a member.</summary>
+    internal static ClientName OfMember(string clientId, string clientHost) => new(Cut(clientId), HostOfMember(clientHost));
+
+    /// <summary>Kafka writes the addresses of members with a slash before them.</summary>
+    internal static string HostOfMember(string clientHost) => clientHost.TrimStart('/');
 
     /// <inheritdoc/>
     public override string ToString() => Id.Length == 0 ? $"at {Host}" : $"'{Id}' at {Host}";

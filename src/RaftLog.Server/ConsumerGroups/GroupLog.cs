@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Server.Connections;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.ConsumerGroups;
@@ -30,14 +31,14 @@ internal sealed class GroupLog(ILogger logger, IGroupObserver metrics) : IGroupO
     public void MemberJoined(in MemberIdentity member, int members)
     {
         metrics.MemberJoined(member, members);
-        Log.MemberJoined(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), AddressOf(member), members);
+        Log.MemberJoined(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), ClientName.HostOfMember(member.ClientHost), members);
     }
 
     /// <inheritdoc/>
     public void MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members)
     {
         metrics.MemberLeft(member, departure, members);
-        Log.MemberLeft(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), AddressOf(member), Describe(departure), members);
+        Log.MemberLeft(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), ClientName.HostOfMember(member.ClientHost), Describe(departure), members);
     }
 
     /// <inheritdoc/>
@@ -45,9 +46,6 @@ internal sealed class GroupLog(ILogger logger, IGroupObserver metrics) : IGroupO
 
     /// <inheritdoc/>
     public void OffsetsRemoved(string groupId, int partitions) => metrics.OffsetsRemoved(groupId, partitions);
-
-    /// <summary>Kafka writes addresses with a slash before them.</summary>
-    private static string AddressOf(in MemberIdentity member) => member.ClientHost.TrimStart('/');
 
     private static string Describe(GroupRebalanceReason reason) => reason switch
     {
