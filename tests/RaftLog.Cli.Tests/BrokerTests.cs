@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using RaftLog.Cli.Brokers;
 
 namespace RaftLog.Cli.Tests;
 
@@ -40,13 +41,55 @@ public partial class BrokerTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Dev_says_which_port_is_taken_and_opens_none_to_other_machines()
+    public async Task Dev_keeps_its_data_in_the_folder_that_it_is_given()
+    {
+        var shell = live.WithoutBroker();
+        var (dev, _) = await Samples.StartDevAsync(live, shell, "--data-dir", "mine");
+        (await dev.InterruptAsync()).Expect(ExitCode.Done);
+
+        var folder = Assert.Single(Directory.GetFileSystemEntries(shell.Folder));
+        Assert.Equal("mine", Path.GetFileName(folder));
+        Assert.NotEmpty(Directory.GetFiles(Path.Combine(folder, "node-1")));
+    }
+
+    [Fact]
+    public void Further_brokers_of_dev_take_the_next_ports()
+    {
+        var dev = new DevOptions(3, new DevPorts("--port", "", 7000, 3), new DevPorts("--admin-port", "", 8000, 3), Folder: null);
+
+        var brokers = Enumerable.Range(1, 3).Select(node => dev.Parse(node, []).Options);
+
+        Assert.Equal([(7000, 8000), (7001, 8001), (7002, 8002)], brokers.Select(static broker => (broker.Listeners[0].Port, broker.Admin.Port)));
+    }
+
+    [Theory]
+    [InlineData("--admin-port 0", "--port")]
+    [InlineData("--port 0", "--admin-port")]
+    [InlineData("--nodes 3 --admin-port 0", "--port")]
+    [InlineData("--nodes 3 --port 0", "--admin-port")]
+    public async Task Dev_says_which_port_is_taken_and_leaves_the_folder_as_it_was(string others, string option)
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
         var (shell, port) = (live.WithoutBroker(), ((IPEndPoint)taken.LocalEndpoint).Port);
+        var own = shell.Write("own.txt", "was here");
 
-        (await shell.RunAsync($"dev --ephemeral --admin-port 0 --port {port}")).Fails(ExitCode.Failed, $"{port}", "--port");
+        foreach (var where in (string[])["", "--data-dir ."])
+        {
+            var outcome = await shell.RunAsync($"dev {others} {option} {port} {where}");
+
+            outcome.Fails(ExitCode.Failed, $"Port {port}", "is in use", $"give another {option};");
+            Assert.Equal([own], Directory.GetFileSystemEntries(shell.Folder));
+        }
+    }
+
+    [Fact]
+    public async Task Dev_refuses_ports_that_overlap_and_opens_none_to_other_machines()
+    {
+        var shell = live.WithoutBroker();
+
+        await shell.DoAsync("dev --dry-run --nodes 3 --admin-port 9095");
+        (await shell.RunAsync("dev --dry-run --nodes 3 --admin-port 9094")).Fails(ExitCode.WrongUse, "--port 9092 and --admin-port 9094 have to be at least 3 apart");
         (await shell.RunAsync("dev --dry-run --set listeners.0.address=0.0.0.0")).Fails(ExitCode.WrongUse, "raftlog broker run");
         (await shell.RunAsync("dev --dry-run --set topicDefaults.retention.mss=1")).Fails(ExitCode.WrongUse, "did you mean 'retention.ms'?");
     }

@@ -38,7 +38,10 @@ internal sealed class Dev : Verb
         if (run.Get(_ephemeral) && run.Has(_dataDir)) throw run.WrongUse("--ephemeral keeps no data, so it takes no --data-dir.");
         var folder = run.Get(_ephemeral) ? null : new DevFolder(run.Surroundings.FullPath(run.Get(_dataDir) ?? ".raftlog"));
         var nodes = folder?.NodesFor(run.Get(_nodes)) ?? run.Get(_nodes) ?? 1;
-        var options = new DevOptions(nodes, run.Get(_port) ?? DefaultPort, run.Get(_adminPort) ?? DefaultAdminPort, folder).Read(run, run.Get(_settings));
+        var ports = new DevPorts(_port.Name, "Kafka clients", run.Get(_port) ?? DefaultPort, nodes);
+        var adminPorts = new DevPorts(_adminPort.Name, "the console", run.Get(_adminPort) ?? DefaultAdminPort, nodes);
+        if (ports.Overlaps(adminPorts)) throw run.WrongUse($"--port {ports.First} and --admin-port {adminPorts.First} have to be at least {nodes} apart: each broker takes one of either.");
+        var options = new DevOptions(nodes, ports, adminPorts, folder).Read(run, run.Get(_settings));
         var what = $"{Wording.Count(nodes, "broker")}, data in {folder?.Location ?? "memory"}";
         if (run.IsDryRun)
         {
@@ -46,6 +49,7 @@ internal sealed class Dev : Verb
             return;
         }
 
+        DevPorts.RequireFree(ports, adminPorts);
         folder?.Make(nodes);
         await using var cluster = await DevCluster.StartAsync(options, run.Terminal, run.Token);
         Announce(run, cluster.Brokers, what, folder);

@@ -6,10 +6,10 @@ namespace RaftLog.Cli.Brokers;
 
 /// <summary>The configuration of the brokers of <c>raftlog dev</c>. Neither broker.yaml nor variables count: it runs the same in every folder.</summary>
 /// <param name="Nodes">How many brokers.</param>
-/// <param name="Port">The first one's; 0 for free ones.</param>
-/// <param name="AdminPort">Likewise.</param>
+/// <param name="Ports">For Kafka clients.</param>
+/// <param name="AdminPorts">For the console.</param>
 /// <param name="Folder">Null for data in memory.</param>
-internal sealed record DevOptions(int Nodes, int Port, int AdminPort, DevFolder? Folder)
+internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts, DevFolder? Folder)
 {
     private const int ReplicasMax = 3;
 
@@ -26,7 +26,7 @@ internal sealed record DevOptions(int Nodes, int Port, int AdminPort, DevFolder?
         return [.. Enumerable.Range(1, Nodes).Select(node => ConfigSources.Checked(run, Parse(node, settings)).Options)];
     }
 
-    private BrokerConfiguration Parse(int node, string[] settings) => BrokerConfiguration.Parse("", "", [], [.. SettingsOf(node), .. settings], new KafkaConfigRules());
+    internal BrokerConfiguration Parse(int node, string[] settings) => BrokerConfiguration.Parse("", "", [], [.. SettingsOf(node), .. settings], new KafkaConfigRules());
 
     private IEnumerable<string> SettingsOf(int node)
     {
@@ -34,8 +34,8 @@ internal sealed record DevOptions(int Nodes, int Port, int AdminPort, DevFolder?
         yield return $"node.id={node}";
         yield return $"node.dataDir={Folder?.OfNode(node) ?? NodeOptions.InMemoryDataDir}";
         yield return "cluster.name=dev";
-        yield return $"listeners.0.port={(Port == 0 ? 0 : Port + node - 1)}";
-        yield return $"admin.port={(AdminPort == 0 ? 0 : AdminPort + node - 1)}";
+        yield return $"listeners.0.port={Ports.OfNode(node)}";
+        yield return $"admin.port={AdminPorts.OfNode(node)}";
         yield return "logging.level=warn";
         yield return $"topicDefaults.{BrokerConfigs.DefaultReplicationFactor}={replicas}";
         yield return $"groups.{BrokerConfigs.OffsetsTopicReplicationFactor}={replicas}";

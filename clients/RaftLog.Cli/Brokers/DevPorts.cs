@@ -1,0 +1,50 @@
+using System.Net.Sockets;
+using RaftLog.Net;
+
+namespace RaftLog.Cli.Brokers;
+
+/// <summary>The ports that an option of <c>raftlog dev</c> stands for: one for each broker, in a row.</summary>
+/// <param name="Option">Its name.</param>
+/// <param name="Purpose">What they are for.</param>
+/// <param name="First">That of the first broker; 0 for free ones.</param>
+/// <param name="Nodes">How many brokers.</param>
+internal sealed record DevPorts(string Option, string Purpose, int First, int Nodes)
+{
+    private IEnumerable<int> Fixed => First == 0 ? [] : Enumerable.Range(First, Nodes);
+
+    internal int OfNode(int node) => First == 0 ? 0 : First + node - 1;
+
+    internal bool Overlaps(DevPorts other) => Fixed.Intersect(other.Fixed).Any();
+
+    /// <summary>A broker would find out only after it has made its data directory, and name a key that <c>dev</c> does not take.</summary>
+    /// <exception cref="CliException">A port cannot be had.</exception>
+    internal static void RequireFree(params DevPorts[] all)
+    {
+        var problems = all.Select(static ports => (ports.Option, Why: ports.FindProblem())).Where(static each => each.Why is not null).ToList();
+        if (problems.Count == 0) return;
+        throw new CliException(
+            ExitCode.Failed,
+            "The broker cannot start.",
+            string.Join(' ', problems.Select(static each => each.Why)),
+            $"Stop what runs there, or give another {string.Join(" and ", problems.Select(static each => each.Option))}; 0 picks a free port.");
+    }
+
+    private string? FindProblem()
+    {
+        foreach (var port in Fixed)
+        {
+            try
+            {
+                using var trial = ListenEndPoint.Localhost(port);
+                trial.Open();
+            }
+            catch (ListenException e)
+            {
+                var why = e.Error == SocketError.AddressAlreadyInUse ? "is in use" : $"cannot be opened ({e.InnerException?.Message})";
+                return Nodes == 1 ? $"Port {port}, for {Purpose}, {why}." : $"Port {port} {why}, and {Nodes} brokers take {First} to {OfNode(Nodes)} for {Purpose}.";
+            }
+        }
+
+        return null;
+    }
+}
