@@ -8,7 +8,8 @@ namespace RaftLog.Server.AdminApi.Resources;
 internal static class EventResource
 {
     private static readonly ApiParameter Search = Paging.Search with { Description = "Only events whose message has this in it, in any case." };
-    private static readonly ApiParameter Kind = ApiParameter.OneOf<HappeningKind>("kind", "Only events of this kind.");
+    private static readonly ApiParameter Kind = ApiParameter.OneOf<HappeningKind>(
+        "kind", "Only events of this kind. Routine events, such as connections and logins, are listed only when their kind is asked for.");
     private static readonly ApiParameter Level = ApiParameter.OneOf<Severity>("level", "Only events of this level, or a higher one.");
 
     internal static ApiParameter[] Parameters => [Search, Kind, Level, Paging.Size, Paging.Token];
