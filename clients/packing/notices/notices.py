@@ -15,7 +15,9 @@ from xml.etree import ElementTree
 HERE = Path(__file__).resolve().parent
 CONSOLE = HERE / "../../../src/RaftLog.Server/Console/dist/licenses.txt"
 
-# Licence and copyright of packages that have only a link to them.
+# Licence and copyright of packages that have only a link to them: the licenseUrl of the nuspec, a file in the makers' repository.
+# HdrHistogram is in the public domain (CC0), and offered under BSD-2-Clause as well, which is taken here. K4os.Hash.xxHash has a
+# repository and a licence file of its own, apart from those of the two LZ4 packages.
 LINKED = {
     "HdrHistogram": ("BSD-2-Clause", "Copyright (c) Gil Tene, Michael Barker, Matt Warren, Lee Campbell"),
     "K4os.Compression.LZ4": ("MIT", "Copyright (c) 2017 Milosz Krajewski"),
