@@ -47,6 +47,15 @@ internal sealed class Broker : IDisposable
         });
     }
 
+    /// <summary>For tests in which weeks pass: retention runs when the test says so, and nothing else twenty times a second.</summary>
+    internal static ReplicationOptions ForWeeks { get; } = new()
+    {
+        RetentionInterval = TimeSpan.FromDays(10_000),
+        TickInterval = TimeSpan.FromMinutes(1),
+        ElectionTimeout = TimeSpan.FromMinutes(12),
+        CareInterval = TimeSpan.FromMinutes(1),
+    };
+
     internal FakeTimeProvider Time { get; } = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
     internal SplitClock Clock { get; }

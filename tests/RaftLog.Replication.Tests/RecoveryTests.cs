@@ -285,7 +285,7 @@ public class RecoveryTests
     [Fact]
     public void Retention_by_age_empties_a_log_in_which_everything_is_too_old()
     {
-        using var broker = new Broker(new MemoryDisk(), new ReplicationOptions { RetentionInterval = TimeSpan.FromDays(10_000) });
+        using var broker = new Broker(new MemoryDisk(), Broker.ForWeeks);
         var partition = broker.Open(new PartitionSettings { RetentionMs = 60_000 });
         var now = broker.Time.GetUtcNow().ToUnixTimeMilliseconds();
         for (var i = 0; i < 50; i++) partition.Produce(broker.Batch(timestampMs: now - 120_000), AckLevel.Quorum, new Answers(), i);

@@ -56,7 +56,7 @@ public class RetentionTests
     public void Records_without_a_time_go_by_when_they_were_written()
     {
         var disk = new MemoryDisk();
-        var first = new Broker(disk, Patient);
+        var first = new Broker(disk, Broker.ForWeeks);
         var partition = first.Open(AWeek);
         for (var day = 0; day < 10; day++)
         {
@@ -70,7 +70,7 @@ public class RetentionTests
         Assert.Equal((4, 10), (partition.Status.LogStartOffset.Value, partition.Status.HighWatermark.Value));
         first.Stop();
 
-        using var second = new Broker(disk, Patient);
+        using var second = new Broker(disk, Broker.ForWeeks);
         second.Time.Advance(Day * 14);
         partition = second.Open(AWeek);
         Enforce(second);
@@ -83,7 +83,7 @@ public class RetentionTests
     [Fact]
     public void A_young_record_without_a_time_keeps_the_old_ones_it_shares_a_segment_with()
     {
-        using var broker = new Broker(new MemoryDisk(), Patient);
+        using var broker = new Broker(new MemoryDisk(), Broker.ForWeeks);
         var partition = broker.Open(AWeek with { SegmentMs = long.MaxValue });
         Produce(broker, partition, Ago(broker, Day * 30));
         Produce(broker, partition, -1);
