@@ -130,8 +130,8 @@ public sealed class TlsTests : IDisposable
 
     private static X509Certificate2 Create(string name, X509Certificate2? issuer)
     {
-        using var key = RSA.Create(2048);
-        var request = new CertificateRequest(name, key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest(name, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(issuer is null, false, 0, true));
         var from = DateTimeOffset.UtcNow.AddDays(-1);
         if (issuer is null) return request.CreateSelfSigned(from, from.AddDays(30));

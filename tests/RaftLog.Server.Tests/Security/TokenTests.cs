@@ -15,9 +15,12 @@ namespace RaftLog.Server.Tests.Security;
 /// <summary>OAUTHBEARER, with an issuer whose keys the test has made. Tokens are written here, from RFC 7519 alone.</summary>
 public sealed class TokenTests : IDisposable
 {
+    // Making one takes up to a second.
+    private static readonly RSA Key = RSA.Create(2048);
+    private static readonly RSA OtherKey = RSA.Create(2048);
+
     private readonly LoginBench _bench = new();
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-tokens-");
-    private readonly RSA _key = RSA.Create(2048);
 
     private TokenRules? _rules;
 
@@ -27,7 +30,6 @@ public sealed class TokenTests : IDisposable
     {
         _rules?.Dispose();
         _folder.Delete(recursive: true);
-        _key.Dispose();
         _bench.Dispose();
     }
 
@@ -64,7 +66,6 @@ public sealed class TokenTests : IDisposable
     [InlineData("text", "its token is not valid")]
     public async Task What_proves_nothing_is_refused_in_two_steps(string wrong, string reason)
     {
-        using var other = RSA.Create(2048);
         var token = wrong switch
         {
             "iss" => Token(issuer: "https://other.test"),
@@ -72,9 +73,9 @@ public sealed class TokenTests : IDisposable
             "exp" => Token(lifetimeSeconds: -60),
             "sub" => Token(subject: ""),
             "nbf" => Token(startsInSeconds: 60),
-            "key" => Token(key: other),
+            "key" => Token(key: OtherKey),
             "none" => Unsigned("none") + ".",
-            "hmac" => $"{Unsigned("HS256")}.{Encode(HMACSHA256.HashData(_key.ExportSubjectPublicKeyInfo(), Encoding.UTF8.GetBytes(Unsigned("HS256"))))}",
+            "hmac" => $"{Unsigned("HS256")}.{Encode(HMACSHA256.HashData(Key.ExportSubjectPublicKeyInfo(), Encoding.UTF8.GetBytes(Unsigned("HS256"))))}",
             _ => "no.token",
         };
         var (login, client) = NewLogin();
@@ -105,7 +106,7 @@ public sealed class TokenTests : IDisposable
     [Fact]
     public async Task The_name_is_in_the_claim_of_the_configuration()
     {
-        WriteKeys(_key);
+        WriteKeys(Key);
         var options = Options();
         options.NameClaim = "email";
         using var rules = Open(options);
@@ -119,17 +120,16 @@ public sealed class TokenTests : IDisposable
     [Fact]
     public async Task Renewed_keys_count_and_damaged_ones_change_nothing()
     {
-        using var next = RSA.Create(2048);
-        WriteKeys(_key);
+        WriteKeys(Key);
         using var rules = Open(Options());
         File.WriteAllText(KeysFile, "{");
-        Assert.Null((await rules.JudgeAsync(Token(key: next))).User);
+        Assert.Null((await rules.JudgeAsync(Token(key: OtherKey))).User);
         Assert.Equal("alice", (await rules.JudgeAsync(Token())).User);
 
-        WriteKeys(next);
+        WriteKeys(OtherKey);
         _bench.Time.Advance(new KeyFile(KeysFile).Pause);
 
-        Assert.Equal("alice", (await rules.JudgeAsync(Token(key: next))).User);
+        Assert.Equal("alice", (await rules.JudgeAsync(Token(key: OtherKey))).User);
         Assert.Null((await rules.JudgeAsync(Token())).User);
     }
 
@@ -150,30 +150,28 @@ public sealed class TokenTests : IDisposable
     [Fact]
     public async Task Keys_at_an_address_are_read_when_there_are_new_ones_but_not_for_every_bad_token()
     {
-        using var next = RSA.Create(2048);
-        var source = new Source { Text = KeysOf(_key) };
+        var source = new Source { Text = KeysOf(Key) };
         using var rules = TokenRules.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
         Assert.Equal("alice", (await rules.JudgeAsync(Token())).User);
 
-        source.Text = KeysOf(next);
-        for (var i = 0; i < 5; i++) Assert.Null((await rules.JudgeAsync(Token(key: next))).User);
+        source.Text = KeysOf(OtherKey);
+        for (var i = 0; i < 5; i++) Assert.Null((await rules.JudgeAsync(Token(key: OtherKey))).User);
         Assert.Equal(1, source.Reads);
 
         _bench.Time.Advance(source.Pause);
-        Assert.Equal("alice", (await rules.JudgeAsync(Token(key: next))).User);
+        Assert.Equal("alice", (await rules.JudgeAsync(Token(key: OtherKey))).User);
         Assert.Equal(2, source.Reads);
     }
 
     [Fact]
     public async Task An_issuer_that_cannot_be_reached_lets_nobody_in_and_takes_nobodys_key_away()
     {
-        using var other = RSA.Create(2048);
         var source = new Source();
         using var rules = TokenRules.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
         Assert.Equal("the keys of its token's issuer are not known yet", (await rules.JudgeAsync(Token())).Problem);
         Assert.True(_bench.Log.Says("nobody logs in with a token"));
 
-        source.Text = KeysOf(_key);
+        source.Text = KeysOf(Key);
         _bench.Time.Advance(source.Pause);
         Assert.Equal("alice", (await rules.JudgeAsync(Token())).User);
 
@@ -181,7 +179,7 @@ public sealed class TokenTests : IDisposable
         for (var i = 0; i < 3; i++)
         {
             _bench.Time.Advance(source.Pause);
-            Assert.Null((await rules.JudgeAsync(Token(key: other))).User);
+            Assert.Null((await rules.JudgeAsync(Token(key: OtherKey))).User);
             Assert.Equal("alice", (await rules.JudgeAsync(Token())).User);
         }
 
@@ -195,19 +193,19 @@ public sealed class TokenTests : IDisposable
         builder.Logging.ClearProviders();
         await using var app = builder.Build();
         app.Urls.Add("http://127.0.0.1:0");
-        app.MapGet("/keys", () => KeysOf(_key));
+        app.MapGet("/keys", () => KeysOf(Key));
         app.MapGet("/elsewhere", () => Results.Redirect("/keys"));
         await app.StartAsync(TestContext.Current.CancellationToken);
         var url = new Uri(app.Urls.First());
 
-        Assert.Equal(KeysOf(_key), await new KeyUrl(new Uri(url, "keys")).ReadAsync(TestContext.Current.CancellationToken));
+        Assert.Equal(KeysOf(Key), await new KeyUrl(new Uri(url, "keys")).ReadAsync(TestContext.Current.CancellationToken));
         var refusal = await Assert.ThrowsAsync<HttpRequestException>(() => new KeyUrl(new Uri(url, "elsewhere")).ReadAsync(TestContext.Current.CancellationToken));
         Assert.Equal("it answers 302", refusal.Message);
     }
 
     private (Login Login, ClientIdentity Client) NewLogin()
     {
-        WriteKeys(_key);
+        WriteKeys(Key);
         var client = new ClientIdentity("external", _bench.Client.Address);
         var login = new Login(_bench.Services, new LoginRules([SaslMechanisms.OAuthBearer]) { Tokens = _rules = Open(Options()) }, client, default);
         Assert.Equal((ErrorCode.None, false), login.Choose(SaslMechanisms.OAuthBearer, 1));
@@ -228,11 +226,11 @@ public sealed class TokenTests : IDisposable
 
     private static string Message(string token, string start = "n,,") => $"{start}\u0001auth=Bearer {token}\u0001traceId=7\u0001\u0001";
 
-    private string Token(
+    private static string Token(
         string issuer = "https://issuer.test", string audience = "raftlog", string subject = "alice", int lifetimeSeconds = 600, int startsInSeconds = -1000, RSA? key = null, string more = "")
     {
         var unsigned = Unsigned("RS256", issuer, audience, subject, lifetimeSeconds, startsInSeconds, more);
-        return $"{unsigned}.{Encode((key ?? _key).SignData(Encoding.UTF8.GetBytes(unsigned), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
+        return $"{unsigned}.{Encode((key ?? Key).SignData(Encoding.UTF8.GetBytes(unsigned), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
     }
 
     private static string Unsigned(
