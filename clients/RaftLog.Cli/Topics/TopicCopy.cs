@@ -1,4 +1,5 @@
 using RaftLog.Cli.Traffic;
+using RaftLog.Cli.Transactions;
 using RaftLog.Records;
 
 namespace RaftLog.Cli.Topics;
@@ -39,16 +40,20 @@ internal sealed class TopicCopy : Verb
         var starts = await start.FindAsync(from.Admin, source, run.Token);
         var ends = await (run.Get(_until) ?? Place.End).FindAsync(from.Admin, source, run.Token);
         var keepsPartitions = (await to.Admin.DescribeTopicAsync(target, run.Token)).Partitions.Count == ends.Count;
+        var wanted = ends.Where(end => end.Value > starts.GetValueOrDefault(end.Key)).ToDictionary();
+        if (await HeldBack.FindLastingAsync(from, source, wanted, run.Token) is { } held)
+            throw new CliException(ExitCode.Conflict, "Nothing was copied.", held.Sentence, $"Wait for its end, or stop before it with --until. See whose it is: {held.Command}");
         if (run.IsDryRun)
         {
-            var most = ends.Sum(end => Math.Max(0, end.Value - starts.GetValueOrDefault(end.Key)));
+            var most = wanted.Sum(end => end.Value - starts.GetValueOrDefault(end.Key));
             run.Output.Sentence("RecordsWritten", RecordSink.Planned(target, most), $"Would copy up to {Wording.Count(most, "record")} from topic {source} to topic {target}.");
             return;
         }
 
+        // The reader gets the offsets that were checked: it would take an end or a time to be before any open transaction. From the start on, it follows retention.
         await using var reader = from.CreateReader<byte[], byte[]>(source);
-        var until = (run.Get(_until) ?? Place.End).Position ?? Position.AtOffsets(ends);
-        var records = reader.ReadAsync(start.Position ?? Position.AtOffsets(starts), until, run.Token).Select(record => new OutgoingRecord(record.Key, record.Value)
+        var first = start == Place.Start ? Position.Earliest : Position.AtOffsets(starts);
+        var records = reader.ReadAsync(first, Position.AtOffsets(ends), run.Token).Select(record => new OutgoingRecord(record.Key, record.Value)
         {
             Partition = keepsPartitions ? record.Partition : null,
             Timestamp = record.Timestamp,

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using System.Threading.Channels;
 using RaftLog.Cli.Topics;
+using RaftLog.Cli.Transactions;
 
 namespace RaftLog.Cli.Traffic;
 
@@ -96,6 +97,7 @@ internal sealed class Consume : Verb
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
         var records = Channel.CreateBounded<ConsumedRecord<byte[], byte[]>>(new BoundedChannelOptions(RecordsAheadMax) { SingleReader = true });
+        var heldBack = new HeldBack?[topics.Length];
         var reading = ReadAllAsync();
         try
         {
@@ -111,17 +113,20 @@ internal sealed class Consume : Verb
             await reading;
         }
 
+        if (!printer.IsFull) run.Terminal.Note(heldBack.OfType<HeldBack>().Select(static held => $"This is not everything. {held.Sentence} See: {held.Command}"));
+
         async Task ReadAllAsync()
         {
             await Task.WhenAll(topics.Select(ReadTopicAsync));
             records.Writer.TryComplete();
         }
 
-        async Task ReadTopicAsync(string topic)
+        async Task ReadTopicAsync(string topic, int index)
         {
             try
             {
                 var (from, until) = await RangeOfAsync(run, client.Admin, topic, enough.Token);
+                heldBack[index] = await FindHeldBackAsync(run, client, topic, enough.Token);
                 await using var reader = client.CreateReader(topic, new ReaderOptions<byte[], byte[]> { Isolation = run.Get(_isolation) });
                 await foreach (var record in reader.ReadAsync(from, until, enough.Token)) await records.Writer.WriteAsync(record, enough.Token);
             }
@@ -142,4 +147,10 @@ internal sealed class Consume : Verb
             from = Position.AtOffsets((await admin.ListGroupOffsetsAsync(group, ct)).Where(o => o.Key.Topic == topic).ToDictionary(static o => o.Key.Partition, static o => o.Value), from);
         return (from, run.Get(_until) is { } until ? await until.ToPositionAsync(admin, topic, [], ct) : null);
     }
+
+    /// <summary>A reader of committed records takes an end or a time to be before any open transaction. For an offset it waits.</summary>
+    private async Task<HeldBack?> FindHeldBackAsync(Invocation run, RaftLogClient client, string topic, CancellationToken ct) =>
+        run.Get(_until) is { Position: not null } until && run.Get(_isolation) == Isolation.ReadCommitted
+            ? await HeldBack.FindAsync(client, topic, await until.FindAsync(client.Admin, topic, run.Get(_partitions), ct), ct)
+            : null;
 }

@@ -28,6 +28,38 @@ public class TransactionTests(LiveCluster live)
         (await scene.RunAsync("txn abort --yes")).Fails(ExitCode.WrongUse, "either");
     }
 
+    [Fact]
+    public async Task A_copy_is_refused_while_an_open_transaction_hides_a_part_of_its_range()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        await scene.CreateAsync(scene.Payments, partitions: 3);
+        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+        await scene.DoAsync("produce orders -p 0", "behind it");
+
+        var refusals = await Task.WhenAll(scene.RunAsync("topic copy orders payments"), scene.RunAsync("topic copy orders payments --dry-run"));
+
+        Assert.All(refusals, refusal => refusal.Fails(ExitCode.Conflict, "Nothing was copied.", scene.Own("back orders/0 from offset 2 on."), scene.Own("raftlog txn list --topic orders")));
+        Assert.Empty((await scene.DoAsync("consume payments --until end")).Out);
+        Assert.StartsWith("Wrote 6 records", (await scene.DoAsync("topic copy orders payments --until @2")).Out, StringComparison.Ordinal);
+        Assert.StartsWith("Wrote 0 records", (await scene.DoAsync("topic copy orders payments --from end")).Out, StringComparison.Ordinal);
+        await scene.DoAsync("txn abort payments --yes");
+        var whole = await scene.Shell.UntilAsync(scene.Own("topic copy orders payments"), static outcome => outcome.ExitCode != ExitCode.Conflict);
+        Assert.StartsWith("Wrote 7 records", whole.Expect(ExitCode.Done).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Consume_says_when_it_has_ended_at_an_open_transaction()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+
+        var committed = await scene.DoAsync("consume orders --until end");
+
+        Assert.Equal(6, committed.Lines.Length);
+        Assert.Contains(scene.Own("An open transaction holds back orders/0 from offset 2 on. See: raftlog txn list --topic orders"), committed.Error, StringComparison.Ordinal);
+        foreach (var words in new[] { "-p 1", "-n 1", "--isolation read-uncommitted" }) Assert.Empty((await scene.DoAsync($"consume orders --until end {words}")).Error);
+    }
+
     /// <summary>To a user who may not see its id, a transaction looks as one does that its coordinator has lost.</summary>
     [Fact]
     public async Task One_that_no_coordinator_admits_to_hangs_only_after_a_silence()
