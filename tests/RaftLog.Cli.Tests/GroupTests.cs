@@ -17,6 +17,18 @@ public class GroupTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task The_lag_of_those_who_have_never_committed_is_not_known()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        await Samples.WorkerAsync(scene);
+
+        var group = (await scene.DoAsync("group describe billing -o json")).Item;
+
+        Assert.Equal(("null", "null"), (group.GetProperty("lag").GetRawText(), group.GetProperty("members")[0].GetProperty("lag").GetRawText()));
+        Assert.Contains("LAG -", (await scene.DoAsync("group describe billing")).Rows);
+    }
+
+    [Fact]
     public async Task Seek_shows_its_effect_and_stays_within_the_partitions()
     {
         var scene = await Scene.SetAsync(live);

@@ -1,3 +1,5 @@
+using RaftLog.Server.AdminApi;
+
 namespace RaftLog.Cli.Groups;
 
 /// <summary>How far a group is in one partition.</summary>
@@ -10,8 +12,8 @@ internal sealed record PartitionLag(TopicPartition Name, long? Committed, long? 
     /// <summary>The end may have been asked for before the group moved.</summary>
     internal long? Lag => End - Committed is { } lag ? Math.Max(0, lag) : null;
 
-    /// <summary>The sum over those with an offset; null when the end of one is not known, since the rest would look better than it is.</summary>
-    internal static long? Total(IEnumerable<PartitionLag> partitions) => partitions.Where(static p => p.Committed is not null).Aggregate((long?)0, static (sum, p) => sum + p.Lag);
+    /// <summary>The sum over those with an offset; null when none has one, or when the end of one is not known, since the rest would look better than it is.</summary>
+    internal static long? Total(IEnumerable<PartitionLag> partitions) => Figures.Sum(partitions.Where(static p => p.Committed is not null).Select(static p => p.Lag));
 
     internal Row AddTo(Row row)
     {
