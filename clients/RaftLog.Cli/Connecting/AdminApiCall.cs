@@ -12,17 +12,22 @@ internal static class AdminApiCall
     /// <param name="path">Below <c>/api/v1/</c>.</param>
     /// <param name="shape">Of the answer.</param>
     /// <param name="longer">How much longer than usual the answer takes.</param>
-    /// <exception cref="CliException">No broker answers, or one refuses.</exception>
+    /// <exception cref="CliException">No broker answers, one refuses, or one of another cluster answers.</exception>
     internal static async Task<TAnswer> GetAsync<TAnswer>(Invocation run, string path, JsonTypeInfo<TAnswer> shape, TimeSpan longer)
     {
-        var urls = run.Connection.Settings.AdminUrls;
+        var settings = run.Connection.Settings;
+        var (urls, meant) = (settings.AdminUrls, settings.IsAdminUrlGuessed ? await GuessedEndpoint.MeantClusterAsync(run) : null);
         for (var i = 0; ; i++)
         {
             try
             {
                 using var endpoint = await run.Connection.OpenAdminAsync(urls[i]);
+                if (meant is not null && await GuessedEndpoint.MismatchAsync(run, endpoint, meant) is { } mismatch) throw mismatch;
                 var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + path, longer, run.Token);
-                return Read(endpoint.Url, status, body, shape);
+                var answer = Read(endpoint.Url, status, body, shape);
+                if (settings.IsAdminUrlGuessed && meant is null)
+                    run.Terminal.Note($"{settings.BootstrapServers} does not say which cluster it is. This is the answer of {endpoint.Url}; if that is another cluster, use --admin-url.");
+                return answer;
             }
             catch (CliException e) when (e.ExitCode == ExitCode.CannotConnect && i < urls.Count - 1)
             {

@@ -10,7 +10,6 @@ namespace RaftLog.Cli;
 internal sealed class ConnectionSettings
 {
     private const string DefaultServers = "localhost:9092";
-    private const int DefaultAdminPort = 9644;
 
     private static readonly Dictionary<string, SaslMechanism> Mechanisms = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -22,8 +21,9 @@ internal sealed class ConnectionSettings
 
     private readonly OrderedDictionary<Setting, (string Value, string Source)> _values = [];
     private readonly ConnectionOptions _options;
+    private readonly int _usualAdminPort;
 
-    private ConnectionSettings(ConnectionOptions options) => _options = options;
+    private ConnectionSettings(Invocation run) => (_options, _usualAdminPort) = (run.Tree.Connection, run.Surroundings.UsualAdminPort);
 
     /// <summary>Those that are set.</summary>
     internal IReadOnlyDictionary<Setting, (string Value, string Source)> All => _values;
@@ -39,7 +39,10 @@ internal sealed class ConnectionSettings
     /// <summary>The one that is named, or else the usual port of each bootstrap server.</summary>
     internal IReadOnlyList<Uri> AdminUrls => this[_options.AdminUrl] is { } url
         ? [new Uri(url.TrimEnd('/') + "/")]
-        : [.. BrokerAddress.ParseList(BootstrapServers).Select(server => new UriBuilder(HasTls ? "https" : "http", server.Host, DefaultAdminPort).Uri).Distinct()];
+        : [.. BrokerAddress.ParseList(BootstrapServers).Select(server => new UriBuilder(HasTls ? "https" : "http", server.Host, _usualAdminPort).Uri).Distinct()];
+
+    /// <summary>True when none is named, so that <see cref="AdminUrls"/> may be of another cluster on the same machines.</summary>
+    internal bool IsAdminUrlGuessed => this[_options.AdminUrl] is null;
 
     /// <summary>Null when there is no login.</summary>
     internal SaslMechanism? Mechanism =>
@@ -55,7 +58,7 @@ internal sealed class ConnectionSettings
     internal static ConnectionSettings Of(Invocation run)
     {
         var (options, surroundings, profile) = (run.Tree.Connection, run.Surroundings, run.Get(run.Tree.Connection.Profile));
-        var settings = new ConnectionSettings(options);
+        var settings = new ConnectionSettings(run);
         settings.TakeFlags(run);
         if (profile is not null) settings.Take(ProfileFile.Read(run), profile);
         settings.Take(setting => surroundings.Variable(setting.Variable), static setting => setting.Variable, surroundings.Folder);
@@ -68,7 +71,7 @@ internal sealed class ConnectionSettings
     /// <inheritdoc cref="Of"/>
     internal static ConnectionSettings OfProfile(Invocation run, string name)
     {
-        var settings = new ConnectionSettings(run.Tree.Connection);
+        var settings = new ConnectionSettings(run);
         settings.Take(ProfileFile.Read(run), name);
         return settings.Checked();
     }
@@ -77,7 +80,7 @@ internal sealed class ConnectionSettings
     /// <inheritdoc cref="Of"/>
     internal static ConnectionSettings OfFlags(Invocation run)
     {
-        var settings = new ConnectionSettings(run.Tree.Connection);
+        var settings = new ConnectionSettings(run);
         settings.TakeFlags(run);
         return settings.Checked();
     }

@@ -25,6 +25,11 @@ internal sealed class Bundle(CancellationToken ct)
 
     internal Task AddTextAsync(string name, Func<CancellationToken, Task<string>> ask) => TryAsync(name, async soon => Encoding.UTF8.GetBytes(await ask(soon)));
 
+    internal void LeaveOut(string name, string why)
+    {
+        lock (_gate) _missing[name] = why;
+    }
+
     /// <summary>Writes a new file, which only its owner may read: it names topics, users and addresses.</summary>
     /// <returns>Its size.</returns>
     internal long Save(string path)
@@ -69,11 +74,11 @@ internal sealed class Bundle(CancellationToken ct)
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            lock (_gate) _missing[name] = $"There was no answer within {Wording.Duration(PartMax)}.";
+            LeaveOut(name, $"There was no answer within {Wording.Duration(PartMax)}.");
         }
         catch (Exception e) when (Failures.Explain(e) is { } failure)
         {
-            lock (_gate) _missing[name] = $"{failure.Message} {failure.Why}";
+            LeaveOut(name, $"{failure.Message} {failure.Why}");
         }
     }
 }

@@ -34,7 +34,7 @@ internal sealed class DebugBundle : Verb
         {
             var bundle = new Bundle(run.Token);
             var urls = run.Get(_endpoints).Distinct().DefaultIfEmpty(run.Connection.Settings.AdminUrl);
-            await Task.WhenAll([BundleParts.AddClusterAsync(bundle, admin, survey), .. urls.Select(url => AddAsync(run, bundle, url))]);
+            await Task.WhenAll([BundleParts.AddClusterAsync(bundle, admin, survey), .. urls.Select(url => AddAsync(run, bundle, url, survey))]);
 
             var missing = Cell.Table(bundle.Missing.Select(static part => new Row { { "missing", part.Key }, { "why", part.Value } }));
             bundle.Add("manifest.json", "BundleManifest", new Row { { "taken", now }, { "version", BuildIdentity.Version }, { "files", Cell.List(bundle.Files) }, { "gaps", missing } });
@@ -43,10 +43,25 @@ internal sealed class DebugBundle : Verb
         }));
     }
 
-    private static async Task AddAsync(Invocation run, Bundle bundle, Uri url)
+    private async Task AddAsync(Invocation run, Bundle bundle, Uri url, ClusterSurvey survey)
     {
         using var endpoint = await run.Connection.OpenAdminAsync(url);
-        await BundleParts.AddEndpointAsync(bundle, endpoint);
+        var isGuessed = run.Connection.Settings.IsAdminUrlGuessed && !run.Has(_endpoints);
+        if (isGuessed && await MismatchAsync(run, endpoint, survey.Cluster.ClusterId) is { } mismatch) bundle.LeaveOut("admin endpoint", $"{mismatch.Message} {mismatch.Why} {mismatch.Advice}");
+        else await BundleParts.AddEndpointAsync(bundle, endpoint);
+    }
+
+    /// <summary>Metrics and probes are open to some whom the API refuses. Each page tells for itself when it cannot be had.</summary>
+    private static async Task<CliException?> MismatchAsync(Invocation run, AdminEndpoint endpoint, string meant)
+    {
+        try
+        {
+            return await GuessedEndpoint.MismatchAsync(run, endpoint, meant);
+        }
+        catch (CliException)
+        {
+            return null;
+        }
     }
 
     private static Uri ParseUrl(string text) => Uri.TryCreate(text.TrimEnd('/') + "/", UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" }

@@ -22,6 +22,9 @@ internal sealed record Surroundings
     /// <summary>Is raftlog-broker with these arguments, and returns its exit code.</summary>
     public required Func<string[], CancellationToken, Task<int>> RunBroker { get; init; }
 
+    /// <summary>Where a broker's admin endpoint is looked for when none is named.</summary>
+    public int UsualAdminPort { get; init; } = 9644;
+
     public bool IsInTerminal { get; init; }
 
     public bool IsOutTerminal { get; init; }

@@ -14,6 +14,9 @@ internal sealed class Shell(string folder)
     /// <summary>True when somebody sits at all three streams; the input is what they type.</summary>
     internal bool IsTerminal { get; set; }
 
+    /// <summary>A test that has the admin endpoint guessed sets another: a broker of somebody else may run at this one.</summary>
+    internal int UsualAdminPort { get; set; } = 9644;
+
     /// <param name="line">The words behind <c>raftlog</c>; double quotes keep some together.</param>
     /// <param name="input">Stdin.</param>
     internal Task<Outcome> RunAsync(string line, string input = "") => Start(line, input).Ended;
@@ -52,6 +55,7 @@ internal sealed class Shell(string folder)
             Folder = folder,
             ReadHidden = () => typed.ReadLine() ?? "",
             RunBroker = (arguments, stop) => new BrokerProgram(results.Writer(), errors.Writer(), RunningServer.StartAsync, TimeProvider.System).RunAsync(arguments, stop),
+            UsualAdminPort = UsualAdminPort,
             IsInTerminal = IsTerminal,
             IsOutTerminal = IsTerminal,
             IsErrorTerminal = IsTerminal,
