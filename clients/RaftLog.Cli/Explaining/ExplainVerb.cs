@@ -31,18 +31,22 @@ internal abstract class ExplainVerb<TFigures> : Verb
         if (watch is { } time) path += string.Create(CultureInfo.InvariantCulture, $"{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watchMs={(long)time.TotalMilliseconds}");
         if (run.Surroundings.IsErrorTerminal) run.Terminal.Note("Watching the brokers...");
         var explanation = await AdminApiCall.GetAsync(run, $"explain/{path}", Shape, watch.GetValueOrDefault());
+        var commands = new AdvisedCommands(run);
+        var causes = explanation.Causes.Select(commands.LeadHere).ToList();
         var figures = explanation.Figures.Select(RowOf).ToList();
         var item = new Row
         {
             { "answer", explanation.Answer },
-            { "causes", Cell.Table(explanation.Causes.Select(RowOf)) },
+            { "causes", Cell.Table(causes.Select(RowOf)) },
             { "figures", Cell.Table(figures) },
             { "watchedMs", TimeSpan.FromMilliseconds(explanation.WatchedMs) },
             { "missing", Cell.List(explanation.Missing.Select(static gap => gap.Reason)) },
         };
         var table = Table.Of(Shorten(explanation.Figures, run) is { } some ? [.. some.Select(RowOf)] : figures, run.Output.IsWide).ToList();
-        run.Output.Sentence(Kind, item, [explanation.Answer, .. explanation.Causes.SelectMany(LinesOf), .. table.Count > 0 ? table.Prepend("") : []]);
+        run.Output.Sentence(Kind, item, [explanation.Answer, .. causes.SelectMany(LinesOf), .. table.Count > 0 ? table.Prepend("") : []]);
         if (!run.Output.IsForPeople) return;
+        if (commands.MayGoElsewhere && causes.Exists(static cause => cause.Command is not null))
+            run.Terminal.Note($"These commands go to {run.Connection.Settings.BootstrapServers}. If that is not the cluster of --admin-url, add -b.");
         foreach (var gap in explanation.Missing) run.Terminal.Note($"This is not everything. {gap.Reason}");
     }
 

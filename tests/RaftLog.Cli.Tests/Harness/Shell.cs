@@ -45,8 +45,13 @@ internal sealed class Shell(string folder)
     internal RunningCommand Start(string[] words, Stream input, Stream? output = null)
     {
         var (results, errors) = (new Transcript(), new Transcript());
+        return new RunningCommand(words, SurroundingsOf(input, results, errors, output), results, errors);
+    }
+
+    internal Surroundings SurroundingsOf(Stream input, Transcript results, Transcript errors, Stream? output = null)
+    {
         var typed = new StreamReader(input);
-        var surroundings = new Surroundings
+        return new Surroundings
         {
             In = input,
             Out = output ?? results,
@@ -60,7 +65,6 @@ internal sealed class Shell(string folder)
             IsOutTerminal = IsTerminal,
             IsErrorTerminal = IsTerminal,
         };
-        return new RunningCommand(words, surroundings, results, errors);
     }
 
     /// <summary>Writes a file into the folder, and returns its full path.</summary>
