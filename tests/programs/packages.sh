@@ -127,13 +127,21 @@ create() {
 }
 
 # enter NAME [VARIABLE=VALUE]... COMMAND...: sets $entering to what runs the command in there, as the image's user and with its variables.
+# The folder that $volume names, if any, is a mount.
 enter() {
   # shellcheck disable=SC2016
-  local mounting='mount -t proc proc "$0/proc" && for device in null urandom; do mount --bind /dev/$device "$0/dev/$device"; done && exec "$@"'
-  entering=(nsenter --target "${network[$1]}" --net unshare --mount sh -c "$mounting" "$work/$1"
+  local mounting='mount -t proc proc "$0/proc" && for device in null urandom; do mount --bind /dev/$device "$0/dev/$device"; done'
+  [ -z "${volume:-}" ] || mounting+=" && mount --bind \"\$0$volume\" \"\$0$volume\""
+  entering=(nsenter --target "${network[$1]}" --net unshare --mount sh -c "$mounting"' && exec "$@"' "$work/$1"
     chroot --userspec="$(jq -r .config.User "$settings")" "$work/$1" /usr/bin/env -i "${variables[@]}" "${@:2}")
 }
 inside() { enter "$@" && "${entering[@]}"; }
+
+# refuses_volume FOLDER TEXT: with a volume there, the broker ends with 2 and that text.
+refuses_volume() {
+  volume=$1 inside alone timeout 60 "${entry[@]}" >"$work/refusal" 2>&1
+  [ $? = 2 ] && grep -F "$2" "$work/refusal" || ! cat "$work/refusal"
+}
 
 image() {
   mkdir "$work/image"
@@ -147,6 +155,7 @@ image() {
 
   create alone
   check "image: has the notices of all that it contains" credits "$work/alone/usr/share/doc/raftlog" "${runtime[@]}"
+  check "image: refuses to leave a volume at Kafka's folder empty" refuses_volume /var/lib/kafka/data "set KAFKA_LOG_DIRS=/var/lib/kafka/data"
   enter alone "${entry[@]}"
   start "$work" "${entering[@]}"
   check "image: start without a variable, produce, consume" round_trip inside alone raftlog
@@ -154,7 +163,7 @@ image() {
   check "image: the data is in the volume" test -d "$work/alone/var/lib/raftlog/data"
   check "image: SIGTERM ends it with code 0" stop
 
-  enter alone KAFKA_LOG_DIRS=/var/lib/kafka/data KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:29092 KAFKA_HEAP_OPTS=-Xmx1G "${entry[@]}"
+  volume=/var/lib/kafka/data enter alone KAFKA_LOG_DIRS=/var/lib/kafka/data KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:29092 KAFKA_HEAP_OPTS=-Xmx1G "${entry[@]}"
   start "$work" "${entering[@]}"
   check "image: start with Kafka's variables, produce, consume" round_trip inside alone raftlog
   check "image: the log names what is ignored, once" test "$(grep -c 'ignored: KAFKA_HEAP_OPTS' "$work/broker")" -eq 1

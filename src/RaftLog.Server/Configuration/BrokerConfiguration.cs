@@ -20,26 +20,31 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
     /// <summary>What was written and is not taken at its word, one sentence each, for the log.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
+    private bool HasKafkaVariables { get; init; }
+
     /// <summary>Reads the file, the environment and the settings, each over the one before.</summary>
     /// <param name="configFile">The file to read; null for <see cref="DefaultFileName"/> when it exists in the working directory.</param>
     /// <param name="environment">Variables; those that start with <c>RAFTLOG__</c> count, and Kafka's with <c>RAFTLOG_KAFKA_VARIABLES=true</c>.</param>
     /// <param name="settings"><c>key=value</c> from the command line.</param>
     /// <param name="rules">Judges <c>topicDefaults</c>; null accepts all names and values.</param>
-    /// <remarks>Reads that one file, and the certificates that it names for clients, and touches nothing else. A file that cannot be read is an error in the result.</remarks>
+    /// <remarks>
+    /// Reads that one file, and the certificates that it names for clients. With Kafka's variables it also looks for Kafka's volumes. It changes nothing.
+    /// A file that cannot be read is an error in the result.
+    /// </remarks>
     public static BrokerConfiguration Load(
         string? configFile,
         IEnumerable<KeyValuePair<string, string>> environment,
         IEnumerable<string> settings,
         IKafkaConfigRules? rules = null)
     {
-        if (configFile is null && !File.Exists(DefaultFileName)) return Parse(DefaultFileName, "", environment, settings, rules);
+        if (configFile is null && !File.Exists(DefaultFileName)) return Read(DefaultFileName, "");
 
         var fileName = configFile ?? DefaultFileName;
         try
         {
             var yaml = TextDecoder.DecodeWithStrays(File.ReadAllBytes(fileName));
             StrayBytes.RefuseOutsideComments(yaml);
-            return Parse(fileName, yaml, environment, settings, rules);
+            return Read(fileName, yaml);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SecurityException or ArgumentException)
         {
@@ -52,6 +57,9 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         {
             return Unread(new ConfigError($"{fileName}:{e.Line}:{e.Column}", "", e.Message));
         }
+
+        BrokerConfiguration Read(string name, string yaml) =>
+            Parse(name, yaml, environment, settings, rules) is var read && read.HasKafkaVariables ? new KafkaVolumes().Judge(read) : read;
 
         // Read the environment and the command line all the same, so that all mistakes are reported at once.
         BrokerConfiguration Unread(ConfigError error) => new(new BrokerOptions(), [error, .. Parse(fileName, "", environment, settings, rules).Errors]);
@@ -102,6 +110,6 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         ConfigKey<BrokerOptions>.BindAll(keys, options, tree, "", errors);
         BrokerOptionsChecks.AddCrossErrors(options, errors);
         var warnings = kafka?.Judge(options) ?? [];
-        return new BrokerConfiguration(options, errors.InReadingOrder()) { Warnings = warnings, Origins = errors };
+        return new BrokerConfiguration(options, errors.InReadingOrder()) { Warnings = warnings, Origins = errors, HasKafkaVariables = kafka is not null };
     }
 }

@@ -1,0 +1,100 @@
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Configuration.DropIn;
+
+namespace RaftLog.Server.Tests.Configuration;
+
+/// <summary>Volumes as compose files for Kafka's images mount them. A folder stands for the container.</summary>
+public sealed class KafkaVolumesTests : IDisposable
+{
+    private const string ImageDataDir = "/var/lib/raftlog/data";
+
+    private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("raftlog-volumes-");
+
+    public void Dispose() => _root.Delete(recursive: true);
+
+    [Theory]
+    [InlineData("/var/lib/kafka/data", "/var/lib/kafka/data")]
+    [InlineData("/bitnami/kafka", "/bitnami/kafka")]
+    [InlineData("/bitnami", "/bitnami/kafka")]
+    public void One_that_would_stay_empty_is_refused_until_it_is_named(string mount, string folder)
+    {
+        Mount(mount);
+
+        Assert.Contains($"set KAFKA_LOG_DIRS={folder} ", Assert.Single(Judge(ImageDataDir).Errors).Problem, StringComparison.Ordinal);
+        Assert.Empty(Judge(folder).Errors);
+    }
+
+    [Fact]
+    public void Other_mounts_and_a_system_that_tells_of_none_are_in_order()
+    {
+        Assert.Empty(Judge(ImageDataDir).Errors);
+        Mount("/bitnami/kafka/config/certs");
+        Assert.Empty(Judge(ImageDataDir).Errors);
+    }
+
+    [Fact]
+    public void Data_in_the_folder_of_the_image_still_start_with_a_warning()
+    {
+        Mount("/var/lib/kafka/data");
+        Write("/var/lib/kafka/data/meta.properties");
+        Write($"{ImageDataDir}/meta.json");
+
+        var judged = Judge(ImageDataDir);
+
+        Assert.Empty(judged.Errors);
+        Assert.StartsWith("the volume at /var/lib/kafka/data is not used", Assert.Single(judged.Warnings), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/var/lib/kafka/data", "meta.properties")]
+    [InlineData("/bitnami/kafka", "data/meta.properties")]
+    [InlineData("/var/lib/raftlog", "meta.properties")]
+    public void Data_of_Kafka_are_refused_whether_they_are_named_or_not(string mount, string file)
+    {
+        Mount(mount);
+        Write($"{mount}/{file}");
+
+        Assert.All([ImageDataDir, mount], dataDir => Assert.StartsWith($"{mount} holds data of Apache Kafka", Assert.Single(Judge(dataDir).Errors).Problem, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("meta.json")]
+    [InlineData("state.journal")]
+    public void Our_own_data_are_not_taken_for_those_of_Kafka(string file)
+    {
+        Write("/var/lib/kafka/data/meta.properties");
+        Write($"/var/lib/kafka/data/{file}");
+
+        Assert.Empty(Judge("/var/lib/kafka/data").Errors);
+    }
+
+    [Theory]
+    [InlineData("true", false)]
+    [InlineData("false", true)]
+    public void They_are_looked_at_only_with_the_variables_of_Kafka(string isOn, bool isValid)
+    {
+        Write("/data/meta.properties");
+        var file = Write("/broker.yaml");
+
+        var read = BrokerConfiguration.Load(file, [new(KafkaVariables.Switch, isOn)], [$"node.dataDir={_root.FullName}/data"]);
+
+        Assert.Equal(isValid, read.IsValid);
+    }
+
+    private BrokerConfiguration Judge(string dataDir) =>
+        new KafkaVolumes(_root.FullName).Judge(new BrokerConfiguration(new BrokerOptions { Node = { DataDir = dataDir } }, []));
+
+    private void Mount(string folder) => Write("/proc/self/mountinfo", $"""
+        610 520 0:52 / / rw,relatime - overlay overlay rw
+        621 610 8:1 /volumes/3f9c/_data /var/lib/raftlog rw,relatime master:1 - ext4 /dev/sda1 rw
+        622 610 8:1 /volumes/shop_kafka/_data {folder} rw,relatime master:1 - ext4 /dev/sda1 rw
+        """);
+
+    private string Write(string file, string text = "")
+    {
+        var path = new FileInfo(_root.FullName + file);
+        path.Directory!.Create();
+        File.WriteAllText(path.FullName, text);
+        return path.FullName;
+    }
+}
