@@ -37,6 +37,14 @@ public class EveryVerbTests(LiveCluster live)
 
         Assert.NotEmpty(outcome.Out + outcome.Error);
         Assert.DoesNotContain(LiveCluster.Password, outcome.Out + outcome.Error, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"\A(\{|\[|kind: )", outcome.Out); // JSON or YAML
+        Assert.DoesNotMatch(@"[\p{Cc}-[\n\t]]|[^\n]\z", outcome.Out); // colours in a pipe, or half a line
+        Assert.DoesNotMatch(@"RaftLog\.Cli\.|System\.[\w.]+(`|\[\])", outcome.Out + outcome.Error); // the name of a type in place of a value
+        if (All[verb].Name is "list" or "nodes" or "lag" && outcome.Lines is [var headings, .. var rows])
+        {
+            Assert.Matches("^[A-Z-]+(  +[A-Z-]+)+$", headings);
+            Assert.NotEmpty(rows);
+        }
     }
 
     [Theory]

@@ -14,6 +14,9 @@ internal sealed class Shell(string folder)
     /// <summary>True when somebody sits at all three streams; the input is what they type.</summary>
     internal bool IsTerminal { get; set; }
 
+    /// <summary>True when stdout leads to a pipe all the same.</summary>
+    internal bool IsPiped { get; set; }
+
     /// <summary>A test that has the admin endpoint guessed sets another: a broker of somebody else may run at this one.</summary>
     internal int UsualAdminPort { get; set; } = 9644;
 
@@ -62,7 +65,7 @@ internal sealed class Shell(string folder)
             RunBroker = (arguments, stop) => new BrokerProgram(results.Writer(), errors.Writer(), RunningServer.StartAsync, TimeProvider.System).RunAsync(arguments, stop),
             UsualAdminPort = UsualAdminPort,
             IsInTerminal = IsTerminal,
-            IsOutTerminal = IsTerminal,
+            IsOutTerminal = IsTerminal && !IsPiped,
             IsErrorTerminal = IsTerminal,
         };
     }
