@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# What only a real process shows of `raftlog`: pipes, signals, and completion in the shells that are installed. Its verbs are tested in tests/RaftLog.Cli.Tests.
+# What only a real process shows of `raftlog`: pipes, signals, completion in the shells that are installed, and what native code may lack.
+# Its verbs are tested in tests/RaftLog.Cli.Tests.
 #   command.sh RAFTLOG
 # RAFTLOG is the executable (`dotnet publish clients/RaftLog.Cli -c Release -o DIR` makes DIR/raftlog).
 . "$(dirname "$0")/common.sh" "${1:?name the executable: raftlog}"
@@ -7,14 +8,15 @@ PATH=$(cd "$(dirname "$1")" && pwd):$PATH
 export XDG_CONFIG_HOME=$work/config XDG_DATA_HOME=$work/share XDG_CACHE_HOME=$work/cache POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off
 cd "$work" || exit 1
 
-raftlog dev --port 0 --admin-port 0 -q >dev.out 2>dev.err &
+raftlog dev --port 0 --admin-port 0 -o jsonl >dev.out 2>dev.err &
 dev=$!
-if ! await $dev dev.out '^localhost:'; then
+if ! await $dev dev.out '"consoleUrl":.*}$'; then
   fail "dev starts" dev.err
   finish
 fi
-servers=$(cat dev.out)
-export RAFTLOG_BOOTSTRAP_SERVERS=$servers
+told() { sed "s/.*\"$1\":\"\([^\"]*\)\".*/\1/" dev.out; }
+servers=$(told bootstrapServers) console=$(told consoleUrl)
+export RAFTLOG_BOOTSTRAP_SERVERS=$servers RAFTLOG_ADMIN_URL=$console
 
 # ends PID CODE: SIGTERM ends the process with that exit code.
 ends() {
@@ -45,6 +47,22 @@ check "output goes on where the shell's file is" shares_a_file
 check "output that cannot be written is a failure" disk_is_full
 check "a signal leaves whole JSON, and exit code 130" interrupted
 check "broker run outlives SIGHUP, and stops at SIGTERM" outlives_its_terminal
+
+# Native code has no reflection, which libraries for JSON, YAML, histograms and archives may want.
+# prints PATTERN WORD...: raftlog succeeds, and a line of its result matches.
+prints() { raftlog "${@:2}" >result && grep -qE -- "$1" result || ! cat result; }
+profile_is_kept() { raftlog profile add kept -b kept.example:9092 && prints '"value": "kept.example:9092"' profile show --profile kept -o json && raftlog profile remove kept --yes; }
+bundle_is_written() { prints '^ *gaps: \[\]$' debug bundle --file bundle.zip -o yaml && grep -qa '/metrics.txt' bundle.zip; }
+config_is_checked() {
+  printf 'node:\n  id: 7\n  rakc: north\n' >wrong.yaml
+  raftlog broker config check --config wrong.yaml -o json >result
+  [ $? = 2 ] && grep -F '"source": "wrong.yaml:3:3"' result || ! cat result
+}
+check "explain reads the admin API" soon prints '"endOffset": 100000' explain partition numbers/0 --for 100ms -o json
+check "a profile is written and read" profile_is_kept
+check "bench counts its latencies" prints '"latencyMs": [0-9]' bench roundtrip --records 20 -o json
+check "a bundle lacks nothing" bundle_is_written
+check "config check finds the place of a mistake" config_is_checked
 
 # A slow machine needs more than half a second.
 line="raftlog --timeout 60s -b $servers topic describe num"
@@ -84,5 +102,5 @@ pwsh_reads_lines() {
 if command -v pwsh >/dev/null; then check "pwsh completes verbs, options and quoted words, and offers no name that needs quotes" pwsh_reads_lines; fi
 
 check "dev stops at SIGTERM" ends $dev 0
-check "what it leaves is sound" raftlog broker storage verify .raftlog/node-1
+check "what it leaves is sound" prints '^ *state: "?sound' broker storage verify .raftlog/node-1 -o yaml
 finish
