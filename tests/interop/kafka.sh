@@ -45,7 +45,7 @@ until_expect() { # PATTERN COMMAND... : as expect, for up to two minutes
   return 1
 }
 
-start_kafka() { # a broker of Kafka's own, to hold beside ours: its address in kafka_address, its process in kafka_pid
+start_kafka() { # [CONFIG=VALUE]... : a broker of Kafka's own, to hold beside ours: its address in kafka_address, its process in kafka_pid
   local data=$work/kafka n ports
   mkdir -p "$data"
   read -r -a ports < <(/usr/bin/python3 -c '
@@ -65,6 +65,7 @@ listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
 log.dirs=$data/logs
 offsets.topic.replication.factor=1
 X
+  printf '%s\n' "$@" >>"$data/properties"
   tool kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c "$data/properties" >"$data/out" || { cat "$data/out"; return 1; }
   java -Xmx512m -Dlog4j2.configurationFile="$work/log4j2.yaml" -cp "$kafka/libs/*" kafka.Kafka "$data/properties" >"$data/out" 2>&1 &
   kafka_pid=$!
