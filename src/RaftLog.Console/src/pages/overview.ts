@@ -1,5 +1,5 @@
 import { html, nothing } from 'lit';
-import { customElement, property, state } from 'lit/decorators.js';
+import { customElement, property } from 'lit/decorators.js';
 import type { Cluster } from '../api/cluster';
 import { pace } from '../api/pace';
 import { Poll } from '../api/poll';
@@ -8,6 +8,7 @@ import { answer, caveats } from '../parts/answer';
 import { card, figures } from '../parts/blocks';
 import { icon } from '../parts/icons';
 import { heading, Page } from '../parts/page';
+import { FirstShown } from '../parts/shown';
 import { table } from '../parts/table';
 import { href } from '../shell/route';
 import { visible } from '../text/decode';
@@ -30,14 +31,13 @@ const seldomMs = 15_000;
 export class OverviewPage extends Page {
     @property({ attribute: false }) cluster!: Cluster;
 
-    @state() private isHealthShown = false;
-
-    readonly #brokers = new Poll<Items<Broker>>(this, this.later('brokers'), { pauseMs: () => Math.max(5000, pace.sums()) });
-    readonly #events = new Poll<Paged<ClusterEvent>>(this, this.later('events?limit=4'), { pauseMs: () => 5000 });
-    readonly #topics = new Poll<Paged<TopicSummary>>(this, this.later(`topics?sort=-bytes&limit=${cardRows}`), {
+    readonly #health = new FirstShown(this, () => this.cluster.overview.value !== undefined);
+    readonly #brokers = new Poll<Items<Broker>>(this, this.#health.thenAsk('brokers'), { pauseMs: () => Math.max(5000, pace.sums()) });
+    readonly #events = new Poll<Paged<ClusterEvent>>(this, this.#health.thenAsk('events?limit=4'), { pauseMs: () => 5000 });
+    readonly #topics = new Poll<Paged<TopicSummary>>(this, this.#health.thenAsk(`topics?sort=-bytes&limit=${cardRows}`), {
         pauseMs: () => Math.max(seldomMs, pace.replicas()),
     });
-    readonly #groups = new Poll<Paged<GroupSummary>>(this, this.later(`groups?sort=-lag&limit=${cardRows}`), {
+    readonly #groups = new Poll<Paged<GroupSummary>>(this, this.#health.thenAsk(`groups?sort=-lag&limit=${cardRows}`), {
         pauseMs: ({ total = 0 }) => Math.max(seldomMs, pace.lags(total)),
     });
     #seen?: string;
@@ -66,15 +66,6 @@ export class OverviewPage extends Page {
                 this.lists(value),
             ]),
         ];
-    }
-
-    protected override updated(): void {
-        if (!this.isHealthShown && this.cluster.overview.value) this.afterFrame(() => (this.isHealthShown = true));
-    }
-
-    /** The lists take the brokers several times as long as the health, which is not to wait for them. */
-    private later(path: string) {
-        return () => (this.isHealthShown ? path : undefined);
     }
 
     private figures({ counts }: Overview) {

@@ -7,6 +7,7 @@ import { answer, caveats } from '../parts/answer';
 import { card, empty, filterBox, link, status, tag, toggle } from '../parts/blocks';
 import { Listing } from '../parts/listing';
 import { heading, Page } from '../parts/page';
+import { FirstShown } from '../parts/shown';
 import { numbers, table, type Table } from '../parts/table';
 import { href, parameter } from '../shell/route';
 import { count, unknown, words } from '../text/format';
@@ -21,10 +22,13 @@ export class RaftPage extends Page {
         this,
         () => 'raft',
         () => ({ sort: parameter('sort') || '-term', troubled: parameter('troubled') && 'true' }),
-        { pauseMs: () => (parameter('sort').endsWith('lag') ? pace.replicas() : pace.sums()) },
+        { pauseMs: () => (parameter('sort').endsWith('lag') ? pace.replicas() : pace.sums()), rowsInSight: 8 },
     );
-    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { pauseMs: pace.sums });
-    readonly #elections = new Poll<Paged<ClusterEvent>>(this, () => 'events?kind=election&limit=4', { pauseMs: () => 5000 });
+    readonly #members = new FirstShown(this, () => (this.#raft.value ?? this.#raft.problem) !== undefined);
+    readonly #brokers = new Poll<Items<Broker>>(this, this.#members.thenAsk('brokers'), { pauseMs: pace.sums });
+    readonly #elections = new Poll<Paged<ClusterEvent>>(this, this.#members.thenAsk('events?kind=election&limit=4'), {
+        pauseMs: () => 5000,
+    });
 
     protected override render() {
         const metadata = this.#raft.value?.metadata;

@@ -1,18 +1,27 @@
-import { html, nothing, type ReactiveElement } from 'lit';
+import { html, nothing } from 'lit';
 import { Poll, type PollOptions } from '../api/poll';
 import type { Paged } from '../api/shapes';
 import { parameter, queryString, refine, type Query } from '../shell/route';
 import { plural } from '../text/format';
 import { answer } from './answer';
 import { empty } from './blocks';
+import { FirstShown } from './shown';
 import { pager, pageSize, table, type Table } from './table';
+import type { View } from './view';
+
+export interface ListingOptions<Answer> extends PollOptions<Answer> {
+    /** How many rows a window has room for. The first answer's others are made after these have been shown. */
+    readonly rowsInSight?: number;
+}
 
 /** A list that the broker searches, sorts and cuts into pages, as the parameters `q`, `sort` and `page` of the view say. */
 export class Listing<Row, Answer extends Paged<Row> = Paged<Row>> extends Poll<Answer> {
     /** The API's tokens lead forward only. Who came by a link goes back to the first page. */
     readonly #previous = new Map<string, string>();
+    readonly #rowsInSight: number;
+    readonly #firstRows: FirstShown;
 
-    constructor(host: ReactiveElement, resource: () => string, filters: () => Query = () => ({}), options?: PollOptions<Answer>) {
+    constructor(view: View, resource: () => string, filters: () => Query = () => ({}), options?: ListingOptions<Answer>) {
         const query = () => ({
             search: parameter('q').trim(),
             sort: parameter('sort'),
@@ -20,18 +29,21 @@ export class Listing<Row, Answer extends Paged<Row> = Paged<Row>> extends Poll<A
             pageToken: parameter('page'),
             ...filters(),
         });
-        super(host, () => resource() + queryString(query()), options);
+        super(view, () => resource() + queryString(query()), options);
+        this.#rowsInSight = options?.rowsInSight ?? 20;
+        this.#firstRows = new FirstShown(view, () => this.value !== undefined);
     }
 
     /** @param summary What stands beside the buttons; by default how many of `noun` there are. Who gives it also says that nothing matches. */
     show(noun: string, of: Table<Row>, summary?: string) {
         const excuse = parameter('page') ? `No more ${noun}s` : parameter('q') && `No ${noun} matches`;
         const none = excuse && !summary ? empty(excuse) : of.empty;
+        const isCut = !this.#firstRows.isShown && (this.value?.items.length ?? 0) > this.#rowsInSight;
         const content = (list: Answer) => [
-            table({ ...of, empty: none }, list.items),
+            table({ ...of, empty: none }, isCut ? list.items.slice(0, this.#rowsInSight) : list.items),
             this.#pager(list, summary ?? plural(list.total ?? 0, noun)),
         ];
-        return html`<div class="card" aria-busy=${this.isOutdated && !this.problem}>${answer(this, content)}</div>`;
+        return html`<div class="card" aria-busy=${isCut || (this.isOutdated && !this.problem)}>${answer(this, content)}</div>`;
     }
 
     #pager({ items, nextPageToken }: Answer, summary: string) {

@@ -24,7 +24,7 @@ export abstract class View extends LitElement {
     }
 
     /** For work that is not to hold up what can be shown already. A hidden tab has no frames, so there it waits. */
-    protected afterFrame(work: () => void): void {
+    afterFrame(work: () => void): void {
         const { presence } = this;
         requestAnimationFrame(() => setTimeout(() => presence.aborted || work()));
     }
