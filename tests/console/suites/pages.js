@@ -25,8 +25,8 @@ export async function pages({ tab, kafka, admin, send }) {
             for (const chart of ['Throughput', 'Records', 'Latency']) {
                 assert.match(await tab.locator(`rl-chart[label=${chart}] strong`).first().innerText(), /[1-9]/);
             }
+            assert.equal(await tab.locator('rl-chart canvas').count(), 3);
         });
-        assert.equal(await tab.locator('rl-chart canvas').count(), 3);
     });
 
     await check('brokers: all are up, one is the controller, each has checks and configs', tab, async () => {
