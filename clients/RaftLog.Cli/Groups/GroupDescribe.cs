@@ -20,7 +20,7 @@ internal sealed class GroupDescribe : Verb
             { "client", member.ClientId },
             { "host", member.Host },
             { "partitions", member.Partitions.Count },
-            { "lag", PartitionLag.Total(partitions.Where(partition => ReferenceEquals(partition.Member, member))) },
+            { "lag", member.Partitions.Count == 0 ? 0 : PartitionLag.Total(partitions.Where(partition => ReferenceEquals(partition.Member, member))) },
         });
         run.Output.Item("Group", new Row
         {
