@@ -49,12 +49,17 @@ export async function shell({ tab, browser, cluster }) {
         await hasColumn(tab, 'Topics', 'Topic', ['oddities']);
     });
 
-    await check('a row keeps the focus while the rows around it come and go', tab, async () => {
-        await tab.go('topics');
+    await check('a row keeps the focus while the rows around it go, and does not hand it on', tab, async () => {
+        const search = async (text, found) => {
+            await tab.evaluate((text) => (location.hash = `#/topics?q=${text}`), text);
+            await hasColumn(tab, 'Topics', 'Topic', found);
+        };
+        await tab.go('topics?q=d');
         await tab.getByRole('link', { name: 'orders' }).focus();
-        await tab.evaluate(() => (location.hash += '?q=orders'));
-        await hasColumn(tab, 'Topics', 'Topic', ['orders']);
+        await search('orders', ['orders']);
         assert.equal(await tab.locator(':focus').textContent(), 'orders');
+        await search('clicks', ['clicks']);
+        assert.equal(await tab.locator('tbody :focus').count(), 0);
     });
 
     await check('rows fade while their successors take long', tab, async () => {
