@@ -27,6 +27,9 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         ? partition
         : throw ApiException.Invalid($"The partition is '{names[1]}'. It takes a whole number from 0 on.");
 
+    /// <summary>The name or address by which the caller knows this machine.</summary>
+    internal string Host => http.Request.Host.Host.Trim('[', ']');
+
     internal Caller Caller => caller;
 
     internal ApiServices Services => services;

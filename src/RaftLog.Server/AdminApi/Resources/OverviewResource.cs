@@ -1,6 +1,8 @@
+using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Server.AdminApi.Asking;
 using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.AdminApi.Resources;
@@ -26,9 +28,15 @@ internal static class OverviewResource
             [{ Severity: Severity.Error }, ..] => ClusterHealth.Critical,
             _ => ClusterHealth.Degraded,
         };
-        var address = image.TryGetBroker(cluster.SelfId, out var self) && self.Endpoints is [var first, ..] ? $"{new PeerAddress(first.Host, first.Port)}" : null;
+        var address = image.TryGetBroker(cluster.SelfId, out var self) ? AddressFor(request.Host, self.Endpoints) : null;
         return new Overview(
             cluster.ClusterId, BuildIdentity.Version, cluster.SelfId.Value, address, controller.IsNone ? null : controller.Value, request.Caller.Client.Principal, health,
             problems, counts, vitals.ConvertAll(static each => each.Traffic), missing);
     }
+
+    /// <summary>In a container, say, the first listener has a name that only other containers know.</summary>
+    internal static string? AddressFor(string host, IEnumerable<BrokerEndpoint> endpoints) => endpoints
+        .OrderByDescending(each => each.Host.Equals(host, StringComparison.OrdinalIgnoreCase) || (BrokerOptionsChecks.IsLoopback(each.Host) && BrokerOptionsChecks.IsLoopback(host)))
+        .Select(static each => $"{new PeerAddress(each.Host, each.Port)}")
+        .FirstOrDefault();
 }

@@ -6,7 +6,7 @@ namespace RaftLog.Server.AdminApi.Shapes;
 /// <param name="ClusterId">The cluster's id.</param>
 /// <param name="Version">The release of the broker that answers.</param>
 /// <param name="Broker">The broker that answers.</param>
-/// <param name="BootstrapServer">Where Kafka's clients reach it, by its first listener; null until it has registered.</param>
+/// <param name="BootstrapServer">Where Kafka's clients reach it: the first listener on the host that was asked, or else the first of all; null until it has registered.</param>
 /// <param name="Controller">The leader of the metadata group.</param>
 /// <param name="User">The principal that asks.</param>
 /// <param name="Health">Critical with an error among the problems, degraded with a warning.</param>
