@@ -12,7 +12,7 @@ export function notePartitions(count: number): void {
 
 export const pace = {
     /** Health and the charts, on every page. They are to be recent in a cluster of any size. */
-    overview: () => Math.min(10_000, 3 * partitions),
+    overview: () => Math.min(10_000, 5 * partitions),
     /** Each broker looks at its replicas, and sends sums. */
     sums: () => 8 * partitions,
     /** Each broker sends the figures of all its replicas, or of those of so many partitions. */
