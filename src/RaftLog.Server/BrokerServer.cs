@@ -207,7 +207,7 @@ public sealed class BrokerServer : IAsyncDisposable
             metrics.Identity.Joined(member.Metadata.SelfId.Value, member.Metadata.ClusterId, node.Options.Node.Rack);
             metrics.State.ReadFrom(new MetricsSource(node, member));
             health.Watch(node, member);
-            endpoints.Serve(node, member, metrics, health, loggers);
+            endpoints.Serve(node, member, metrics, loggers);
             await member.JoinAsync(endpoints.Advertised, endpoints.Peer, cancellationToken);
             endpoints.Open();
             return member;

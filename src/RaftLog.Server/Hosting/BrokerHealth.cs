@@ -23,8 +23,12 @@ internal sealed class BrokerHealth : IBrokerHealth
     {
         (BrokerNode Node, ClusterMember Member)? watched;
         lock (_lock) watched = _watched;
-        if (watched is not { } broker) return [new HealthCheck("cluster", false, "not found or formed yet")];
-        var (node, member) = broker;
+        return watched is var (node, member) ? Checks(node, member, new ReplicaCensus(node, member)) : [new HealthCheck("cluster", false, "not found or formed yet")];
+    }
+
+    /// <summary>The same for whoever has more to ask of the <paramref name="census"/>.</summary>
+    internal static IReadOnlyList<HealthCheck> Checks(BrokerNode node, ClusterMember member, ReplicaCensus census)
+    {
         var metadata = member.Metadata.Status;
         var isUsable = node.IsAlone ? metadata.CanServe : metadata.Health < PartitionHealth.Failed;
         return
@@ -37,7 +41,8 @@ internal sealed class BrokerHealth : IBrokerHealth
             new HealthCheck("partitions", member.IsCaughtUp, member.IsCaughtUp ? "opened as the metadata say" : "the metadata are not applied yet"),
 
             // One partition less is no reason to take all others from clients, and an orchestrator would wait for this broker for ever.
-            .. Advice(node, member),
+            .. Advice(census),
+            Clock(node, member),
         ];
     }
 
@@ -56,16 +61,14 @@ internal sealed class BrokerHealth : IBrokerHealth
     }
 
     /// <summary>What somebody should look after while clients are served.</summary>
-    private static IEnumerable<HealthCheck> Advice(BrokerNode node, ClusterMember member)
+    private static IEnumerable<HealthCheck> Advice(ReplicaCensus census)
     {
-        var census = new ReplicaCensus(node, member);
         var unsound = census.Unsound();
         yield return new HealthCheck("storage", unsound.Count == 0, unsound.Count == 0 ? "every replica is usable" : string.Join("; ", unsound), IsRequired: false);
         var leaderless = census.Leaderless();
         yield return new HealthCheck("leaders", leaderless.Count == 0, leaderless.Count == 0 ? "every partition has one" : $"missing for {ReplicaCensus.Some(leaderless)}", IsRequired: false);
         var isFull = census.IsDiskFull();
         yield return new HealthCheck("disk", !isFull, isFull ? "full: produces are refused until there is room" : "takes produces", IsRequired: false);
-        yield return Clock(node, member);
     }
 
     private static HealthCheck Clock(BrokerNode node, ClusterMember member)

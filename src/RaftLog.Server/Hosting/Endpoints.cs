@@ -77,7 +77,7 @@ internal sealed class Endpoints : IAsyncDisposable
     /// Creates the handlers for clients and for requests that other brokers forward. Clients still wait, but this broker may be asked as the
     /// controller before it is ready.
     /// </summary>
-    internal void Serve(BrokerNode node, ClusterMember member, BrokerMetrics metrics, IBrokerHealth health, ILoggerFactory loggers)
+    internal void Serve(BrokerNode node, ClusterMember member, BrokerMetrics metrics, ILoggerFactory loggers)
     {
         var groupLogger = loggers.CreateLogger("RaftLog.Server.Groups"); // as scripts and filters know it
         _groupDeadlines = new DeadlineWheel(node.Calendar);
@@ -104,7 +104,7 @@ internal sealed class Endpoints : IAsyncDisposable
         _apiServices = new ApiServices(
             handlers,
             new ClientCalls(handlers, connections.Apis, node.PeerCalls, node.Calls),
-            new BrokerReports(handlers, new LocalReporter(node, member, handlers, ends, metrics, health), node.PeerCalls, node.Calls),
+            new BrokerReports(handlers, new LocalReporter(node, member, handlers, ends, metrics), node.PeerCalls, node.Calls),
             ends);
         member.Applying += image =>
         {

@@ -12,8 +12,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.AdminApi.Asking;
 
 /// <summary>Writes this broker's report, from what partitions publish and metrics count anyway. No sleeping group is woken for it.</summary>
-internal sealed class LocalReporter(
-    BrokerNode node, ClusterMember member, HandlerServices services, PartitionEnds ends, BrokerMetrics metrics, IBrokerHealth health)
+internal sealed class LocalReporter(BrokerNode node, ClusterMember member, HandlerServices services, PartitionEnds ends, BrokerMetrics metrics)
 {
     private const int LargestCount = 10;
 
@@ -23,7 +22,7 @@ internal sealed class LocalReporter(
     {
         var client = new ClientIdentity(AdminAccess.Listener, new IPEndPoint(IPAddress.Parse(question.Address), 0)) { Principal = question.Principal };
         var caller = new Caller(client, services);
-        var watch = question.Watch is { } wanted ? await new LocalWatch(node, member, services, metrics).WatchAsync(wanted, Disk) : null;
+        var watch = question.Watch is { } wanted ? await new LocalWatch(node, member, services, metrics).WatchAsync(wanted, () => Disk(new ReplicaCensus(node, member))) : null;
         return new BrokerReport(
             Self,
             question.Vitals ? Vitals() : null,
@@ -39,30 +38,29 @@ internal sealed class LocalReporter(
         var produce = metrics.Requests.TotalOf((short)Protocol.ApiKey.Produce);
         var produceWait = metrics.Requests.TotalOf((short)Protocol.ApiKey.Produce, RequestPhase.Wait);
         var (won, lost, leaderChanges) = metrics.Raft.Elections;
-        List<string> belowMin = [.. node.Host.Partitions.Where(static each => each.LacksInSyncReplicas).Select(static each => $"{each.Name}")];
+        var census = new ReplicaCensus(node, member);
         var metadata = services.Quorum.Status;
         return new BrokerVitals(
             BuildIdentity.Version,
             new Traffic(
                 Self, metrics.History.StartedAtMs, services.Time.GetUtcNow().ToUnixTimeMilliseconds(), (long)bytesIn, (long)bytesOut, (long)recordsIn,
                 Durations.Of(produce), Durations.Of(produceWait), Durations.Of(metrics.Raft.Commits), Durations.Of(metrics.Storage.Syncs)),
-            Disk(),
+            Disk(census),
             new ElectionCounts(Self, won, lost, leaderChanges),
-            [.. health.Checks().Select(static check => new BrokerCheck(check.Name, check.IsPassed, check.Detail))],
+            [.. BrokerHealth.Checks(node, member, census).Select(static check => new BrokerCheck(check.Name, check.IsPassed, check.Detail))],
             [.. node.Host.FollowerLags.Select(static lag => new FollowerLag(lag.Follower.Value, lag.Entries))],
-            belowMin.Count == 0 ? null : ReplicaCensus.Some(belowMin),
+            census.UnderMinInSync() is [_, ..] names ? ReplicaCensus.Some(names) : null,
             metadata.Term.Value,
             metadata.LastIndex.Value);
     }
 
-    private DiskUse Disk()
+    private DiskUse Disk(ReplicaCensus census)
     {
         List<ReplicaSize> sizes = [.. node.Host.Partitions.Select(static each => new ReplicaSize(each.Name.Topic, each.Name.Partition, each.SizeInBytes))];
         var space = node.Options.Node.IsInMemory ? null : node.Host.Space;
         var reserve = new DiskSpaceMonitor(node.Options.Storage.MinFreeDisk).RefuseBelow(space?.Total ?? long.MaxValue);
         return new DiskUse(
-            Self, node.Partitions.Path, space?.Total, space?.Free, reserve, sizes.Sum(static size => size.Bytes),
-            new ReplicaCensus(node, member).IsDiskFull(),
+            Self, node.Partitions.Path, space?.Total, space?.Free, reserve, sizes.Sum(static size => size.Bytes), census.IsDiskFull(),
             [.. sizes.OrderByDescending(static size => size.Bytes).ThenBy(static size => size.Topic, StringComparer.Ordinal).ThenBy(static size => size.Partition).Take(LargestCount)]);
     }
 
