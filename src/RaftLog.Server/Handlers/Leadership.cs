@@ -41,17 +41,12 @@ internal static class Leadership
     internal static KnownLeader Of(HandlerServices services, MetadataImage image, RaftGroupId group) => Of(services.Partitions, services.Cluster.SelfId, image, group);
 
     /// <summary>The same for what a broker itself has to take to a leader.</summary>
-    internal static KnownLeader Of(IPartitionLookup partitions, NodeId self, MetadataImage image, RaftGroupId group)
-    {
-        var reported = image.TryGetPartition(group, out var partition)
-            ? new KnownLeader(partition.Leader, partition.LeaderEpoch)
-            : KnownLeader.None;
-        if (!partitions.TryGet(group, out var replica)) return reported;
-        var status = replica.Status;
-        var known = status.NewestLeaderEpoch > reported.Epoch ? new KnownLeader(status.NewestLeader, status.NewestLeaderEpoch) : reported;
-        var isBroken = known.Leader == self && status.Health is (PartitionHealth.Failed or PartitionHealth.Damaged);
-        return isBroken && !HasSuccessor(image, partition, known.Leader) ? known with { Leader = NodeId.None } : known;
-    }
+    internal static KnownLeader Of(IPartitionLookup partitions, NodeId self, MetadataImage image, RaftGroupId group) =>
+        Of(partitions, self, image, group, image.TryGetPartition(group, out var partition) ? partition : null);
+
+    /// <summary>The same for a partition that has been found in the image already.</summary>
+    internal static KnownLeader Of(HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition) =>
+        Of(services.Partitions, services.Cluster.SelfId, image, topic.GroupOf(partition.Index), partition);
 
     /// <summary>
     /// Who leads a partition and can be reached by clients of a listener; null when there is nobody to send them to. A broker that has lost its
@@ -84,6 +79,16 @@ internal static class Leadership
         var voters = partition.State.Voters.Length;
         var isJoint = voters > Math.Max(partition.Assignment.Length, partition.Target.Length);
         return (voters / 2) + (isJoint ? 0 : 1);
+    }
+
+    private static KnownLeader Of(IPartitionLookup partitions, NodeId self, MetadataImage image, RaftGroupId group, PartitionImage? partition)
+    {
+        var reported = partition is null ? KnownLeader.None : new KnownLeader(partition.Leader, partition.LeaderEpoch);
+        if (!partitions.TryGet(group, out var replica)) return reported;
+        var status = replica.Status;
+        var known = status.NewestLeaderEpoch > reported.Epoch ? new KnownLeader(status.NewestLeader, status.NewestLeaderEpoch) : reported;
+        var isBroken = known.Leader == self && status.Health is (PartitionHealth.Failed or PartitionHealth.Damaged);
+        return isBroken && !HasSuccessor(image, partition, known.Leader) ? known with { Leader = NodeId.None } : known;
     }
 
     private static bool HasSuccessor(MetadataImage image, PartitionImage? partition, NodeId lost)

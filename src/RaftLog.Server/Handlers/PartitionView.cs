@@ -21,27 +21,26 @@ internal readonly record struct PartitionView(
     /// <param name="image">The metadata.</param>
     /// <param name="topic">Its topic.</param>
     /// <param name="partition">The partition.</param>
-    /// <param name="listener">The listener the request came in on.</param>
+    /// <param name="listener">The listener the request came in on; null for whoever only looks, and connects to no leader.</param>
     /// <param name="version">The version of Metadata by whose rules it is shown.</param>
     internal static PartitionView Of(
-        HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition, string listener, short version)
+        HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition, string? listener, short version)
     {
-        var known = Leadership.Of(services, image, topic.GroupOf(partition.Index));
+        var known = Leadership.Of(services, image, topic, partition);
         var error = ErrorOf(image, known.Leader, listener);
         var leader = error == ErrorCode.None ? known.Leader : NodeId.None;
-        var replicas = partition.Replicas;
-        List<int> inSync = new(replicas.Length);
-        List<int> offline = [];
-        foreach (var replica in replicas)
+        var nodes = partition.Replicas;
+        List<int> replicas = new(nodes.Length), inSync = new(nodes.Length), offline = [];
+        foreach (var replica in nodes)
         {
+            replicas.Add(replica.Value);
             var isLive = image.TryGetBroker(replica, out var broker) && !broker.IsFenced;
             if (!isLive) offline.Add(replica.Value);
             else if (replica == leader || IsInSync(image, partition, replica)) inSync.Add(replica.Value);
         }
 
-        var view = new PartitionView(
-            error, leader.Value, known.Epoch > Term.Zero ? known.Epoch.Value : -1, [.. replicas.Select(static node => node.Value)], inSync, offline);
-        return version == 0 ? view.Reachable(image, listener) : view;
+        var view = new PartitionView(error, leader.Value, known.Epoch > Term.Zero ? known.Epoch.Value : -1, replicas, inSync, offline);
+        return version == 0 && listener is not null ? view.Reachable(image, listener) : view;
     }
 
     /// <summary>By its leader's last report, unless the broker has lost its disk since.</summary>
@@ -73,10 +72,10 @@ internal readonly record struct PartitionView(
             image.Brokers.TryGetValue(id, out var broker) && !broker.IsFenced && broker.FindEndpoint(listener) is not null;
     }
 
-    private static ErrorCode ErrorOf(MetadataImage image, NodeId leader, string listener)
+    private static ErrorCode ErrorOf(MetadataImage image, NodeId leader, string? listener)
     {
         // Clients are not told of fenced brokers, so they could not connect to one.
         if (leader.IsNone || !image.TryGetBroker(leader, out var broker) || broker.IsFenced) return ErrorCode.LeaderNotAvailable;
-        return broker.FindEndpoint(listener) is null ? ErrorCode.ListenerNotFound : ErrorCode.None;
+        return listener is not null && broker.FindEndpoint(listener) is null ? ErrorCode.ListenerNotFound : ErrorCode.None;
     }
 }

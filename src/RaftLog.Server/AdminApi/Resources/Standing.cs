@@ -1,8 +1,7 @@
 using RaftLog.Coordination.Metadata;
-using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Handlers;
-using RaftLog.Server.Security;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
@@ -18,15 +17,23 @@ internal sealed record Standing(TopicImage Topic, PartitionImage Partition, int?
     internal PartitionCondition Condition => Leader switch
     {
         null => PartitionCondition.Leaderless,
-        _ when View.Replicas.Count(IsInSync) < Partition.Assignment.CopyCount() => PartitionCondition.UnderReplicated,
+        _ when View.InSync.Count < Partition.Assignment.CopyCount() => PartitionCondition.UnderReplicated,
         _ => PartitionCondition.Healthy,
     };
 
     /// <summary>Those of all partitions of some topics, in order.</summary>
-    internal static List<Standing> Of(ApiRequest request, IEnumerable<TopicImage> topics) =>
-        [.. topics.SelectMany(topic => topic.Partitions.Select(partition => Of(request, topic, partition)))];
+    internal static List<Standing> Of(ApiRequest request, IEnumerable<TopicImage> topics)
+    {
+        List<Standing> all = [];
+        foreach (var topic in topics)
+        {
+            foreach (var partition in topic.Partitions) all.Add(Of(request, topic, partition));
+        }
 
-    internal bool IsInSync(int broker) => broker == Leader || View.InSync.Contains(broker);
+        return all;
+    }
+
+    internal bool IsInSync(int broker) => View.InSync.Contains(broker);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Topic.Name}/{Partition.Index}";
@@ -34,8 +41,8 @@ internal sealed record Standing(TopicImage Topic, PartitionImage Partition, int?
     private static Standing Of(ApiRequest request, TopicImage topic, PartitionImage partition)
     {
         var (services, image) = (request.Services.Handlers, request.Image);
-        var leader = Leaders.Of(request, topic.GroupOf(partition.Index));
-        var isLed = !leader.IsNone && !Leadership.IsOutOfReach(services, image, topic, partition);
-        return new Standing(topic, partition, isLed ? leader.Value : null, PartitionView.Of(services, image, topic, partition, AdminAccess.Listener, MetadataVersion));
+        var view = PartitionView.Of(services, image, topic, partition, listener: null, MetadataVersion);
+        var isLed = view.Error == ErrorCode.None && !Leadership.IsOutOfReach(services, image, topic, partition);
+        return new Standing(topic, partition, isLed ? view.LeaderId : null, view);
     }
 }
