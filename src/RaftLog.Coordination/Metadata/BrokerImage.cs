@@ -8,7 +8,11 @@ namespace RaftLog.Coordination.Metadata;
 /// <param name="Host">The advertised host; never a wildcard address.</param>
 /// <param name="Port">The advertised port, 0-65535.</param>
 /// <param name="SecurityProtocol">Kafka's name of it: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.</param>
-public readonly record struct BrokerEndpoint(string Listener, string Host, int Port, string SecurityProtocol);
+public readonly record struct BrokerEndpoint(string Listener, string Host, int Port, string SecurityProtocol)
+{
+    /// <summary>As clients are given it: <c>host:9092</c>, or <c>[::1]:9092</c>.</summary>
+    public string HostAndPort() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+}
 
 /// <summary>Where other brokers reach a broker.</summary>
 /// <param name="Host">The host to connect to; never a wildcard address.</param>

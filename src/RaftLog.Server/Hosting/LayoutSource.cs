@@ -1,4 +1,3 @@
-using System.Globalization;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Observability.KafkaNames;
 
@@ -15,9 +14,7 @@ internal sealed class LayoutSource(HandlerServices services, string listener) : 
     {
         foreach (var broker in services.Cluster.Image.Brokers.Values)
         {
-            if (broker.IsFenced || broker.FindEndpoint(listener) is not { } endpoint) continue;
-            var host = endpoint.Host.Contains(':') ? $"[{endpoint.Host}]" : endpoint.Host;
-            yield return (broker.Id.Value, string.Create(CultureInfo.InvariantCulture, $"{host}:{endpoint.Port}"));
+            if (!broker.IsFenced && broker.FindEndpoint(listener) is { } endpoint) yield return (broker.Id.Value, endpoint.HostAndPort());
         }
     }
 

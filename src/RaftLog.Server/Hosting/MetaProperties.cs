@@ -20,7 +20,6 @@ internal static class MetaProperties
     /// <param name="endpoint">Where clients find the broker; the tool insists on an address, and nobody uses it.</param>
     internal static byte[] Write(NodeId node, Guid nodeUuid, string clusterId, string location, BrokerEndpoint endpoint)
     {
-        var host = endpoint.Host.Contains(':', StringComparison.Ordinal) ? $"[{endpoint.Host}]" : endpoint.Host;
         var text = string.Create(CultureInfo.InvariantCulture, $"""
             # For Kafka's tools; RaftLog writes this file and never reads it.
             #   kafka-metadata-quorum --bootstrap-server HOST:PORT --command-config THIS_FILE add-controller
@@ -31,7 +30,7 @@ internal static class MetaProperties
             process.roles=broker,controller
             metadata.log.dir={Escape(location)}
             controller.listener.names=CONTROLLER
-            listeners=CONTROLLER://{host}:{endpoint.Port}
+            listeners=CONTROLLER://{endpoint.HostAndPort()}
 
             """);
         return Encoding.ASCII.GetBytes(text.ReplaceLineEndings("\n"));

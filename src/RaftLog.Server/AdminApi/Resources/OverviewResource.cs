@@ -1,5 +1,4 @@
 using RaftLog.Coordination.Metadata;
-using RaftLog.PeerProtocol;
 using RaftLog.Server.AdminApi.Asking;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Configuration;
@@ -37,6 +36,6 @@ internal static class OverviewResource
     /// <summary>In a container, say, the first listener has a name that only other containers know.</summary>
     internal static string? AddressFor(string host, IEnumerable<BrokerEndpoint> endpoints) => endpoints
         .OrderByDescending(each => each.Host.Equals(host, StringComparison.OrdinalIgnoreCase) || (BrokerOptionsChecks.IsLoopback(each.Host) && BrokerOptionsChecks.IsLoopback(host)))
-        .Select(static each => $"{new PeerAddress(each.Host, each.Port)}")
+        .Select(static each => each.HostAndPort())
         .FirstOrDefault();
 }
