@@ -22,5 +22,5 @@ export const pace = {
     /** And at their offsets, and leaders tell where those partitions end. */
     lags: (count: number) => 2 * count,
     /** There is a fetch for each partition, and whole batches are read, however few of their records are shown. */
-    records: (count: number, bytes: number) => 100 * count + bytes / 500,
+    records: (count: number, bytes: number) => 200 * count + bytes / 500,
 };

@@ -27,18 +27,21 @@ const cardRows = 5;
 /** For answers that take a look at every topic or group. */
 const seldomMs = 15_000;
 
+/** The cards share what one page may cost, so each asks half as often as the page that it is a glimpse of. */
+const aside = (leastMs: number, ownPageMs: number) => Math.max(leastMs, 2 * ownPageMs);
+
 @customElement('rl-overview')
 export class OverviewPage extends Page {
     @property({ attribute: false }) cluster!: Cluster;
 
     readonly #health = new FirstShown(this, () => this.cluster.overview.value !== undefined);
-    readonly #brokers = new Poll<Items<Broker>>(this, this.#health.thenAsk('brokers'), { pauseMs: () => Math.max(5000, pace.sums()) });
+    readonly #brokers = new Poll<Items<Broker>>(this, this.#health.thenAsk('brokers'), { pauseMs: () => aside(5000, pace.sums()) });
     readonly #events = new Poll<Paged<ClusterEvent>>(this, this.#health.thenAsk('events?limit=4'), { pauseMs: () => 5000 });
     readonly #topics = new Poll<Paged<TopicSummary>>(this, this.#health.thenAsk(`topics?sort=-bytes&limit=${cardRows}`), {
-        pauseMs: () => Math.max(seldomMs, pace.replicas()),
+        pauseMs: () => aside(seldomMs, pace.replicas()),
     });
     readonly #groups = new Poll<Paged<GroupSummary>>(this, this.#health.thenAsk(`groups?sort=-lag&limit=${cardRows}`), {
-        pauseMs: ({ total = 0 }) => Math.max(seldomMs, pace.lags(total)),
+        pauseMs: ({ total = 0 }) => aside(seldomMs, pace.lags(total)),
     });
     #seen?: string;
 
