@@ -1,10 +1,8 @@
-using RaftLog.Cli.Explaining;
 using RaftLog.Cli.Tests.Operating;
-using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Cli.Tests;
 
-/// <summary>The commands that <c>raftlog explain</c> prints go to the cluster that it was asked about.</summary>
+/// <summary>The commands that a verb offers for pasting go to the cluster that it was asked about.</summary>
 public class AdvisedCommandTests(LiveCluster live)
 {
     [Fact]
@@ -30,6 +28,35 @@ public class AdvisedCommandTests(LiveCluster live)
             shell.UntilAsync($"{words} explain partition {scene.Orders}/0 --for 100ms", static outcome => outcome.Out.Contains(" txn abort ", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task What_a_failure_says_to_try_names_the_cluster_for_people_and_for_scripts()
+    {
+        var (missing, flags) = (Scene.Unique("missing"), $"-b {live.LoginServers} --sasl-user {LiveCluster.User}");
+        var elsewhere = live.WithoutBroker();
+        elsewhere.Variables["RAFTLOG_SASL_PASSWORD"] = LiveCluster.Password;
+
+        var one = await elsewhere.RunAsync($"{flags} topic describe {missing} -o json");
+        var many = await elsewhere.RunAsync($"{flags} topic delete {missing} {missing}-too --yes");
+
+        var advice = $"See which topics there are: raftlog {flags} topic list";
+        Assert.Contains($"  try: {advice}\n", one.Error, StringComparison.Ordinal);
+        Assert.Contains($"\"{advice}\"", one.Out, StringComparison.Ordinal);
+        Assert.Contains($"  try: {advice}\n", many.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("To start one on this machine: raftlog dev")]
+    [InlineData("See all keys with their defaults: raftlog broker config show --all")]
+    [InlineData("Choose another one, or make it: raftlog profile add staging -b HOST:PORT")]
+    [InlineData("raftlog cluster node drain --help")]
+    [InlineData("Start another broker.")]
+    public async Task Advice_that_needs_no_cluster_stays_as_it_is(string advice)
+    {
+        await using var run = RunWith("-b", "node1:9092");
+
+        Assert.Equal(advice, run.Advise(advice));
+    }
+
     [Theory]
     [InlineData("raftlog")]
     [InlineData("raftlog --profile staging", "-o", "wide", "--profile", "staging")]
@@ -37,12 +64,15 @@ public class AdvisedCommandTests(LiveCluster live)
     [InlineData(@"raftlog --tls --tls-ca 'bob'\''s $ca.crt'", "--tls", "--tls-ca", "bob's $ca.crt")]
     public async Task Only_the_flags_of_the_connection_are_repeated_and_a_shell_reads_them_back(string start, params string[] flags)
     {
-        var tree = new CommandTree();
-        await using var run = new Invocation(tree, tree.Read(["explain", "slow", .. flags]), live.WithoutBroker().SurroundingsOf(Stream.Null, new(), new()), CancellationToken.None);
+        await using var run = RunWith(flags);
         const string Rest = " group describe 'my raftlog app'";
 
-        var cause = new AdvisedCommands(run).LeadHere(new Cause(Severity.Info, "code", "Problem.", [], $"Run: raftlog{Rest}", $"raftlog{Rest}"));
+        Assert.Equal(($"Run: {start}{Rest}", start + Rest), (run.Advise($"Run: raftlog{Rest}"), run.Advise($"raftlog{Rest}")));
+    }
 
-        Assert.Equal(($"Run: {start}{Rest}", start + Rest), (cause.Advice, cause.Command));
+    private Invocation RunWith(params string[] flags)
+    {
+        var tree = new CommandTree();
+        return new Invocation(tree, tree.Read(["explain", "slow", .. flags]), live.WithoutBroker().SurroundingsOf(Stream.Null, new(), new()), CancellationToken.None);
     }
 }

@@ -87,7 +87,7 @@ internal abstract class WritingBench : Verb
         }
         catch (RaftLogException e)
         {
-            if (e.ErrorCode != ErrorCode.UnknownTopicOrPartition) run.Terminal.Show($"{Failures.Explain(e).Why} The topic is left: raftlog topic delete {topic}");
+            if (e.ErrorCode != ErrorCode.UnknownTopicOrPartition) run.Terminal.Show(run.Advise($"{Failures.Explain(e).Why} The topic is left: raftlog topic delete {topic}"));
         }
     }
 }

@@ -7,6 +7,6 @@ internal sealed class ClusterStatus() : Verb("status", "Show the cluster at a gl
     {
         var survey = await ClusterSurvey.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
         run.Output.Item("ClusterStatus", ClusterRows.Status(survey));
-        if (run.Output.IsForPeople && new Diagnosis(survey).Findings.Count > 0) run.Terminal.Note("To see what is wrong: raftlog cluster health");
+        if (run.Output.IsForPeople && new Diagnosis(survey).Findings.Count > 0) run.Terminal.Note(run.Advise("To see what is wrong: raftlog cluster health"));
     }
 }

@@ -2,19 +2,24 @@ using RaftLog.Server.AdminApi;
 
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>Finds what is wrong in a <see cref="ClusterSurvey"/>, which may be of Apache Kafka.</summary>
-internal sealed class Diagnosis(ClusterSurvey survey)
+/// <summary>What is wrong in a <see cref="ClusterSurvey"/>, which may be of Apache Kafka.</summary>
+/// <param name="Findings">The worst first.</param>
+internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
 {
     private const int NamesMax = 5;
     private const int FreePercentMin = 5;
 
-    /// <summary>The worst first.</summary>
-    internal IReadOnlyList<Finding> Findings { get; } =
-        [.. OfBrokers(survey).Concat(OfMetadata(survey)).Concat(OfPartitions(survey)).Concat(OfDisks(survey)).OrderByDescending(static f => f.IsCritical)];
+    internal Diagnosis(ClusterSurvey survey)
+        : this([.. OfBrokers(survey).Concat(OfMetadata(survey)).Concat(OfPartitions(survey)).Concat(OfDisks(survey)).OrderByDescending(static f => f.IsCritical)])
+    {
+    }
 
     internal string Health => Findings.Count == 0 ? "healthy" : Findings[0].IsCritical ? "critical" : "degraded";
 
     internal Row ToRow() => new() { { "health", Health }, { "problems", Cell.Table(Findings.Select(static finding => finding.ToRow())) } };
+
+    /// <summary>The same, with commands that go to the cluster of <paramref name="run"/>.</summary>
+    internal Diagnosis For(Invocation run) => new([.. Findings.Select(finding => finding with { Advice = run.Advise(finding.Advice) })]);
 
     private static IEnumerable<Finding> OfBrokers(ClusterSurvey survey)
     {
@@ -47,7 +52,7 @@ internal sealed class Diagnosis(ClusterSurvey survey)
         {
             yield return new(
                 true, "leaderless", $"Without a leader, and so neither read nor written: {Name(leaderless)}.",
-                $"Bring back the brokers of the replicas (raftlog topic describe {first.Topic}). {ToExplain(first)}");
+                $"Bring back the brokers of the replicas, which 'topic describe' names. {ToExplain(first)}");
         }
 
         // A replica that a move is filling takes nothing away from the partition.
@@ -58,7 +63,7 @@ internal sealed class Diagnosis(ClusterSurvey survey)
         {
             yield return new(
                 false, "underReplicated", $"With a replica that is away or behind: {Name(lacking)}.",
-                $"Stop no other broker until they have caught up (raftlog cluster health --wait). {ToExplain(lacking[0])}");
+                $"Stop no other broker until they have caught up; 'cluster health --wait' ends then. {ToExplain(lacking[0])}");
         }
     }
 

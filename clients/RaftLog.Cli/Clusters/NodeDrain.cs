@@ -19,7 +19,7 @@ internal sealed class NodeDrain() : NodeVerb(
         var moving = relocation.Moves.Count > 0 ? $"move {relocation.Summary}" : leaving.Count > 0 ? "wait for the moves that have begun" : "move nothing";
         var change = new Change(
             $"drain broker {id}: {moving}{(vote is null ? "" : $", and {vote.Plan}")}",
-            $"Broker {id} is drained. {(broker.IsFenced ? "Now" : "Stop it, and then")}: raftlog cluster node remove {id}",
+            run.Advise($"Broker {id} is drained. {(broker.IsFenced ? "Now" : "Stop it, and then")}: raftlog cluster node remove {id}"),
             new Row { { "broker", id }, { "vote", vote?.ToRow() }, { "moves", relocation.Table } },
             async () =>
             {

@@ -45,7 +45,7 @@ internal sealed class Relocation
         var planned = Moves.ToDictionary(static move => move.Partition, static move => move.To);
         await admin.ReassignPartitionsAsync(planned, run.Token);
         var awaited = planned.Keys.Concat(earlier).ToHashSet();
-        if (awaited.Count > 0) run.Terminal.Note("The moves go on if you stop this command. To see them: raftlog cluster moves list");
+        if (awaited.Count > 0) run.Terminal.Note(run.Advise("The moves go on if you stop this command. To see them: raftlog cluster moves list"));
         while ((await admin.ListReassignmentsAsync(run.Token)).Keys.Count(awaited.Contains) is > 0 and var left)
         {
             run.Terminal.Progress(() => $"{awaited.Count - left} of {Wording.Count(awaited.Count, "partition")} moved");

@@ -31,8 +31,9 @@ internal abstract class ExplainVerb<TFigures> : Verb
         if (watch is { } time) path += string.Create(CultureInfo.InvariantCulture, $"{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watchMs={(long)time.TotalMilliseconds}");
         if (run.Surroundings.IsErrorTerminal) run.Terminal.Note("Watching the brokers...");
         var explanation = await AdminApiCall.GetAsync(run, $"explain/{path}", Shape, watch.GetValueOrDefault());
-        var commands = new AdvisedCommands(run);
-        var causes = explanation.Causes.Select(commands.LeadHere).ToList();
+        var causes = explanation.Causes
+            .Select(cause => cause with { Advice = run.Advise(cause.Advice), Command = cause.Command is { } command ? run.Advise(command) : null })
+            .ToList();
         var figures = explanation.Figures.Select(RowOf).ToList();
         var item = new Row
         {
@@ -45,7 +46,7 @@ internal abstract class ExplainVerb<TFigures> : Verb
         var table = Table.Of(Shorten(explanation.Figures, run) is { } some ? [.. some.Select(RowOf)] : figures, run.Output.IsWide).ToList();
         run.Output.Sentence(Kind, item, [explanation.Answer, .. causes.SelectMany(LinesOf), .. table.Count > 0 ? table.Prepend("") : []]);
         if (!run.Output.IsForPeople) return;
-        if (commands.MayGoElsewhere && causes.Exists(static cause => cause.Command is not null))
+        if (NamesOnlyEndpoint(run) && causes.Exists(static cause => cause.Command is not null))
             run.Terminal.Note($"These commands go to {run.Connection.Settings.BootstrapServers}. If that is not the cluster of --admin-url, add -b.");
         foreach (var gap in explanation.Missing) run.Terminal.Note($"This is not everything. {gap.Reason}");
     }
@@ -64,6 +65,10 @@ internal abstract class ExplainVerb<TFigures> : Verb
 
     /// <summary>The figures that people get; null for all.</summary>
     protected virtual IEnumerable<TFigures>? Shorten(IReadOnlyList<TFigures> figures, Invocation run) => null;
+
+    /// <summary>Other verbs do not go by the admin endpoint.</summary>
+    private static bool NamesOnlyEndpoint(Invocation run) =>
+        run.Tree.Connection is var options && run.Has(options.AdminUrl.Option) && !run.Has(options.BootstrapServers.Option) && !run.Has(options.Profile);
 
     private static TimeSpan ParseWatch(string text) =>
         Values.ParseDuration(text) is var time && time >= WatchMin && time <= WatchMax ? time : throw new FormatException("a time from 100ms to 2m");

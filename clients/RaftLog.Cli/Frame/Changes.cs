@@ -32,7 +32,7 @@ internal static class Changes
             else if (await TryAsync(change) is { } failure)
             {
                 change.Row.Add("status", "failed");
-                change.Row.Add("error", failure.ToRow());
+                change.Row.Add("error", run.Advise(failure).ToRow());
                 run.Output.Tell(change.Row, sentence: null);
                 failures.Add(failure);
             }
@@ -45,7 +45,7 @@ internal static class Changes
 
         if (failures.Count == 0) return;
         if (changes.Count == 1) throw failures[0];
-        foreach (var failure in failures) run.Terminal.Fail(failure);
+        foreach (var failure in failures) run.Terminal.Fail(run.Advise(failure));
         var isOneReason = failures.Count == changes.Count && failures.TrueForAll(failure => failure.ExitCode == failures[0].ExitCode);
         throw new CliException(
             isOneReason ? failures[0].ExitCode : ExitCode.Failed, $"{failures.Count} of {changes.Count} changes failed.", "Each has its reason above.", "Repeat only those that failed.");

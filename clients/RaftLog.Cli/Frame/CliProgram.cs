@@ -67,7 +67,7 @@ internal static class CliProgram
         catch (Exception e) when (e is not IOException { HResult: BrokenPipe })
         {
             run.Terminal.Detail(e.ToString().Split('\n'));
-            return Failures.Explain(e) ?? new CliException(
+            return Failures.Explain(e) is { } failure ? run.Advise(failure) : new CliException(
                 ExitCode.Failed, $"{CommandTree.PathOf(verb)} failed unexpectedly.", $"{e.GetType().Name}: {e.Message}", "Run it again with --verbose, and report what that shows.");
         }
     }

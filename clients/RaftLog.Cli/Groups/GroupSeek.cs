@@ -1,4 +1,5 @@
 using RaftLog.Cli.Topics;
+using Phrases = RaftLog.Server.AdminApi.Explaining.Phrases;
 
 namespace RaftLog.Cli.Groups;
 
@@ -53,7 +54,7 @@ internal sealed class GroupSeek : Verb
         {
             if ((await admin.DescribeGroupAsync(group, run.Token)).Members.Count is not (> 0 and var members)) return;
             if (run.IsDryRun) run.Terminal.Note($"Group {group} has {Wording.Count(members, "member")}, which would have to be stopped first.");
-            else throw new CliException(ExitCode.Conflict, $"Group {group} cannot be moved.", $"It has {Wording.Count(members, "member")}.", $"Stop them first. See who they are: raftlog group describe {group}");
+            else throw new CliException(ExitCode.Conflict, $"Group {group} cannot be moved.", $"It has {Wording.Count(members, "member")}.", $"Stop them first. See who they are: raftlog group describe {Phrases.Word(group)}");
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && run.Has(_topics))
         {

@@ -17,7 +17,7 @@ internal sealed class TopicList : Verb
         var admin = (await run.ConnectAsync()).Admin;
         var topics = await admin.DescribeTopicsAsync(run.Token).Where(topic => !topic.IsInternal || run.Get(_internal)).ToListAsync(run.Token);
         var sizes = run.Terminal.IsQuiet && run.Output.IsForPeople ? ReplicaSizes.Unknown : await ReplicaSizes.ReadAsync(run, admin, topics);
-        run.Output.List("TopicList", topics.Select(topic => RowOf(topic, sizes)), "There are no topics that you may see. To make one: raftlog topic create NAME");
+        run.Output.List("TopicList", topics.Select(topic => RowOf(topic, sizes)), run.Advise("There are no topics that you may see. To make one: raftlog topic create NAME"));
     }
 
     /// <summary>The worst that is true of a partition.</summary>

@@ -113,7 +113,7 @@ internal sealed class Consume : Verb
             await reading;
         }
 
-        if (!printer.IsFull) run.Terminal.Note(heldBack.OfType<HeldBack>().Select(static held => $"This is not everything. {held.Sentence} See: {held.Command}"));
+        if (!printer.IsFull) run.Terminal.Note(heldBack.OfType<HeldBack>().Select(held => $"This is not everything. {held.Sentence} See: {run.Advise(held.Command)}"));
 
         async Task ReadAllAsync()
         {

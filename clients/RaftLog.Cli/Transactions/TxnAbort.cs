@@ -24,7 +24,7 @@ internal sealed class TxnAbort : Verb
         if ((ids.Length == 0) == (topic is null)) throw run.WrongUse("It takes either transactional ids or --hanging-in.");
         var admin = (await run.ConnectAsync()).Admin;
         var changes = topic is null ? await FenceAsync(admin, ids, run.Token) : await AbortHangingAsync(admin, topic, run.Get(_silence), run.Token);
-        if (changes.Count == 0) run.Output.List(Kind, [], $"No transaction hangs in topic {topic}. To see what is open: raftlog txn list --topic {topic}");
+        if (changes.Count == 0) run.Output.List(Kind, [], run.Advise($"No transaction hangs in topic {topic}. To see what is open: raftlog txn list --topic {topic}"));
         else await run.ConfirmAndApplyAsync(Kind, changes);
     }
 

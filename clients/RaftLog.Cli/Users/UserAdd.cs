@@ -1,3 +1,5 @@
+using RaftLog.Server.AdminApi.Explaining;
+
 namespace RaftLog.Cli.Users;
 
 /// <summary><c>raftlog user add</c></summary>
@@ -19,7 +21,7 @@ internal sealed class UserAdd : Verb
     {
         var (admin, name) = ((await run.ConnectAsync()).Admin, run.Get(_name));
         if (await Logins.FindAsync(admin, name, run.Token) is not null)
-            throw new CliException(ExitCode.Conflict, $"User {name} was not added.", "There is one of that name.", $"To change the password: raftlog user passwd {name}");
+            throw new CliException(ExitCode.Conflict, $"User {name} was not added.", "There is one of that name.", $"To change the password: raftlog user passwd {Phrases.Word(name)}");
         var row = new Row { { "name", name }, { "mechanisms", Logins.MechanismsOf(Mechanisms) } };
         await run.ApplyAsync("UserAdd", new Change($"add user {name}", $"Added user {name}.", row, async () =>
         {

@@ -1,3 +1,5 @@
+using RaftLog.Server.AdminApi.Explaining;
+
 namespace RaftLog.Cli.Users;
 
 /// <summary><c>raftlog user remove</c></summary>
@@ -15,7 +17,7 @@ internal sealed class UserRemove : Verb
         var own = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
         await run.ConfirmAndApplyAsync("UserRemove", new Change(
             $"remove user {user.Name}, who can then log in no more",
-            $"Removed user {user.Name}. Its rules would hold for the next user of that name: raftlog acl remove --user {user.Name}",
+            run.Advise($"Removed user {user.Name}. Its rules would hold for the next user of that name: raftlog acl remove --user {Phrases.Word(user.Name)}"),
             new Row { { "name", user.Name } },
             async () =>
             {

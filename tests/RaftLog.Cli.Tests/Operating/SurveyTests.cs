@@ -40,8 +40,8 @@ public class SurveyTests
 
         Assert.Collection(
             new Diagnosis(survey).Findings,
-            static leaderless => Assert.Matches(@"\(raftlog topic describe t\).*: raftlog explain partition t/1$", leaderless.Advice),
-            static behind => Assert.Matches(@"\(raftlog cluster health --wait\).*: raftlog explain partition t/0$", behind.Advice));
+            static leaderless => Assert.Matches("'topic describe'.*: raftlog explain partition t/1$", leaderless.Advice),
+            static behind => Assert.Matches("'cluster health --wait'.*: raftlog explain partition t/0$", behind.Advice));
     }
 
     [Fact]
