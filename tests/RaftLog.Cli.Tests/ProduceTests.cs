@@ -83,6 +83,42 @@ public class ProduceTests(LiveCluster live)
         Assert.Equal(["a=1:2", "=3"], (await scene.DoAsync(@"consume payments --until end -f %k=%v\n")).Lines);
     }
 
+    [Fact]
+    public async Task A_line_that_the_broker_refuses_is_told_before_a_later_one_that_is_no_record()
+    {
+        var scene = new Scene(live);
+        await scene.DoAsync("topic create payments -p 2 -c cleanup.policy=compact");
+        const string Sound = """{"key": "k", "value": 1, "partition": 0}""", Keyless = """{"value": 1, "partition": 1}""";
+
+        var outcome = await scene.RunAsync("produce payments -f json -o json", string.Join('\n', Keyless, "no record", Sound));
+
+        outcome.Fails(ExitCode.Failed, "INVALID_RECORD", "Line 1 is not confirmed.");
+        Assert.Equal((1, "1"), (outcome.Item.GetProperty("lastLine").GetInt32(), outcome.Item.GetProperty("unconfirmedLines")[0].GetString()));
+    }
+
+    [Theory]
+    [InlineData("+++", "All lines up to line 3 are written.")]
+    [InlineData("+-+", "Line 2 is not confirmed. All others up to line 3 are written.")]
+    [InlineData("-+- -+", "Lines 1, 3-5 are not confirmed. All others up to line 6 are written.")]
+    [InlineData("-+-+-+-+-+-+-+-+-+-+-", "Lines 1, 3, 5, 7, 9, 11, 13, 15, 17, 19 and more (-o json has all) are not confirmed. All others up to line 21 are written.")]
+    public void People_are_told_which_lines_to_repeat(string answers, string sentence)
+    {
+        var ledger = new LineLedger();
+
+        foreach (var (index, answer) in answers.Index().Where(static line => line.Item != ' ')) ledger.Note(index + 1, isConfirmed: answer == '+');
+
+        Assert.Equal(sentence, ledger.Sentence);
+    }
+
+    [Fact]
+    public async Task A_dry_run_finds_a_partition_that_the_topic_lacks()
+    {
+        var scene = await EmptyAsync();
+
+        (await scene.RunAsync("produce payments -f %p:%v --dry-run", "0:a\n5:b")).Fails(ExitCode.NotFound, "has no partition 5");
+        await scene.DoAsync("produce orders -f %p:%v --dry-run", "0:a\n5:b");
+    }
+
     private async Task<Scene> EmptyAsync()
     {
         var scene = new Scene(live);

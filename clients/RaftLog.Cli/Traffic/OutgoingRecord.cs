@@ -7,6 +7,9 @@ namespace RaftLog.Cli.Traffic;
 /// <param name="Value">Null for a tombstone.</param>
 internal readonly record struct OutgoingRecord(byte[]? Key, byte[]? Value)
 {
+    /// <summary>Its line of the input, from 1 on; null when it is none.</summary>
+    internal long? Line { get; init; }
+
     internal int? Partition { get; init; }
 
     internal DateTimeOffset? Timestamp { get; init; }

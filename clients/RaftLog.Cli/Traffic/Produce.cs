@@ -1,4 +1,5 @@
 using System.Text;
+using RaftLog.Cli.Topics;
 using RaftLog.Records;
 
 namespace RaftLog.Cli.Traffic;
@@ -44,12 +45,29 @@ internal sealed class Produce : Verb
         var records = ReadAsync(run, file ?? run.Surroundings.In);
         if (run.IsDryRun)
         {
-            var count = await records.LongCountAsync(run.Token);
+            var count = await CheckAsync(client, topic, records, run.Token);
             run.Output.Sentence("RecordsWritten", RecordSink.Planned(topic, count), $"Would write {Wording.Count(count, "record")} to topic {topic}.");
             return;
         }
 
         await RecordSink.WriteAsync(run, client, topic, run.Get(_compression), records);
+    }
+
+    /// <returns>How many records there are.</returns>
+    private static async Task<long> CheckAsync(RaftLogClient client, string topic, IAsyncEnumerable<OutgoingRecord> records, CancellationToken ct)
+    {
+        var (count, highest) = (0L, -1);
+        await foreach (var record in records) (count, highest) = (count + 1, Math.Max(highest, record.Partition ?? -1));
+        try
+        {
+            if (highest > 0) Partitions.Check(topic, highest, (await client.Admin.DescribeTopicAsync(topic, ct)).Partitions.Count);
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnknownTopicOrPartition)
+        {
+            // The real run may create it, with as many partitions as the brokers like.
+        }
+
+        return count;
     }
 
     private static InputFormat ParseFormat(string text) => text switch
@@ -83,7 +101,7 @@ internal sealed class Produce : Verb
                 throw new CliException(ExitCode.Failed, $"Line {number} of {run.Get(_file) ?? "the input"} is no record.", e.Message, "Correct it, and go on from that line. --dry-run checks without writing.");
             }
 
-            yield return Complete(record);
+            yield return Complete(record with { Line = number });
         }
 
         OutgoingRecord Complete(OutgoingRecord own) =>

@@ -9,7 +9,8 @@ internal sealed class RecordSink
     /// <summary>For what is under way at Ctrl-C.</summary>
     private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(5);
 
-    private readonly Queue<Delivery> _underWay = new();
+    private readonly Queue<(Delivery Delivery, long? Line)> _underWay = new();
+    private readonly LineLedger _lines = new();
     private readonly SortedDictionary<int, (long Records, long First, long Last)> _written = [];
     private RaftLogException? _failure;
     private long _records;
@@ -19,55 +20,63 @@ internal sealed class RecordSink
     /// <summary>The result of <c>--dry-run</c>.</summary>
     internal static Row Planned(string topic, long records) => new() { { "topic", topic }, { "records", records }, { "partitions", Cell.Table([]) }, { "status", "planned" } };
 
-    /// <summary>Takes no more records once one has failed.</summary>
+    /// <summary>Takes no more records once one has failed. That failure is told before one of a later line, which was only found sooner.</summary>
     internal static async Task WriteAsync(Invocation run, RaftLogClient client, string topic, CompressionCodec compression, IAsyncEnumerable<OutgoingRecord> records)
     {
         var partitions = (await client.Metadata.GetTopicAsync(topic, mayCreate: true, run.Token)).Partitions.Length;
         var sink = new RecordSink();
-        var isWhole = false;
         var producer = client.CreateProducer(new ProducerOptions<byte[], byte[]> { Compression = compression, DeliveryTimeout = client.Options.CallTimeout, DisposeTimeout = LastChance });
-        try
-        {
-            var progress = () => $"{Wording.Count(sink._records, "record")} written";
-            await foreach (var record in records)
-            {
-                if (record.Partition is { } partition) Partitions.Check(topic, partition, partitions);
+        var sending = sink.SendAsync(run, producer, topic, partitions, records);
+        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await producer.DisposeAsync();
+        sink.TakeAnswers();
+        sink.Print(run, topic, isWhole: sending.IsCompletedSuccessfully && sink._failure is null);
+        if (sink._failure is not null && !sending.IsCanceled) throw sink._failure;
+        await sending;
+    }
 
-                // A time before 1970 is Kafka's word for none.
-                var timestamp = record.Timestamp >= DateTimeOffset.UnixEpoch ? record.Timestamp : null;
-                var options = new RecordOptions { Partition = record.Partition, Timestamp = timestamp, Headers = record.Headers };
-                sink._underWay.Enqueue(await producer.EnqueueAsync(topic, record.Key!, record.Value!, options, run.Token)); // null is no key, and a tombstone
-                sink.TakeAnswers();
-                if (sink._failure is not null) throw sink._failure;
-                run.Terminal.Progress(progress);
-            }
-
-            await producer.FlushAsync(run.Token);
-            sink.TakeAnswers();
-            isWhole = true;
-        }
-        finally
+    private async Task SendAsync(Invocation run, Producer<byte[], byte[]> producer, string topic, int partitions, IAsyncEnumerable<OutgoingRecord> records)
+    {
+        var progress = () => $"{Wording.Count(_records, "record")} written";
+        await foreach (var record in records)
         {
-            await producer.DisposeAsync();
-            sink.TakeAnswers();
-            sink.Print(run, topic, isWhole);
+            if (record.Partition is { } partition) Partitions.Check(topic, partition, partitions);
+
+            // A time before 1970 is Kafka's word for none.
+            var timestamp = record.Timestamp >= DateTimeOffset.UnixEpoch ? record.Timestamp : null;
+            var options = new RecordOptions { Partition = record.Partition, Timestamp = timestamp, Headers = record.Headers };
+            _underWay.Enqueue((await producer.EnqueueAsync(topic, record.Key!, record.Value!, options, run.Token), record.Line)); // null is no key, and a tombstone
+            TakeAnswers();
+            if (_failure is not null) return;
+            run.Terminal.Progress(progress);
         }
+
+        await producer.FlushAsync(run.Token);
     }
 
     private void TakeAnswers()
     {
-        while (_underWay.TryPeek(out var delivery) && delivery.IsCompleted)
+        while (_underWay.TryPeek(out var next) && next.Delivery.IsCompleted)
         {
-            try
-            {
-                var (_, partition, offset) = _underWay.Dequeue().GetAwaiter().GetResult();
-                _written[partition] = _written.TryGetValue(partition, out var earlier) ? (earlier.Records + 1, earlier.First, offset) : (1, offset, offset);
-                _records++;
-            }
-            catch (RaftLogException e)
-            {
-                _failure ??= e;
-            }
+            _underWay.Dequeue();
+            var isConfirmed = Take(next.Delivery);
+            if (next.Line is { } line) _lines.Note(line, isConfirmed);
+        }
+    }
+
+    private bool Take(Delivery answered)
+    {
+        try
+        {
+            var (_, partition, offset) = answered.GetAwaiter().GetResult();
+            _written[partition] = _written.TryGetValue(partition, out var earlier) ? (earlier.Records + 1, earlier.First, offset) : (1, offset, offset);
+            _records++;
+            return true;
+        }
+        catch (RaftLogException e)
+        {
+            _failure ??= e;
+            return false;
         }
     }
 
@@ -77,6 +86,8 @@ internal sealed class RecordSink
         var row = new Row { { "topic", topic }, { "records", _records }, { "partitions", Cell.Table(partitions) }, { "status", isWhole ? "done" : "failed" } };
         var where = _records == 1 ? $", partition {_written.Keys.Single()}, offset {_written.Values.Single().First}" : "";
         var lines = Table.Below(row, isWide: true).Where(_ => run.Output.IsWide).Prepend($"Wrote {Wording.Count(_records, "record")} to topic {topic}{where}.");
+        if (!isWhole) _lines.AddTo(row);
         run.Output.Sentence("RecordsWritten", row, run.Terminal.IsQuiet ? [] : lines);
+        if (!isWhole && _lines.Sentence is { } sentence) run.Terminal.Show(sentence);
     }
 }

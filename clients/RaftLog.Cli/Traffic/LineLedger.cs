@@ -1,0 +1,42 @@
+using System.Globalization;
+
+namespace RaftLog.Cli.Traffic;
+
+/// <summary>
+/// Which lines of the input the cluster has confirmed. Records behind one that is refused may be written all the same, so a count does not say where to go on.
+/// </summary>
+internal sealed class LineLedger
+{
+    private const int RangesShownMax = 10;
+
+    private readonly List<(long First, long Last)> _unconfirmed = [];
+    private long? _last;
+
+    /// <summary>Where to go on; null before the first line.</summary>
+    internal string? Sentence => _unconfirmed switch
+    {
+        [] => _last is null ? null : $"All lines up to line {_last} are written.",
+        [var (first, last)] when first == last => $"Line {first} is not confirmed. All others up to line {_last} are written.",
+        _ => $"Lines {string.Join(", ", Ranges.Take(RangesShownMax))}{More} are not confirmed. All others up to line {_last} are written.",
+    };
+
+    private IEnumerable<string> Ranges =>
+        _unconfirmed.Select(static range => string.Create(CultureInfo.InvariantCulture, $"{range.First}{(range.First == range.Last ? "" : $"-{range.Last}")}"));
+
+    private string More => _unconfirmed.Count > RangesShownMax ? " and more (-o json has all)" : "";
+
+    /// <summary>To be told of each line in its order.</summary>
+    internal void Note(long line, bool isConfirmed)
+    {
+        if (!isConfirmed && _unconfirmed is [.., var (first, last)] && last == _last) _unconfirmed[^1] = (first, line);
+        else if (!isConfirmed) _unconfirmed.Add((line, line));
+        _last = line;
+    }
+
+    internal void AddTo(Row row)
+    {
+        if (_last is null) return;
+        row.Add("lastLine", _last);
+        row.Add("unconfirmedLines", Cell.List(Ranges));
+    }
+}
