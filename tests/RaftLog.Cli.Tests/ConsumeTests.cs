@@ -75,10 +75,4 @@ public class ConsumeTests(LiveCluster live)
         Assert.Equal(preview.Lines.Order(), first.Lines.Concat(rest.Lines).Order());
         Assert.All((await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, TestContext.Current.CancellationToken)).Values, static offset => Assert.Equal(2, offset));
     }
-
-    /// <summary>A pipe whose reader has gone.</summary>
-    private sealed class BrokenPipe : MemoryStream
-    {
-        public override void Write(byte[] buffer, int offset, int count) => throw new IOException("Broken pipe", 32);
-    }
 }

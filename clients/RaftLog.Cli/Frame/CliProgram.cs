@@ -7,9 +7,6 @@ namespace RaftLog.Cli;
 /// <summary>The life of a command: its words are read, its verb runs, and whatever ends it becomes an exit code and three lines.</summary>
 internal static class CliProgram
 {
-    /// <summary>EPIPE on Linux and macOS.</summary>
-    private const int BrokenPipe = 32;
-
     /// <param name="arguments">The words behind the program's name.</param>
     /// <param name="surroundings">The process.</param>
     /// <param name="interrupt">Ctrl-C.</param>
@@ -38,7 +35,7 @@ internal static class CliProgram
             if (failure is { ExitCode: not ExitCode.Interrupted }) run.Terminal.Fail(failure);
             return (int)(failure?.ExitCode ?? run.ExitCode);
         }
-        catch (IOException e) when (e.HResult == BrokenPipe)
+        catch (IOException e) when (Printer.IsBrokenPipe(e))
         {
             // Whoever read the results has all that they wanted, as head has.
             return (int)ExitCode.Done;
@@ -64,7 +61,7 @@ internal static class CliProgram
                 ? new CliException(ExitCode.Interrupted, $"{CommandTree.PathOf(verb)} did not finish.", "It was interrupted.", Advice)
                 : new CliException(ExitCode.TimedOut, $"{CommandTree.PathOf(verb)} did not finish.", "The time of --timeout is over.", $"Allow more time. {Advice}");
         }
-        catch (Exception e) when (e is not IOException { HResult: BrokenPipe })
+        catch (Exception e) when (!Printer.IsBrokenPipe(e))
         {
             run.Terminal.Detail(e.ToString().Split('\n'));
             return Failures.Explain(e) is { } failure ? run.Advise(failure) : new CliException(

@@ -3,9 +3,16 @@ using System.Text;
 namespace RaftLog.Cli;
 
 /// <summary>Prints a verb's one result on stdout, in the format that was asked for.</summary>
+/// <remarks>
+/// When the reader of a pipe has gone, <see cref="Raw"/>, <see cref="Add"/> and <see cref="Flush"/> throw, which ends a stream of records. Nothing else does:
+/// what a verb changes, and its exit code, do not depend on who reads of it.
+/// </remarks>
 internal sealed class Printer : IDisposable
 {
     private const int BufferBytes = 64 << 10;
+
+    /// <summary>EPIPE on Linux and macOS.</summary>
+    private const int BrokenPipe = 32;
 
     private readonly BufferedStream _output;
     private readonly Terminal _terminal;
@@ -13,6 +20,7 @@ internal sealed class Printer : IDisposable
     private readonly bool _isWide;
     private readonly bool _isStyled;
     private bool _hasBegun;
+    private bool _hasLostReader;
 
     internal Printer(Surroundings surroundings, OutputFormat format, Terminal terminal)
     {
@@ -34,50 +42,52 @@ internal sealed class Printer : IDisposable
     /// <summary>For a verb whose text for people has a form of its own. It makes that safe itself.</summary>
     internal Stream Raw => _output;
 
+    internal static bool IsBrokenPipe(Exception exception) => exception is IOException { HResult: BrokenPipe };
+
     /// <summary>Any number of items.</summary>
     /// <param name="kind">What scripts know the result by: <c>TopicList</c>.</param>
     /// <param name="rows">The items.</param>
     /// <param name="whenEmpty">What people are told on stderr when there are none.</param>
-    internal void List(string kind, IEnumerable<Row> rows, string whenEmpty)
+    internal void List(string kind, IEnumerable<Row> rows, string whenEmpty) => WhileRead(() =>
     {
         List<Row> all = [.. rows];
-        Begin(kind);
+        Begin(kind, isList: true);
         if (_document is not null) all.ForEach(_document.Add);
         else if (all.Count == 0) _terminal.Note(whenEmpty);
         else if (_terminal.IsQuiet) Lines(all.Select(static row => SafeText.Of(row.First().Value.Text)));
         else Lines(Table.Of(all, _isWide).Select((line, i) => i == 0 && _isStyled ? $"\e[1m{line}\e[0m" : line));
-    }
+    });
 
     /// <summary>One item, with the tables in it.</summary>
-    internal void Item(string kind, Row item)
+    internal void Item(string kind, Row item) => WhileRead(() =>
     {
         Begin(kind, isList: false);
         if (_document is not null) _document.Add(item);
         else Lines(Table.Of(item, _isWide));
-    }
+    });
 
     /// <summary>One item, of which people get lines of text. It leaves at once, since the verb may go on.</summary>
-    internal void Sentence(string kind, Row item, params IEnumerable<string> lines)
+    internal void Sentence(string kind, Row item, params IEnumerable<string> lines) => WhileRead(() =>
     {
         Begin(kind, isList: false);
         if (_document is not null) _document.Add(item);
         else Lines(lines.Select(SafeText.Of));
         Flush();
-    }
+    });
 
     /// <summary>Begins a list whose items come one by one: by <see cref="Tell"/> or <see cref="Add"/>.</summary>
-    internal void Begin(string kind) => Begin(kind, isList: true);
+    internal void Begin(string kind) => WhileRead(() => Begin(kind, isList: true));
 
     /// <summary>An item for scripts; people get nothing.</summary>
     internal void Add(Row item) => _document?.Add(item);
 
     /// <summary>An item of which people get a sentence, and the tables in it; with null or <c>--quiet</c> they get nothing.</summary>
-    internal void Tell(Row item, string? sentence)
+    internal void Tell(Row item, string? sentence) => WhileRead(() =>
     {
         Add(item);
         if (IsForPeople && sentence is not null && !_terminal.IsQuiet) Lines(Table.Below(item, _isWide).Prepend(SafeText.Of(sentence)));
         Flush();
-    }
+    });
 
     /// <summary>Hands over what was printed, before the verb waits.</summary>
     internal void Flush()
@@ -87,15 +97,27 @@ internal sealed class Printer : IDisposable
     }
 
     /// <summary>Makes the result whole. The frame calls it.</summary>
-    internal void End(CliException? failure)
+    internal void End(CliException? failure) => WhileRead(() =>
     {
         if (!_hasBegun && failure is not null) Begin("Error", isList: false);
         if (_hasBegun) _document?.End(failure?.ToRow());
         Flush();
-    }
+    });
 
     /// <summary>Stdout stays open, and is not written to again: that may be what has failed.</summary>
     public void Dispose() => (_document as IDisposable)?.Dispose();
+
+    private void WhileRead(Action print)
+    {
+        try
+        {
+            if (!_hasLostReader) print();
+        }
+        catch (IOException e) when (IsBrokenPipe(e))
+        {
+            _hasLostReader = true;
+        }
+    }
 
     private void Begin(string kind, bool isList)
     {
