@@ -16,6 +16,9 @@ internal sealed class NodeDrain() : NodeVerb(
         var relocation = new Relocation(survey, placement.Moves);
         var leaving = survey.Partitions.Where(p => p.State.Replicas.Contains(id)).Select(static p => p.Name).ToList();
 
+        // Nothing tells a broker that is new from one that was drained a minute ago.
+        run.Terminal.Note(relocation.EmptyTargets.Select(static target => $"Broker {target} has no replicas, and is to get some. If it leaves, too, stop it first."));
+
         var moving = relocation.Moves.Count > 0 ? $"move {relocation.Summary}" : leaving.Count > 0 ? "wait for the moves that have begun" : "move nothing";
         var change = new Change(
             $"drain broker {id}: {moving}{(vote is null ? "" : $", and {vote.Plan}")}",

@@ -35,6 +35,9 @@ internal sealed class Relocation
         { "copyBytes", Cell.Bytes(BytesOf(move)) },
     }));
 
+    /// <summary>Brokers that have no replica, and are to get some.</summary>
+    internal IEnumerable<int> EmptyTargets => Moves.SelectMany(static move => move.To).Except(_survey.Partitions.SelectMany(static p => p.State.Replicas)).Order();
+
     /// <summary>Starts the moves, and waits for them.</summary>
     /// <param name="run">For whom.</param>
     /// <param name="admin">Where.</param>
@@ -53,7 +56,7 @@ internal sealed class Relocation
         }
 
         var ended = Stopwatch.GetTimestamp();
-        while (await FindStrayAsync(admin, planned, run.Token) is { } stray)
+        while (FindStray(awaited, await admin.DescribeTopicsAsync(run.Token).ToListAsync(run.Token)) is { } stray)
         {
             if (Stopwatch.GetElapsedTime(ended) > HearsayMax)
                 throw new CliException(ExitCode.Conflict, $"Partition {stray} is not where it was to go.", "Somebody has cancelled or changed its move.", "Run the command again.");
@@ -61,15 +64,18 @@ internal sealed class Relocation
         }
     }
 
-    private static async Task<TopicPartition?> FindStrayAsync(AdminClient admin, Dictionary<TopicPartition, IReadOnlyList<int>> planned, CancellationToken ct)
+    /// <summary>A partition that is not where this plan, or the move that was under way before it, was to take it; null when there is none.</summary>
+    /// <param name="awaited">The partitions that count.</param>
+    /// <param name="topics">Where they are now.</param>
+    internal TopicPartition? FindStray(IReadOnlySet<TopicPartition> awaited, IReadOnlyList<TopicDescription> topics)
     {
-        await foreach (var topic in admin.DescribeTopicsAsync(ct))
+        var homes = _survey.Partitions.ToDictionary(static p => p.Name, p => _survey.HomeOf(p.Name, p.State));
+        var planned = Moves.ToDictionary(static move => move.Partition, static move => move.To);
+        foreach (var (name, state) in (_survey with { Topics = topics }).Partitions.Where(p => awaited.Contains(p.Name)))
         {
-            foreach (var (index, state) in topic.Partitions.Index())
-            {
-                var name = new TopicPartition(topic.Name, index);
-                if (planned.TryGetValue(name, out var replicas) && !replicas.SequenceEqual(state.Replicas)) return name;
-            }
+            // The order that an earlier move has asked for is not told.
+            var isThere = planned.TryGetValue(name, out var replicas) ? replicas.SequenceEqual(state.Replicas) : homes[name].Order().SequenceEqual(state.Replicas.Order());
+            if (!isThere) return name;
         }
 
         return null;

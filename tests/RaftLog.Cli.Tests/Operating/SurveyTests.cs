@@ -45,6 +45,32 @@ public class SurveyTests
     }
 
     [Fact]
+    public void A_move_that_was_under_way_before_and_is_cancelled_does_not_count_as_done()
+    {
+        TopicPartition name = new("t", 0);
+        var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [2, 1, 4] }) with
+        {
+            Moves = new Dictionary<TopicPartition, Reassignment> { [name] = new() { Replicas = [2, 1, 4], Adding = [2], Removing = [4] } },
+        };
+        var resumed = new Relocation(survey, []);
+
+        Assert.Equal(name, resumed.FindStray(new HashSet<TopicPartition> { name }, On(1, 4)));
+        Assert.Null(resumed.FindStray(new HashSet<TopicPartition> { name }, On(1, 2)));
+
+        static IReadOnlyList<TopicDescription> On(params int[] replicas) => Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = replicas }).Topics;
+    }
+
+    [Fact]
+    public void A_plan_knows_the_empty_brokers_that_it_fills()
+    {
+        var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [1, 3] }, new PartitionDescription { Leader = 2, Replicas = [2, 3] });
+
+        var relocation = new Relocation(survey, [new Move(new("t", 0), [1, 3], [1, 4]), new Move(new("t", 1), [2, 3], [2, 1])]);
+
+        Assert.Equal([4], relocation.EmptyTargets);
+    }
+
+    [Fact]
     public void A_vote_is_handed_on_where_that_keeps_their_number_odd()
     {
         Assert.True(Votes.Plan(Survey([1, 2, 3]), 3) is { Heir.Id: 4, Voters: 3 });
