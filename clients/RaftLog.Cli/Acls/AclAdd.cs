@@ -19,6 +19,13 @@ internal sealed class AclAdd : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var rules = _words.RulesOf(run);
+        if (rules.Find(static rule => rule.Name is [_, _, ..] && rule.Name.Contains('*', StringComparison.Ordinal)) is { } starred)
+        {
+            var hint = $"The * in {starred.Name} is no wildcard. For all names that begin alike, leave it out and add --prefixed.";
+            if (starred.Resource == AclResource.Topic) throw run.WrongUse(hint); // no topic has one, so the rule would never hold
+            run.Terminal.Note(hint);
+        }
+
         var admin = (await run.ConnectAsync()).Admin;
         var what = Wording.Count(rules.Count, "rule");
         var change = new Change($"add {what}", $"Added {what}.", new Row { { "rules", Cell.Table(rules.Select(AclWords.RowOf)) } }, () => admin.CreateAclsAsync(rules, run.Token));
