@@ -44,6 +44,22 @@ public class ProfileTests(LiveCluster live)
             ' ', (await shell.DoAsync($"profile show {words}")).Rows.Select(static row => row.Split(' ')).Where(static row => row[0] is "bootstrap-servers" or "sasl-user").Select(static row => row[1]));
     }
 
+    [Theory]
+    [InlineData("--sasl-user admin --sasl-mechanism PLAIN --allow-unencrypted-secrets", false)]
+    [InlineData("--sasl-user other", false)]
+    [InlineData("--sasl-user admin", true)]
+    public async Task A_second_cluster_is_not_shown_the_password_of_the_first(string login, bool isTried)
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        await scene.CreateAsync(scene.Payments);
+        await scene.DoAsync($"profile add second -b {live.LoginServers} {login}");
+
+        var outcome = await scene.RunAsync("topic copy orders payments --to-profile second");
+
+        if (isTried) outcome.Expect(ExitCode.Done);
+        else outcome.Fails(ExitCode.WrongUse, "There is no password", "as sasl-password-file in the profile");
+    }
+
     [Fact]
     public async Task The_file_may_be_written_by_hand()
     {

@@ -3,7 +3,10 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Cli;
 
 /// <summary>The way to one cluster. Secrets are read, or asked for, when they are first needed.</summary>
-internal sealed class Connection(Invocation run, ConnectionSettings settings) : IAsyncDisposable
+/// <param name="run">For whom.</param>
+/// <param name="settings">Which cluster, and as whom.</param>
+/// <param name="first">For a second cluster, the settings of the first.</param>
+internal sealed class Connection(Invocation run, ConnectionSettings settings, ConnectionSettings? first = null) : IAsyncDisposable
 {
     /// <summary>Long enough for an election, and not so long that people give up first.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
@@ -90,10 +93,21 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings) : 
         return password.Length > 0 ? sasl with { Username = user, Password = password } : throw Missing($"password for {user}", Options.SaslPasswordFile);
     }
 
-    private string? SecretOf(Setting file) => settings[file] is { } path ? UserFile.ReadSecret(file.Option.Name, path) : run.Surroundings.Variable(SecretVariable(file));
+    private string? SecretOf(Setting file) =>
+        settings[file] is { } path ? UserFile.ReadSecret(file.Option.Name, path)
+        : IsMeantForFirst(file) ? null
+        : run.Surroundings.Variable(SecretVariable(file));
+
+    /// <summary>The variable that logs in at the first cluster is not shown to a second. SCRAM shows nothing, so the same user may try it there.</summary>
+    private bool IsMeantForFirst(Setting file) =>
+        first?.Mechanism is { } mechanism && first[file] is null && file == (mechanism == SaslMechanism.OAuthBearer ? Options.SaslTokenFile : Options.SaslPasswordFile)
+        && !(settings.Mechanism is SaslMechanism.ScramSha256 or SaslMechanism.ScramSha512 && settings[Options.SaslUser] == first[Options.SaslUser]);
 
     private static string SecretVariable(Setting file) => file.Variable[..^"_FILE".Length];
 
-    private static CliException Missing(string secret, Setting file) =>
-        new(ExitCode.WrongUse, "Cannot log in.", $"There is no {secret}.", $"Name a file with it by {file.Option.Name}, or set {SecretVariable(file)}.");
+    private CliException Missing(string secret, Setting file) => new(
+        ExitCode.WrongUse,
+        "Cannot log in.",
+        $"There is no {secret}.",
+        first is null ? $"Name a file with it by {file.Option.Name}, or set {SecretVariable(file)}." : $"Name a file with it as {file.Key} in the profile of {settings.BootstrapServers}.");
 }

@@ -32,7 +32,7 @@ internal sealed class TopicCopy : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (source, target) = (run.Get(_source), run.Get(_target));
-        await using var other = run.Get(_toProfile) is { } profile ? new Connection(run, ConnectionSettings.OfProfile(run, profile)) : null;
+        await using var other = run.Get(_toProfile) is { } profile ? new Connection(run, ConnectionSettings.OfProfile(run, profile), run.Connection.Settings) : null;
         var from = await run.ConnectAsync();
         var to = other is null ? from : await other.ClientAsync();
         if (source == target && from.ClusterId == to.ClusterId) throw run.WrongUse("SOURCE and TARGET are the same topic.");
