@@ -9,6 +9,8 @@ namespace RaftLog.Cli.Debugging;
 /// <summary>What goes into a <see cref="Bundle"/>. Nothing here reads a record, and brokers tell no config that is a secret.</summary>
 internal static class BundleParts
 {
+    private const string NoLeader = "No leader of the metadata answers.";
+
     private static readonly (string Path, string File)[] Pages = [("metrics", "metrics.txt"), ("readyz?verbose", "readyz.txt"), ("restartz", "restartz.txt")];
 
     internal static Task AddClusterAsync(Bundle bundle, AdminClient admin, ClusterSurvey survey)
@@ -17,7 +19,11 @@ internal static class BundleParts
         bundle.Add("health.json", "ClusterHealth", new Diagnosis(survey).ToRow());
         bundle.Add("partitions.json", "PartitionList", survey.Partitions.Select(p => RowOf(survey, p.Name, p.State)));
         if (survey.Quorum is { } quorum) bundle.Add("raft.json", "ClusterRaft", ClusterRows.Raft(quorum));
+        else bundle.LeaveOut("raft.json", NoLeader);
         if (survey.Moves is { } moves) bundle.Add("moves.json", "MoveList", ClusterRows.Moves(moves));
+        else bundle.LeaveOut("moves.json", NoLeader);
+        foreach (var broker in survey.Cluster.Brokers.Where(broker => !survey.LogDirs.ContainsKey(broker.Id)))
+            bundle.LeaveOut(ConfigsFile(broker.Id), broker.IsFenced ? "The broker is down." : "The broker does not answer.");
         return Task.WhenAll(
         [
             bundle.AddAsync("features.json", "FeatureList", async ct => ClusterRows.Features(await admin.DescribeFeaturesAsync(ct))),
@@ -27,7 +33,7 @@ internal static class BundleParts
             bundle.AddAsync("quotas.json", "QuotaList", async ct => await admin.ListQuotasAsync(ct).SelectMany(static q => QuotaWords.RowsOf(q.Entity, q.Quotas)).ToListAsync(ct)),
             bundle.AddAsync("acls.json", "AclList", ct => RulesAsync(admin, ct)),
             .. survey.LogDirs.Keys.Select(broker =>
-                bundle.AddAsync($"broker-{broker}-configs.json", "BrokerConfigList", async ct => RowsOf(await admin.DescribeBrokerConfigAsync(broker, ct)))),
+                bundle.AddAsync(ConfigsFile(broker), "BrokerConfigList", async ct => RowsOf(await admin.DescribeBrokerConfigAsync(broker, ct)))),
         ]);
     }
 
@@ -43,6 +49,8 @@ internal static class BundleParts
                 : throw new CliException(ExitCode.Failed, $"{endpoint.Url} has no {page.Path}.", $"It answers HTTP {(int)status}.", "Check --admin-url.");
         })));
     }
+
+    private static string ConfigsFile(int broker) => $"broker-{broker}-configs.json";
 
     private static async Task<IEnumerable<Row>> TopicConfigsAsync(AdminClient admin, ClusterSurvey survey, CancellationToken ct)
     {

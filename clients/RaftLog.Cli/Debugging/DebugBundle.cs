@@ -27,14 +27,14 @@ internal sealed class DebugBundle : Verb
         var path = run.Surroundings.FullPath(run.Get(_file) ?? string.Create(CultureInfo.InvariantCulture, $"raftlog-bundle-{now:yyyyMMdd-HHmmss}.zip"));
         if (Path.Exists(path)) throw new CliException(ExitCode.Conflict, "No bundle was written.", $"{path} exists.", "Name another --file.");
         if (!Directory.Exists(Path.GetDirectoryName(path))) throw run.WrongUse($"There is no folder {Path.GetDirectoryName(path)}.");
-        var admin = (await run.ConnectAsync()).Admin;
-        var survey = await ClusterSurvey.TakeAsync(admin, run.Token);
+        var bundle = new Bundle(run.Token);
+        var survey = await SurveyAsync(run, bundle);
         var row = new Row { { "file", path } };
         await run.ApplyAsync("DebugBundle", new Change($"write {path}", $"Wrote {path}.", row, async () =>
         {
-            var bundle = new Bundle(run.Token);
+            var cluster = survey is null ? Task.CompletedTask : BundleParts.AddClusterAsync(bundle, (await run.ConnectAsync()).Admin, survey);
             var urls = run.Get(_endpoints).Distinct().DefaultIfEmpty(run.Connection.Settings.AdminUrl);
-            await Task.WhenAll([BundleParts.AddClusterAsync(bundle, admin, survey), .. urls.Select(url => AddAsync(run, bundle, url, survey))]);
+            await Task.WhenAll([cluster, .. urls.Select(url => AddAsync(run, bundle, url, survey))]);
 
             var missing = Cell.Table(bundle.Missing.Select(static part => new Row { { "missing", part.Key }, { "why", part.Value } }));
             bundle.Add("manifest.json", "BundleManifest", new Row { { "taken", now }, { "version", BuildIdentity.Version }, { "files", Cell.List(bundle.Files) }, { "gaps", missing } });
@@ -43,12 +43,28 @@ internal sealed class DebugBundle : Verb
         }));
     }
 
-    private async Task AddAsync(Invocation run, Bundle bundle, Uri url, ClusterSurvey survey)
+    /// <summary>Null when Kafka's port does not answer, and endpoints are named: that of a broker which cannot start says why.</summary>
+    private async Task<ClusterSurvey?> SurveyAsync(Invocation run, Bundle bundle)
+    {
+        try
+        {
+            return await ClusterSurvey.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
+        }
+        catch (Exception e) when (run.Has(_endpoints) && Failures.Explain(e) is { ExitCode: ExitCode.CannotConnect or ExitCode.Failed } failure)
+        {
+            bundle.LeaveOut("cluster", $"{failure.Message} {failure.Why}");
+            return null;
+        }
+    }
+
+    private async Task AddAsync(Invocation run, Bundle bundle, Uri url, ClusterSurvey? survey)
     {
         using var endpoint = await run.Connection.OpenAdminAsync(url);
         var isGuessed = run.Connection.Settings.IsAdminUrlGuessed && !run.Has(_endpoints);
-        if (isGuessed && await MismatchAsync(run, endpoint, survey.Cluster.ClusterId) is { } mismatch) bundle.LeaveOut("admin endpoint", $"{mismatch.Message} {mismatch.Why} {mismatch.Advice}");
-        else await BundleParts.AddEndpointAsync(bundle, endpoint);
+        if (isGuessed && survey is not null && await MismatchAsync(run, endpoint, survey.Cluster.ClusterId) is { } mismatch)
+            bundle.LeaveOut("admin endpoint", $"{mismatch.Message} {mismatch.Why} {mismatch.Advice}");
+        else
+            await BundleParts.AddEndpointAsync(bundle, endpoint);
     }
 
     /// <summary>Metrics and probes are open to some whom the API refuses. Each page tells for itself when it cannot be had.</summary>

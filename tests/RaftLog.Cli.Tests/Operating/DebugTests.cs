@@ -38,6 +38,19 @@ public class DebugTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task An_endpoint_that_is_named_makes_a_bundle_though_Kafkas_port_does_not_answer()
+    {
+        var shell = live.Administrator();
+        shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = live.WithoutBroker().Variables["RAFTLOG_BOOTSTRAP_SERVERS"];
+
+        var outcome = await shell.DoAsync($"debug bundle --file b.zip --endpoint {live.AdminUrl}");
+
+        using var zip = await ZipFile.OpenReadAsync(Path.Combine(shell.Folder, "b.zip"), TestContext.Current.CancellationToken);
+        Assert.Contains(zip.Entries, static entry => entry.Name == "readyz.txt");
+        Assert.Contains(outcome.Rows, static row => row.StartsWith("cluster Cannot reach", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_dry_run_writes_no_bundle()
     {
         var shell = live.Administrator();
