@@ -61,6 +61,16 @@ public class ConsumeTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_dry_run_of_a_group_behind_retention_shows_what_is_left()
+    {
+        var scene = await Scene.SetAsync(live);
+        await scene.DoAsync("topic trim orders --before end --yes");
+        await scene.DoAsync("produce orders", "left");
+
+        Assert.Equal(["left"], (await scene.DoAsync("consume orders -g billing -n 1 --dry-run")).Lines);
+    }
+
+    [Fact]
     public async Task A_group_commits_exactly_what_was_printed()
     {
         var scene = await Scene.SetAsync(live);

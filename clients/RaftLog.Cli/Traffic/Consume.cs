@@ -142,9 +142,14 @@ internal sealed class Consume : Verb
     {
         var from = await (run.Get(_from) ?? Place.Start).ToPositionAsync(admin, topic, run.Get(_partitions), ct);
 
-        // A dry run shows what the group would get, and does not disturb its members.
+        // A dry run shows what the group would get, and does not disturb its members. Behind retention, that is what is left.
         if (run.Get(_group) is { } group)
-            from = Position.AtOffsets((await admin.ListGroupOffsetsAsync(group, ct)).Where(o => o.Key.Topic == topic).ToDictionary(static o => o.Key.Partition, static o => o.Value), from);
+        {
+            var starts = await Place.Start.FindAsync(admin, topic, ct);
+            var committed = (await admin.ListGroupOffsetsAsync(group, ct)).Where(o => o.Key.Topic == topic);
+            from = Position.AtOffsets(committed.ToDictionary(static o => o.Key.Partition, o => Math.Max(o.Value, starts.GetValueOrDefault(o.Key.Partition))), from);
+        }
+
         return (from, run.Get(_until) is { } until ? await until.ToPositionAsync(admin, topic, [], ct) : null);
     }
 
