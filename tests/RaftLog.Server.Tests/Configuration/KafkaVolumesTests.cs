@@ -32,6 +32,22 @@ public sealed class KafkaVolumesTests : IDisposable
         Assert.Empty(Judge(ImageDataDir).Errors);
     }
 
+    [Theory]
+    [InlineData("/tmp/kraft-combined-logs", true)]
+    [InlineData("/database", true)]
+    [InlineData("/data", false)]
+    [InlineData("/data/kafka/", false)]
+    [InlineData("/var/lib/raftlog/other", false)]
+    public void A_folder_that_is_named_and_in_no_volume_gets_a_warning(string dataDir, bool isLost)
+    {
+        Mount("/data");
+
+        var judged = Judge(dataDir);
+
+        Assert.Empty(judged.Errors);
+        Assert.Equal(isLost, judged.Warnings.Any(static warning => warning.Contains("is in no volume", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void Data_in_the_folder_of_the_image_still_start_with_a_warning()
     {

@@ -33,7 +33,15 @@ internal sealed class KafkaVolumes(string root = "")
         var (isNew, isChosen) = (!Has(dataDir, DataDirectory.MetaPath), dataDir != ImageDataDir);
         var own = isChosen ? dataDir : ImageVolume;
         if (isNew && HasDataOfKafka(own)) return Refused(Foreign(own));
-        if (isChosen || FindMounted() is not var (mount, folder)) return configuration;
+        var mounts = ReadMounts();
+        if (isChosen)
+        {
+            return mounts.Contains(ImageVolume) && !mounts.Any(each => $"{Path.GetFullPath(dataDir)}/".StartsWith($"{each}/", StringComparison.Ordinal))
+                ? Warned($"the data are in {dataDir}, which is in no volume, and go with the container; leave KAFKA_LOG_DIRS out to keep them in the volume at {ImageVolume}")
+                : configuration;
+        }
+
+        if (Array.Find(Usual, usual => mounts.Contains(usual.Mount)) is not ({ } mount, var folder)) return configuration;
         if (isNew)
         {
             return Refused(HasDataOfKafka(folder)
@@ -41,8 +49,9 @@ internal sealed class KafkaVolumes(string root = "")
                 : $"a volume is mounted at {mount}, and the data would go to {dataDir} instead; set KAFKA_LOG_DIRS={folder} to keep them in that volume, or take it away");
         }
 
-        var warning = $"the volume at {mount} is not used: the data are in {dataDir}, and outlive the container only if a volume with a name is mounted at {ImageVolume}";
-        return configuration with { Warnings = [.. configuration.Warnings, warning] };
+        return Warned($"the volume at {mount} is not used: the data are in {dataDir}, and outlive the container only if a volume with a name is mounted at {ImageVolume}");
+
+        BrokerConfiguration Warned(string warning) => configuration with { Warnings = [.. configuration.Warnings, warning] };
 
         BrokerConfiguration Refused(string problem) => configuration with { Errors = [.. configuration.Errors, new ConfigError(null, Key, problem)] };
     }
@@ -57,17 +66,17 @@ internal sealed class KafkaVolumes(string root = "")
 
     private bool Has(string folder, string file) => File.Exists($"{root}{folder}/{file}");
 
-    private (string Mount, string Folder)? FindMounted()
+    /// <summary>Empty where the system does not tell.</summary>
+    private HashSet<string> ReadMounts()
     {
         try
         {
             // The fifth word of a line is the mount point: proc_pid_mountinfo(5).
-            var mounts = File.ReadLines($"{root}/proc/self/mountinfo").Select(static line => line.Split(' ').ElementAtOrDefault(4)).ToHashSet();
-            return Array.FindIndex(Usual, usual => mounts.Contains(usual.Mount)) is >= 0 and var index ? Usual[index] : null;
+            return [.. File.ReadLines($"{root}/proc/self/mountinfo").Select(static line => line.Split(' ').ElementAtOrDefault(4)).OfType<string>()];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return null;
+            return [];
         }
     }
 }
