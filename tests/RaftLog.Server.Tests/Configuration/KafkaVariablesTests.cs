@@ -172,6 +172,7 @@ public class KafkaVariablesTests
     [InlineData("KAFKA_CONTROLLER_QUORUM_VOTERS=kafka:9093", "KAFKA_CONTROLLER_QUORUM_VOTERS: cluster.seeds: 'kafka:9093' is not id@host:port")]
     [InlineData("KAFKA_PROCESS_ROLES=controller", "KAFKA_PROCESS_ROLES: is 'controller', and every RaftLog node is both")]
     [InlineData("KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3", "KAFKA_ZOOKEEPER_CONNECT: brokers find each other by KAFKA_CONTROLLER_QUORUM_VOTERS only")]
+    [InlineData("KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_BROKER_ID=2", "KAFKA_ZOOKEEPER_CONNECT: brokers find each other by KAFKA_CONTROLLER_QUORUM_VOTERS only")]
     [InlineData($"{Voters} KAFKA_LISTENERS=CONTROLLER://:9093 KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:SSL", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: protects the controller's listener")]
     public void An_error_names_the_variable(string variables, string begin) =>
         Assert.StartsWith(begin, Assert.Single(Parse($"{variables} {On}").Lines()), StringComparison.Ordinal);

@@ -143,9 +143,12 @@ internal sealed class KafkaVariables
     {
         if (_environment.Take("zookeeper.connect", "controller.quorum.bootstrap.servers") is not { } meeting) return;
         var problem = $"brokers find each other by {Voters} only, such as 1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093";
-        var wantsCopies = options.TopicDefaults.Concat(options.Groups).Concat(options.Transactions)
-            .Any(static config => config.Key.EndsWith("replication.factor", StringComparison.Ordinal) && config.Value != "1");
-        if (wantsCopies) _errors.Add(meeting.Origin, "", problem);
+        var factors = options.TopicDefaults.Concat(options.Groups).Concat(options.Transactions)
+            .Where(static config => config.Key.EndsWith("replication.factor", StringComparison.Ordinal)).ToList();
+
+        // Files for three brokers need not name a factor: Kafka's own is 3. Their numbers give them away.
+        if (factors.Exists(static factor => factor.Value != "1")) _errors.Add(meeting.Origin, "", problem);
+        else if (factors.Count == 0 && options.Node.Id > 1) _errors.Add(meeting.Origin, "", $"{problem}; if broker {options.Node.Id} is the only one, set KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1");
         else _warnings.Add($"{meeting.Origin.Text}: this broker is alone; {problem}");
     }
 }
