@@ -145,6 +145,7 @@ public sealed class ApiAccessTests : IDisposable
             WithLogins(options);
             options.Security.Authorizer = AuthorizerKind.Acl;
             options.Groups["offsets.topic.num.partitions"] = "1";
+            options.Groups["group.initial.rebalance.delay.ms"] = "0";
         });
         using var kafka = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await kafka.LogInAsync("admin", Password);
@@ -187,6 +188,15 @@ public sealed class ApiAccessTests : IDisposable
         Assert.Equal(["hers"], Assert.Single((await anna.GetAsync<Page<GroupSummary>>("groups")).Items).Topics);
         Assert.Contains(_log.Lines, static line => line.Contains("User:anna", StringComparison.Ordinal) && line.Contains("Produce topic hers (a record for partition 0): None", StringComparison.Ordinal));
         Assert.False(_log.Says("private"));
+
+        var join = new JoinGroupRequest { GroupId = "g", SessionTimeoutMs = 120_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range" }] };
+        var joined = (JoinGroupResponse)await kafka.AskAsync(ApiKey.JoinGroup, join, 3);
+
+        // Version 0; two topics, each with its name and the partition 0; no user data.
+        byte[] both = [0, 0, 0, 0, 0, 2, 0, 4, .. "hers"u8, 0, 0, 0, 1, 0, 0, 0, 0, 0, 6, .. "secret"u8, 0, 0, 0, 1, 0, 0, 0, 0, 255, 255, 255, 255];
+        var sync = new SyncGroupRequest { GroupId = "g", GenerationId = joined.GenerationId, MemberId = joined.MemberId, Assignments = [new() { MemberId = joined.MemberId, Assignment = both }] };
+        await kafka.AskAsync(ApiKey.SyncGroup, sync, 3);
+        Assert.Equal("hers", Assert.Single(Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Members).Assignment).Topic);
 
         async Task AllowAsync(AclOperation operation, AclResource resource, string name)
         {

@@ -31,10 +31,11 @@ internal static class GroupResource
     internal static async Task<GroupDetail> GetAsync(ApiRequest request)
     {
         var group = await DescribedGroup.FindAsync(request);
+        var members = group.Members.ConvertAll(member => member with { Assignment = [.. member.Assignment.Where(assigned => request.Caller.Sees(assigned.Topic))] });
         var readers = new Dictionary<TopicPartition, string>();
-        foreach (var member in group.Members)
+        foreach (var member in members)
         {
-            foreach (var (topic, partitions) in member.Assignment.Where(assigned => request.Caller.Sees(assigned.Topic)))
+            foreach (var (topic, partitions) in member.Assignment)
             {
                 foreach (var partition in partitions) readers[new TopicPartition(topic, partition)] = member.Id;
             }
@@ -52,7 +53,7 @@ internal static class GroupResource
         List<string> unknown = [.. positions.Where(static each => each.EndOffset is null).Select(static each => $"{each.Topic}/{each.Partition}")];
         return new GroupDetail(
             request.Name, group.Type, group.State, group.Coordinator.Value, group.Assignor.Length == 0 ? null : group.Assignor,
-            Figures.Sum(positions.Where(static each => each.CommittedOffset is not null).Select(static each => each.Lag)), group.Members, positions,
+            Figures.Sum(positions.Where(static each => each.CommittedOffset is not null).Select(static each => each.Lag)), members, positions,
             unknown.Count == 0 ? [] : [new Gap(null, $"No leader has told the end of {Hosting.ReplicaCensus.Some(unknown)}.")]);
     }
 }
