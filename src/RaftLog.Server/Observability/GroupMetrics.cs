@@ -8,7 +8,7 @@ namespace RaftLog.Server.Observability;
 
 /// <summary>Consumer groups: what is counted as it happens, and what is read at each scrape.</summary>
 /// <remarks>
-/// Group ids come from clients, so the series that carry one are bounded: the first <see cref="GroupsShownMax"/> groups by name, and
+/// Group ids come from clients, so the series that carry one are bounded: the <see cref="GroupsShownMax"/> groups furthest behind, and
 /// <see cref="LagsShownMax"/> lags. How many were left out is a series of its own.
 /// </remarks>
 public sealed class GroupMetrics : IGroupObserver
@@ -103,8 +103,9 @@ public sealed class GroupMetrics : IGroupObserver
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             patience.CancelAfter(ScrapePatience);
             var groups = await source.GroupsAsync(patience.Token);
-            var shown = groups.OrderBy(static group => group.GroupId, StringComparer.Ordinal).Take(GroupsShownMax).ToList();
-            Show(groups, shown, await EndsAsync(source, shown, patience.Token));
+            var ends = await EndsAsync(source, groups, patience.Token);
+            var shown = groups.OrderByDescending(group => DigitsOfLag(group, ends)).ThenBy(static group => group.GroupId, StringComparer.Ordinal).Take(GroupsShownMax);
+            Show(groups, [.. shown], ends);
         }
         catch (OperationCanceledException)
         {
@@ -118,7 +119,7 @@ public sealed class GroupMetrics : IGroupObserver
 
     /// <summary>A leader that does not answer in time costs the lags of its partitions in this scrape, and nothing else of it.</summary>
     private static async Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(
-        IGroupMetricsSource source, List<GroupSample> groups, CancellationToken cancellationToken)
+        IGroupMetricsSource source, IReadOnlyList<GroupSample> groups, CancellationToken cancellationToken)
     {
         var partitions = groups.SelectMany(static group => group.Offsets).Select(static offset => new TopicPartition(offset.Topic, offset.Partition)).ToHashSet();
         if (partitions.Count == 0) return new Dictionary<TopicPartition, long>();
@@ -126,6 +127,14 @@ public sealed class GroupMetrics : IGroupObserver
         patience.CancelAfter(LeaderPatience);
         return await source.EndsAsync(partitions, patience.Token);
     }
+
+    /// <summary>A coarse rank, so that the groups that have series are not others at each scrape.</summary>
+    private static int DigitsOfLag(GroupSample group, IReadOnlyDictionary<TopicPartition, long> ends) =>
+        group.Offsets.Max(offset => LagOf(offset, ends)) is > 0 and var lag ? (int)Math.Log10(lag) + 1 : 0;
+
+    /// <summary>Null while the end is not known, and for the -1 by which a client takes its commit back.</summary>
+    private static long? LagOf(OffsetSample offset, IReadOnlyDictionary<TopicPartition, long> ends) =>
+        offset.Position >= 0 && ends.TryGetValue(new TopicPartition(offset.Topic, offset.Partition), out var end) ? Math.Max(0, end - offset.Position) : null;
 
     private void Show(IReadOnlyList<GroupSample> groups, List<GroupSample> shown, IReadOnlyDictionary<TopicPartition, long> ends)
     {
@@ -147,8 +156,7 @@ public sealed class GroupMetrics : IGroupObserver
         long? lagMax = null;
         foreach (var offset in group.Offsets)
         {
-            if (!ends.TryGetValue(new TopicPartition(offset.Topic, offset.Partition), out var end)) continue;
-            var lag = Math.Max(0, end - Math.Max(0, offset.Position));
+            if (LagOf(offset, ends) is not { } lag) continue;
             lagMax = Math.Max(lagMax ?? 0, lag);
             if (_perPartition && _lag.Count < LagsShownMax)
                 _lag.Set(lag, group.GroupId, offset.Topic, offset.Partition.ToString(CultureInfo.InvariantCulture));

@@ -52,7 +52,7 @@ public class KafkaNamesTests
     }
 
     [Fact]
-    public async Task A_group_has_a_lag_where_the_end_is_known_and_minus_one_where_it_has_committed_nothing()
+    public async Task A_group_has_a_lag_where_the_end_is_known_minus_one_where_it_has_committed_nothing_and_no_sum_of_some()
     {
         const string Billing = "{consumergroup=\"billing\",topic=\"orders\"";
 
@@ -68,9 +68,21 @@ public class KafkaNamesTests
                 [$"kafka_consumergroup_current_offset_sum{Billing}}}"] = 37,
                 [$"kafka_consumergroup_lag{Billing},partition=\"0\"}}"] = 12,
                 [$"kafka_consumergroup_lag{Billing},partition=\"1\"}}"] = -1,
-                [$"kafka_consumergroup_lag_sum{Billing}}}"] = 12,
             },
             series.Where(static s => s.Key.StartsWith("kafka_consumergroup", StringComparison.Ordinal)).ToDictionary());
+    }
+
+    [Fact]
+    public async Task Of_too_many_groups_those_furthest_behind_have_series_under_both_names()
+    {
+        var level = Enumerable.Range(0, GroupMetrics.GroupsShownMax).Select(static i => new GroupSample($"a-{i:D4}", default, "Empty", 0, [new("orders", 0, 42)]));
+        GroupSample behind = new("z", default, "Empty", 0, [new("orders", 0, 2)]), unset = new("a", default, "Empty", 0, [new("orders", 0, -1)]);
+
+        var series = await new Broker { Groups = [.. level, behind, unset] }.ScrapeAsync("raftlog_group");
+
+        Assert.Equal((40, 40), (series["raftlog_group_lag_max{group=\"z\"}"], series["kafka_consumergroup_lag_sum{consumergroup=\"z\",topic=\"orders\"}"]));
+        Assert.Equal((2, 0), (series["raftlog_groups_without_series"], series["raftlog_group_members{group=\"a\"}"]));
+        Assert.DoesNotContain("raftlog_group_lag_max{group=\"a\"}", series);
     }
 
     [Fact]
@@ -93,10 +105,10 @@ public class KafkaNamesTests
     [Fact]
     public async Task Without_series_for_each_partition_the_sums_remain()
     {
-        var series = await new Broker(new MetricsOptions { KafkaNames = true, PerPartition = false }).ScrapeAsync();
+        var series = await new Broker(new MetricsOptions { KafkaNames = true, PerPartition = false }) { Ends = { [new("orders", 2)] = 8 } }.ScrapeAsync();
 
         Assert.DoesNotContain(series.Keys, static name => name.Contains("partition=", StringComparison.Ordinal));
-        Assert.Equal((12, 1), (series["kafka_consumergroup_lag_sum{consumergroup=\"billing\",topic=\"orders\"}"], series[Controller + "offlinepartitionscount"]));
+        Assert.Equal((13, 1), (series["kafka_consumergroup_lag_sum{consumergroup=\"billing\",topic=\"orders\"}"], series[Controller + "offlinepartitionscount"]));
     }
 
     [Fact]
@@ -121,13 +133,13 @@ public class KafkaNamesTests
         Task AddUpAsync(params (string Name, double Sum)[] wanted) => TestCluster.EventuallyAsync(async () =>
         {
             var texts = await Task.WhenAll(cluster.Brokers.Select(b => http.GetStringAsync($"http://{IPAddress.Loopback}:{b.AdminEndpoint.Port}/metrics")));
-            var values = texts.SelectMany(Read).ToLookup(static s => s.Key.Split('{')[0], static s => s.Value);
+            var values = texts.SelectMany(static text => Read(text)).ToLookup(static s => s.Key.Split('{')[0], static s => s.Value);
             return wanted.All(each => values[each.Name].Sum() == each.Sum);
         }, string.Join(", ", wanted));
     }
 
-    private static Dictionary<string, double> Read(string text) => text.Split('\n')
-        .Where(static line => line.StartsWith("kafka_", StringComparison.Ordinal))
+    private static Dictionary<string, double> Read(string text, params string[] alsoOwn) => text.Split('\n')
+        .Where(line => alsoOwn.Append("kafka_").Any(prefix => line.StartsWith(prefix, StringComparison.Ordinal)))
         .ToDictionary(static line => line[..line.LastIndexOf(' ')], static line => double.Parse(line[line.LastIndexOf(' ')..], CultureInfo.InvariantCulture));
 
     /// <summary>Broker 1 of three, of which the third is lost. It leads orders-0, follows in orders-1, and nobody leads orders-2.</summary>
@@ -144,6 +156,10 @@ public class KafkaNamesTests
         internal BrokerMetrics Metrics { get; }
 
         internal bool IsController { get; set; } = true;
+
+        internal IReadOnlyList<GroupSample> Groups { get; init; } = [new("billing", default, "Stable", 4, [new("orders", 0, 30), new("orders", 2, 7)])];
+
+        internal Dictionary<TopicPartition, long> Ends { get; } = new() { [new("orders", 0)] = 42 };
 
         internal PartitionSample[] Replicas { get; set; } =
         [
@@ -163,17 +179,16 @@ public class KafkaNamesTests
 
         public int PartitionCountOf(string topic) => 3;
 
-        public Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken) =>
-            Task.FromResult<IReadOnlyList<GroupSample>>([new("billing", default, "Stable", 4, [new("orders", 0, 30), new("orders", 2, 7)])]);
+        public Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken) => Task.FromResult(Groups);
 
         public Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) =>
-            Task.FromResult<IReadOnlyDictionary<TopicPartition, long>>(new Dictionary<TopicPartition, long> { [new("orders", 0)] = 42 });
+            Task.FromResult<IReadOnlyDictionary<TopicPartition, long>>(Ends);
 
-        internal async Task<Dictionary<string, double>> ScrapeAsync()
+        internal async Task<Dictionary<string, double>> ScrapeAsync(params string[] alsoOwn)
         {
             using var stream = new MemoryStream();
             await Metrics.Registry.CollectAndExportAsTextAsync(stream, TestContext.Current.CancellationToken);
-            return Read(Encoding.UTF8.GetString(stream.ToArray()));
+            return Read(Encoding.UTF8.GetString(stream.ToArray()), alsoOwn);
         }
     }
 }

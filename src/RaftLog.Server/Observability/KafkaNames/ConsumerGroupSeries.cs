@@ -49,7 +49,10 @@ internal sealed class ConsumerGroupSeries
     private void Show(string group, string topic, int partitions, Dictionary<int, long> committed, IReadOnlyDictionary<TopicPartition, long> ends)
     {
         _offsetSum.Set(committed.Values.Sum(static position => (double)position), group, topic);
-        if (committed.Keys.Select(LagOf).OfType<long>().ToList() is { Count: > 0 } lags) _lagSum.Set(lags.Sum(), group, topic);
+
+        // A sum of some would pass for that of all, and end an alert.
+        var lags = committed.Keys.Select(LagOf).OfType<long>().ToList();
+        if (lags.Count == committed.Count) _lagSum.Set(lags.Sum(), group, topic);
         for (var partition = 0; partition < partitions && _offset.Count < _partitionsMax; partition++)
         {
             string[] labels = [group, topic, SeriesSet.Label(partition)];
