@@ -6,12 +6,23 @@ tests:
   - interval: 1m
     input_series:
       - { series: 'up{job="raftlog",instance="a"}', values: 1x9 0x60 }
-      - { series: 'up{job="other",instance="b"}', values: 0x70 }
+      - { series: 'up{job="raftlog",instance="b"}', values: 1x70 }
+      - { series: 'up{job="other",instance="c"}', values: 0x70 }
     promql_expr_test:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 11m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 12m
         exp_samples: [{ labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="raftlog",instance="a"}', values: 1x9 0x60 }
+      - { series: 'up{job="raftlog",instance="b"}', values: 1x9 0x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 11m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogClusterDown",alertstate="firing",severity="critical",job="raftlog"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -157,3 +168,16 @@ tests:
       - expr: ALERTS
         eval_time: 11m
         exp_samples: [{ labels: 'ALERTS{alertname="RaftLogTransactionHangs",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+
+  # In partition 1 some transaction is always open, but never the same.
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_partition_last_stable_offset{job="raftlog",instance="a",topic="orders",partition="0"}', values: 7x70 }
+      - { series: 'raftlog_partition_high_watermark_offset{job="raftlog",instance="a",topic="orders",partition="0"}', values: 7x9 8x60 }
+      - { series: 'raftlog_partition_last_stable_offset{job="raftlog",instance="a",topic="orders",partition="1"}', values: 0+10x70 }
+      - { series: 'raftlog_partition_high_watermark_offset{job="raftlog",instance="a",topic="orders",partition="1"}', values: 5+10x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 29m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 30m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionHeldBack",alertstate="firing",severity="warning",job="raftlog",topic="orders",partition="0"}', value: 1 }]

@@ -10,6 +10,14 @@ groups:
           summary: Broker {{ $labels.instance }} does not answer.
           description: Start it, or read the end of its log. Restart no other broker meanwhile.
 
+      - alert: RaftLogClusterDown
+        expr: max by (job) (up{job=~"raftlog.*"}) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No broker of {{ $labels.job }} answers, so its other alerts are silent.
+          description: Start the brokers, or read the ends of their logs. If they run, check the way from Prometheus to their admin endpoints.
+
       - alert: RaftLogNoController
         expr: sum by (job) (raftlog_cluster_active_controller) == 0
         for: 1m
@@ -137,3 +145,13 @@ groups:
         annotations:
           summary: A transaction that {{ $labels.instance }} coordinates has been open for 20 minutes, and consumers with read_committed wait for it.
           description: Find and end it as docs/transactions.md says.
+
+      - alert: RaftLogPartitionHeldBack
+        expr: >-
+          max by (job, topic, partition) (raftlog_partition_last_stable_offset) < max by (job, topic, partition) (raftlog_partition_high_watermark_offset)
+          and max by (job, topic, partition) (raftlog_partition_last_stable_offset) == max by (job, topic, partition) (raftlog_partition_last_stable_offset offset 1m)
+        for: 20m
+        labels: { severity: warning }
+        annotations:
+          summary: Consumers with read_committed have stood at one transaction in {{ $labels.topic }}/{{ $labels.partition }} for 20 minutes.
+          description: Its coordinator may not know of it. raftlog txn list --topic {{ $labels.topic }} says whose it is, and whether it hangs.

@@ -29,6 +29,7 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
                 partition.SegmentCount)
             {
                 IsInternal = TopicNames.IsInternal(partition.Name.Topic),
+                LastStableOffset = status.LastStableOffset.Value,
                 IsRefilling = partition.IsRefilling,
                 IsDamaged = partition.Damage is not null && status.Health < PartitionHealth.Failed,
             };

@@ -43,6 +43,9 @@ public readonly record struct PartitionSample(
     /// <summary>True for a topic that brokers keep for themselves, such as <c>__consumer_offsets</c>.</summary>
     public bool IsInternal { get; init; }
 
+    /// <summary>Exclusive end of what read_committed consumers may see; null when that is the high watermark.</summary>
+    public long? LastStableOffset { get; init; }
+
     /// <summary>True while this replica may lack records that it once had, until a leader has filled it again.</summary>
     public bool IsRefilling { get; init; }
 

@@ -144,6 +144,7 @@ public sealed class StateMetrics
 
         private readonly Gauge _logStart = factory.CreateGauge("raftlog_partition_log_start_offset", "First offset that can be read.", Labels);
         private readonly Gauge _highWatermark = factory.CreateGauge("raftlog_partition_high_watermark_offset", "End of what is committed; consumers read up to here.", Labels);
+        private readonly Gauge _lastStable = factory.CreateGauge("raftlog_partition_last_stable_offset", "Start of the oldest open transaction, or else the high watermark; consumers with read_committed read up to here.", Labels);
         private readonly Gauge _logEnd = factory.CreateGauge("raftlog_partition_log_end_offset", "Offset the next record will get.", Labels);
         private readonly Gauge _inSync = factory.CreateGauge("raftlog_partition_in_sync_replicas", "Replicas near the log end, known where the partition is led.", Labels);
         private readonly Gauge _leader = factory.CreateGauge("raftlog_partition_leader", "Node id of the leader; -1 when none is known.", Labels);
@@ -164,6 +165,7 @@ public sealed class StateMetrics
             series.LastScrape = _scrape;
             series.LogStart.Set(sample.LogStartOffset);
             series.HighWatermark.Set(sample.HighWatermark);
+            series.LastStable.Set(sample.LastStableOffset ?? sample.HighWatermark);
             series.LogEnd.Set(sample.LogEndOffset);
             series.InSync.Set(sample.InSyncReplicas);
             series.Leader.Set(sample.LeaderId);
@@ -175,7 +177,7 @@ public sealed class StateMetrics
             {
                 if (series.LastScrape == _scrape) continue;
                 _series.Remove(key);
-                foreach (var gauge in (Gauge[])[_logStart, _highWatermark, _logEnd, _inSync, _leader])
+                foreach (var gauge in (Gauge[])[_logStart, _highWatermark, _lastStable, _logEnd, _inSync, _leader])
                 {
                     gauge.RemoveLabelled(key.Topic, key.Partition.ToString(CultureInfo.InvariantCulture));
                 }
@@ -185,17 +187,19 @@ public sealed class StateMetrics
         private Series Resolve(in PartitionSample sample)
         {
             string[] labels = [sample.Topic, sample.Partition.ToString(CultureInfo.InvariantCulture)];
-            return new Series(_logStart.WithLabels(labels), _highWatermark.WithLabels(labels), _logEnd.WithLabels(labels),
+            return new Series(_logStart.WithLabels(labels), _highWatermark.WithLabels(labels), _lastStable.WithLabels(labels), _logEnd.WithLabels(labels),
                 _inSync.WithLabels(labels), _leader.WithLabels(labels));
         }
 
-        private sealed class Series(Gauge.Child logStart, Gauge.Child highWatermark, Gauge.Child logEnd, Gauge.Child inSync, Gauge.Child leader)
+        private sealed class Series(Gauge.Child logStart, Gauge.Child highWatermark, Gauge.Child lastStable, Gauge.Child logEnd, Gauge.Child inSync, Gauge.Child leader)
         {
             public int LastScrape { get; set; }
 
             public Gauge.Child LogStart => logStart;
 
             public Gauge.Child HighWatermark => highWatermark;
+
+            public Gauge.Child LastStable => lastStable;
 
             public Gauge.Child LogEnd => logEnd;
 

@@ -28,7 +28,7 @@ public class BrokerMetricsTests
             "raftlog_kafka_connections", "raftlog_kafka_connections_opened_total", "raftlog_kafka_connections_refused_total",
             "raftlog_kafka_connections_aborted_total", "raftlog_kafka_client_software",
             "raftlog_topic_received_bytes_total", "raftlog_topic_sent_bytes_total", "raftlog_topic_records_in_total", "raftlog_topic_size_bytes",
-            "raftlog_partition_log_start_offset", "raftlog_partition_high_watermark_offset", "raftlog_partition_log_end_offset",
+            "raftlog_partition_log_start_offset", "raftlog_partition_high_watermark_offset", "raftlog_partition_last_stable_offset", "raftlog_partition_log_end_offset",
             "raftlog_partition_in_sync_replicas", "raftlog_partition_leader",
             "raftlog_partitions_leaderless", "raftlog_partitions_under_replicated", "raftlog_partitions_under_min_isr", "raftlog_partitions_failed",
             "raftlog_disk_free_bytes", "raftlog_disk_total_bytes",

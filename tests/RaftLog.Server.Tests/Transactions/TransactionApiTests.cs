@@ -150,7 +150,11 @@ public sealed class TransactionApiTests : IAsyncLifetime
 
         using var http = new HttpClient();
         var scraped = await http.GetStringAsync(new Uri($"http://127.0.0.1:{_cluster.Nodes[1].AdminEndpoint.Port}/metrics"), TestContext.Current.CancellationToken);
-        string[] series = ["raftlog_transactions_total{outcome=\"committed\"} 1", "raftlog_transactions_open 1", "raftlog_transactional_ids 2"];
+        string[] series =
+        [
+            "raftlog_transactions_total{outcome=\"committed\"} 1", "raftlog_transactions_open 1", "raftlog_transactional_ids 2",
+            "raftlog_partition_last_stable_offset{topic=\"b\",partition=\"0\"} 0", "raftlog_partition_high_watermark_offset{topic=\"b\",partition=\"0\"} 1",
+        ];
         Assert.Empty(series.Except(scraped.Split('\n')));
     }
 
