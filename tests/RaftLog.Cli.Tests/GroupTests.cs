@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace RaftLog.Cli.Tests;
 
 /// <summary><c>raftlog group</c></summary>
@@ -26,6 +28,24 @@ public class GroupTests(LiveCluster live)
 
         Assert.Equal(("null", "null"), (group.GetProperty("lag").GetRawText(), group.GetProperty("members")[0].GetProperty("lag").GetRawText()));
         Assert.Contains("LAG -", (await scene.DoAsync("group describe billing")).Rows);
+    }
+
+    [Fact]
+    public async Task A_member_without_partitions_has_no_lag()
+    {
+        var scene = new Scene(live);
+        await scene.CreateAsync(scene.Orders);
+        await using var one = Explaining.Beside.Member(scene, scene.Orders, "one", Explaining.Beside.Reads());
+        await using var other = Explaining.Beside.Member(scene, scene.Orders, "other", Explaining.Beside.Reads());
+
+        var outcome = await scene.Shell.UntilAsync(
+            scene.Own("group describe billing -o json"),
+            static outcome => outcome.ExitCode == ExitCode.Done && Members(outcome).Select(PartitionsOf).Order().SequenceEqual([0, 1]));
+
+        Assert.Equal(0, Members(outcome).Single(static member => PartitionsOf(member) == 0).GetProperty("lag").GetInt32());
+
+        static IEnumerable<JsonElement> Members(Outcome outcome) => outcome.Item.GetProperty("members").EnumerateArray();
+        static int PartitionsOf(JsonElement member) => member.GetProperty("partitions").GetInt32();
     }
 
     [Fact]
