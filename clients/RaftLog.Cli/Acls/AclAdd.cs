@@ -19,6 +19,8 @@ internal sealed class AclAdd : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var rules = _words.RulesOf(run);
+        if (rules.Exists(static rule => rule is { Name: "*", Pattern: AclPattern.Prefixed }))
+            throw run.WrongUse("With --prefixed, * is only the names that begin with a star. Add the rules for * by a command of their own.");
         if (rules.Find(static rule => rule.Name is [_, _, ..] && rule.Name.Contains('*', StringComparison.Ordinal)) is { } starred)
         {
             var hint = $"The * in {starred.Name} is no wildcard. For all names that begin alike, leave it out and add --prefixed.";

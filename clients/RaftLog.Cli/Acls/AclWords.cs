@@ -119,19 +119,16 @@ internal sealed class AclWords
 
     private List<(AclResource Kind, string Name, AclPattern Pattern)> ResourcesOf(Invocation run)
     {
-        var isPrefixed = run.Get(_prefixed);
+        var pattern = run.Get(_prefixed) ? AclPattern.Prefixed : AclPattern.Literal;
         List<(AclResource Kind, string Name, AclPattern Pattern)> resources =
         [
-            .. run.Get(_topics).Select(name => (AclResource.Topic, name, PatternOf(name))),
-            .. run.Get(_groups).Select(name => (AclResource.Group, name, PatternOf(name))),
-            .. run.Get(_transactionalIds).Select(name => (AclResource.TransactionalId, name, PatternOf(name))),
+            .. run.Get(_topics).Select(name => (AclResource.Topic, name, pattern)),
+            .. run.Get(_groups).Select(name => (AclResource.Group, name, pattern)),
+            .. run.Get(_transactionalIds).Select(name => (AclResource.TransactionalId, name, pattern)),
         ];
-        if (isPrefixed && resources.Count == 0) throw run.WrongUse("--prefixed needs a --topic, a --group or a --transactional-id.");
+        if (pattern == AclPattern.Prefixed && resources.Count == 0) throw run.WrongUse("--prefixed needs a --topic, a --group or a --transactional-id.");
         if (run.Get(_cluster)) resources.Add((AclResource.Cluster, AclRule.ClusterName, AclPattern.Literal));
         return resources;
-
-        // As a prefix, * would stand for names that begin with a star.
-        AclPattern PatternOf(string name) => isPrefixed && name != "*" ? AclPattern.Prefixed : AclPattern.Literal;
     }
 
     /// <summary>The shorthands are those of kafka-acls, so that either tool removes what the other has added.</summary>

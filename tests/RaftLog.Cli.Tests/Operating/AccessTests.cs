@@ -38,16 +38,8 @@ public class AccessTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_star_stands_for_all_beside_a_prefix_too()
-    {
-        var scene = new Scene(live);
-
-        var plan = await scene.DoAsync("acl add --user alice --operation read --topic eu. --group * --prefixed --dry-run");
-        var doubted = await scene.DoAsync("acl add --user alice --operation read --group eu* --dry-run");
-
-        Assert.Equal([scene.Own("User:alice allow read topic eu. prefixed *"), scene.Own("User:alice allow read group * literal *")], plan.Rows[2..]);
-        Assert.Contains("The * in eu* is no wildcard", doubted.Error, StringComparison.Ordinal);
-    }
+    public async Task A_star_in_the_name_of_a_group_is_taken_with_a_hint() => Assert.Contains(
+        "The * in eu* is no wildcard", (await new Scene(live).DoAsync("acl add --user alice --operation read --group eu* --dry-run")).Error, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("acl add --topic t --producer", "--user is missing")]
@@ -59,6 +51,7 @@ public class AccessTests(LiveCluster live)
     [InlineData("acl add --user u --topic t --producer --host 10.0.0.0/8", "an IP address")]
     [InlineData("acl add --user u --cluster --prefixed --operation alter", "--prefixed needs")]
     [InlineData("acl add --user u --topic eu.* --deny --operation all", "The * in eu.* is no wildcard")]
+    [InlineData("acl add --user u --consumer --topic eu. --group * --prefixed", "by a command of their own")]
     [InlineData("acl remove --yes", "It takes a --user")]
     [InlineData("quota set producer_byte_rate=1", "It takes one of --user")]
     [InlineData("quota set --user u producer_byte_rate=fast", "bytes per second")]
