@@ -100,7 +100,6 @@ public class ProduceTests(LiveCluster live)
     [InlineData("+++", "All lines up to line 3 are written.")]
     [InlineData("+-+", "Line 2 is not confirmed. All others up to line 3 are written.")]
     [InlineData("-+- -+", "Lines 1, 3-5 are not confirmed. All others up to line 6 are written.")]
-    [InlineData("-+-+-+-+-+-+-+-+-+-+-", "Lines 1, 3, 5, 7, 9, 11, 13, 15, 17, 19 and more (-o json has all) are not confirmed. All others up to line 21 are written.")]
     public void People_are_told_which_lines_to_repeat(string answers, string sentence)
     {
         var ledger = new LineLedger();

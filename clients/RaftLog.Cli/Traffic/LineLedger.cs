@@ -7,23 +7,19 @@ namespace RaftLog.Cli.Traffic;
 /// </summary>
 internal sealed class LineLedger
 {
-    private const int RangesShownMax = 10;
-
     private readonly List<(long First, long Last)> _unconfirmed = [];
     private long? _last;
 
-    /// <summary>Where to go on; null before the first line.</summary>
+    /// <summary>Where to go on; null before the first line. It names all, however many: there is no asking again.</summary>
     internal string? Sentence => _unconfirmed switch
     {
         [] => _last is null ? null : $"All lines up to line {_last} are written.",
         [var (first, last)] when first == last => $"Line {first} is not confirmed. All others up to line {_last} are written.",
-        _ => $"Lines {string.Join(", ", Ranges.Take(RangesShownMax))}{More} are not confirmed. All others up to line {_last} are written.",
+        _ => $"Lines {string.Join(", ", Ranges)} are not confirmed. All others up to line {_last} are written.",
     };
 
     private IEnumerable<string> Ranges =>
         _unconfirmed.Select(static range => string.Create(CultureInfo.InvariantCulture, $"{range.First}{(range.First == range.Last ? "" : $"-{range.Last}")}"));
-
-    private string More => _unconfirmed.Count > RangesShownMax ? " and more (-o json has all)" : "";
 
     /// <summary>To be told of each line in its order.</summary>
     internal void Note(long line, bool isConfirmed)

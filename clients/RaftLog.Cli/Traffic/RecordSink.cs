@@ -28,10 +28,16 @@ internal sealed class RecordSink
         var producer = client.CreateProducer(new ProducerOptions<byte[], byte[]> { Compression = compression, DeliveryTimeout = client.Options.CallTimeout, DisposeTimeout = LastChance });
         var sending = sink.SendAsync(run, producer, topic, partitions, records);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // What came before a bad line has all its time.
+        await producer.FlushAsync(run.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await producer.DisposeAsync();
         sink.TakeAnswers();
-        sink.Print(run, topic, isWhole: sending.IsCompletedSuccessfully && sink._failure is null);
-        if (sink._failure is not null && !sending.IsCanceled) throw sink._failure;
+        var isWhole = sending.IsCompletedSuccessfully && sink._failure is null;
+        sink.Print(run, topic, isWhole);
+        if (isWhole) return;
+        run.Token.ThrowIfCancellationRequested();
+        if (sink._failure is not null) throw sink._failure;
         await sending;
     }
 
@@ -50,8 +56,6 @@ internal sealed class RecordSink
             if (_failure is not null) return;
             run.Terminal.Progress(progress);
         }
-
-        await producer.FlushAsync(run.Token);
     }
 
     private void TakeAnswers()
