@@ -44,6 +44,17 @@ public class AdvisedCommandTests(LiveCluster live)
         Assert.Contains($"  try: {advice}\n", many.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_target_that_is_missing_is_looked_for_in_its_own_cluster()
+    {
+        var scene = await Scene.SetAsync(live, hasGroup: false);
+        await scene.DoAsync($"profile add second -b {live.LoginServers} --sasl-user {LiveCluster.User}");
+
+        var outcome = await scene.RunAsync($"-b {live.LoginServers} topic copy orders payments --to-profile second");
+
+        outcome.Fails(ExitCode.NotFound, ": raftlog --profile second topic list\n");
+    }
+
     [Theory]
     [InlineData("To start one on this machine: raftlog dev")]
     [InlineData("See all keys with their defaults: raftlog broker config show --all")]

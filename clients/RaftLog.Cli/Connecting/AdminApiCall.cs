@@ -58,7 +58,7 @@ internal static class AdminApiCall
         }
         catch (JsonException)
         {
-            throw new CliException(ExitCode.Failed, $"The answer of {url} cannot be read.", "It is of a later release, or not of RaftLog.", "Use the raftlog of the brokers' release, and check --admin-url.");
+            throw new CliException(ExitCode.Failed, $"The answer of {url} cannot be read.", "It is of a later release, or not of RaftLog.", "Use this program in the brokers' release, and check --admin-url.");
         }
     }
 
@@ -72,7 +72,7 @@ internal static class AdminApiCall
 
         var (exitCode, advice) = status switch
         {
-            HttpStatusCode.NotFound => (ExitCode.NotFound, "raftlog topic list and raftlog group list show what there is."),
+            HttpStatusCode.NotFound => (ExitCode.NotFound, "'topic list' and 'group list' show what there is."),
             HttpStatusCode.ServiceUnavailable => (ExitCode.CannotConnect, "Try again, or ask another broker with --admin-url."),
             HttpStatusCode.BadRequest => (ExitCode.WrongUse, "Check the command line."),
             _ => (ExitCode.Failed, "Look at that broker's log."),

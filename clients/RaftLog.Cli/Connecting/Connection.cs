@@ -89,7 +89,8 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         }
 
         var user = settings[Options.SaslUser];
-        var password = SecretOf(Options.SaslPasswordFile) ?? (run.Surroundings.IsInTerminal ? await run.Terminal.AskSecretAsync($"Password of {user}", run.Token) : "");
+        var prompt = first is null ? $"Password of {user}" : $"Password of {user} at {settings.BootstrapServers}";
+        var password = SecretOf(Options.SaslPasswordFile) ?? (run.Surroundings.IsInTerminal ? await run.Terminal.AskSecretAsync(prompt, run.Token) : "");
         return password.Length > 0 ? sasl with { Username = user, Password = password } : throw Missing($"password for {user}", Options.SaslPasswordFile);
     }
 

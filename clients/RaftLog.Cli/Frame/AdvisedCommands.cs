@@ -10,10 +10,26 @@ namespace RaftLog.Cli;
 internal static partial class AdvisedCommands
 {
     /// <summary>A command is the end of its text, so the same word further on is in somebody's name.</summary>
-    internal static string LeadTo(Invocation run, string text) =>
+    internal static string LeadTo(IEnumerable<string> flags, string text) =>
         Program().Match(text) is { Success: true } program && program.Index + program.Length is var verb && !NeedsNoCluster().IsMatch(text.AsSpan(verb))
-            ? text.Insert(verb, string.Concat(FlagsOf(run).Select(static word => Quoted(word) + " ")))
+            ? text.Insert(verb, string.Concat(flags.Select(static word => Quoted(word) + " ")))
             : text;
+
+    /// <summary>The same for what a failure says to try.</summary>
+    internal static CliException LeadTo(IEnumerable<string> flags, CliException failure) =>
+        new(failure.ExitCode, failure.Message, failure.Why, LeadTo(flags, failure.Advice)) { Code = failure.Code };
+
+    internal static IEnumerable<string> FlagsOf(Invocation run)
+    {
+        var options = run.Tree.Connection;
+        IEnumerable<string> profile = run.Get(options.Profile) is { } name ? [options.Profile.Name, name] : [];
+        return profile.Concat(options.All.SelectMany(IEnumerable<string> (setting) => (setting.Option, setting.FlagIn(run)) switch
+        {
+            (_, null) => [],
+            (Option<bool> claim, var value) => [value == "true" ? claim.Name : $"{claim.Name}={value}"],
+            (var option, var value) => [option.Aliases.FirstOrDefault() ?? option.Name, value],
+        }));
+    }
 
     private static string Quoted(string word) => Plain().IsMatch(word) ? word : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
@@ -25,16 +41,4 @@ internal static partial class AdvisedCommands
 
     [GeneratedRegex(@"\A(?:(?:dev|broker|profile)\b|[a-z -]+ --help\z)")]
     private static partial Regex NeedsNoCluster();
-
-    private static IEnumerable<string> FlagsOf(Invocation run)
-    {
-        var options = run.Tree.Connection;
-        IEnumerable<string> profile = run.Get(options.Profile) is { } name ? [options.Profile.Name, name] : [];
-        return profile.Concat(options.All.SelectMany(IEnumerable<string> (setting) => (setting.Option, setting.FlagIn(run)) switch
-        {
-            (_, null) => [],
-            (Option<bool> claim, var value) => [value == "true" ? claim.Name : $"{claim.Name}={value}"],
-            (var option, var value) => [option.Aliases.FirstOrDefault() ?? option.Name, value],
-        }));
-    }
 }

@@ -63,10 +63,10 @@ internal sealed class Invocation : IAsyncDisposable
     internal CliException WrongUse(string why) => Cli.WrongUse.Of(_line.CommandResult.Command, why);
 
     /// <summary>A text that ends with a command to paste, which then goes to this run's cluster.</summary>
-    internal string Advise(string text) => AdvisedCommands.LeadTo(this, text);
+    internal string Advise(string text) => AdvisedCommands.LeadTo(AdvisedCommands.FlagsOf(this), text);
 
     /// <summary>The same for what a failure says to try.</summary>
-    internal CliException Advise(CliException failure) => new(failure.ExitCode, failure.Message, failure.Why, Advise(failure.Advice)) { Code = failure.Code };
+    internal CliException Advise(CliException failure) => AdvisedCommands.LeadTo(AdvisedCommands.FlagsOf(this), failure);
 
     /// <summary>Makes changes and prints how each went; with <c>--dry-run</c> it only prints them. One that fails does not stop the others.</summary>
     /// <param name="kind">What scripts know the result by.</param>

@@ -39,7 +39,7 @@ internal sealed class TopicCopy : Verb
         var start = run.Get(_from) ?? Place.Start;
         var starts = await start.FindAsync(from.Admin, source, run.Token);
         var ends = await (run.Get(_until) ?? Place.End).FindAsync(from.Admin, source, run.Token);
-        var keepsPartitions = (await to.Admin.DescribeTopicAsync(target, run.Token)).Partitions.Count == ends.Count;
+        var keepsPartitions = await CountPartitionsAsync(run, to, target) == ends.Count;
         var wanted = ends.Where(end => end.Value > starts.GetValueOrDefault(end.Key)).ToDictionary();
         if (await HeldBack.FindLastingAsync(from, source, wanted, run.Token) is { } held)
             throw new CliException(ExitCode.Conflict, "Nothing was copied.", held.Sentence, $"Wait for its end, or stop before it with --until. See whose it is: {held.Command}");
@@ -60,5 +60,18 @@ internal sealed class TopicCopy : Verb
             Headers = record.Headers,
         });
         await RecordSink.WriteAsync(run, to, target, run.Get(_compression), records);
+    }
+
+    /// <summary>What to try for a target that is missing is about its own cluster.</summary>
+    private async Task<int> CountPartitionsAsync(Invocation run, RaftLogClient client, string target)
+    {
+        try
+        {
+            return (await client.Admin.DescribeTopicAsync(target, run.Token)).Partitions.Count;
+        }
+        catch (RaftLogException e) when (run.Get(_toProfile) is { } profile)
+        {
+            throw AdvisedCommands.LeadTo([run.Tree.Connection.Profile.Name, profile], Failures.Explain(e));
+        }
     }
 }
