@@ -35,6 +35,7 @@ public sealed class KafkaVolumesTests : IDisposable
     [Theory]
     [InlineData("/tmp/kraft-combined-logs", true)]
     [InlineData("/database", true)]
+    [InlineData(":memory:", false)]
     [InlineData("/data", false)]
     [InlineData("/data/kafka/", false)]
     [InlineData("/var/lib/raftlog/other", false)]

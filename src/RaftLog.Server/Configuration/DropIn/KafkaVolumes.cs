@@ -36,8 +36,9 @@ internal sealed class KafkaVolumes(string root = "")
         var mounts = ReadMounts();
         if (isChosen)
         {
-            return mounts.Contains(ImageVolume) && !mounts.Any(each => $"{Path.GetFullPath(dataDir)}/".StartsWith($"{each}/", StringComparison.Ordinal))
-                ? Warned($"the data are in {dataDir}, which is in no volume, and go with the container; leave KAFKA_LOG_DIRS out to keep them in the volume at {ImageVolume}")
+            var isInVolume = mounts.Any(each => $"{Path.GetFullPath(dataDir)}/".StartsWith($"{each}/", StringComparison.Ordinal));
+            return mounts.Contains(ImageVolume) && !isInVolume && !configuration.Options.Node.IsInMemory
+                ? Warned($"the data are in {dataDir}, which is in no volume, and go with the container; leave KAFKA_LOG_DIRS or {Key} out to keep them in the volume at {ImageVolume}")
                 : configuration;
         }
 
