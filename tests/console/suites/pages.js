@@ -73,7 +73,7 @@ export async function pages({ tab, kafka, admin, send }) {
         await hasColumn(tab, 'Configs', 'Value', ['86400000 1 d']);
         await hasColumn(tab, 'Configs', 'Set by', ['This topic']);
         await click(tab.locator('.tabs'), 'Groups', 'link');
-        await hasColumn(tab, 'Groups', 'Lag', ['5', '20']);
+        await hasColumn(tab, 'Groups', 'Lag in all topics', ['5', '20']);
     });
 
     await check('groups: page by page, by state, by lag', tab, async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { openTab, settled } from '../browser.js';
 import { check, click, hasColumn, sees, withhold } from '../checks.js';
+import { eventually } from '../cluster.js';
 
 export async function shell({ tab, browser, cluster }) {
     const press = async (...keys) => {
@@ -33,6 +34,18 @@ export async function shell({ tab, browser, cluster }) {
         assert.equal(await tab.title(), 'billing · Groups · RaftLog');
         await tab.goBack();
         await sees(tab.locator('rl-record'), 'order-118');
+    });
+
+    await check('a name that is typed in full comes first, however many others contain it', tab, async () => {
+        const names = [...'abcdefg'].map((letter) => `${letter}.zebra`);
+        const json = { items: [...names, 'zebra', 'zebras'].map((name) => ({ name })), missing: [] };
+        await tab.route(/topics\?search=zebra/, (route) => route.fulfill({ json }));
+        await press('Control+k');
+        await tab.getByRole('combobox', { name: 'Page, topic or group' }).fill('zebra');
+        const offered = () => tab.getByRole('option').locator('.clip').allInnerTexts();
+        await eventually(async () => assert.deepEqual(await offered(), ['zebra', 'zebras', ...names.slice(0, 4)]));
+        await press('Escape');
+        await tab.unroute(/topics\?search=zebra/);
     });
 
     await check('the address follows a search, and Back leads to it though a link was followed at once', tab, async () => {

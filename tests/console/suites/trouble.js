@@ -58,7 +58,7 @@ export async function trouble({ tab, cluster }) {
         await seesHealth(tab);
         await cluster.crash(3);
         await sees(tab, /The cluster is (degraded|in a critical state)/);
-        await sees(tab.locator('.health'), /Broker 3 is down/);
+        await sees(tab.locator('.health'), /Broker 3 is down.*: raftlog -b \S+ cluster node drain 3/s);
         await isPresentable(tab);
         await tab.go('disks');
         await sees(tab, /This is not everything.*Broker 3/s);
@@ -70,6 +70,15 @@ export async function trouble({ tab, cluster }) {
         await tab.go('raft');
         await sees(tab.locator('.timeline'), /Broker [12] leads/);
     });
+
+    const stale = async () => {
+        await tab.go('brokers/2/configs?q=log.retention.ms');
+        await sees(tab, 'log.retention.ms');
+        await tab.route(/2\/configs/, (route) => route.fulfill({ status: 503, json: { detail: 'Broker 2 does not answer.' } }));
+        await sees(tab, /As of \d\d:\d\d.*Broker 2 does not answer/s);
+        await tab.unroute(/2\/configs/);
+    };
+    await check('configs that can no longer be had say of when they are', tab, stale, /status of 503/);
 
     const away = async () => {
         await cluster.startBroker(3);

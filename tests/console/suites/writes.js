@@ -106,6 +106,24 @@ export async function writes({ tab, kafka, admin, send }) {
         /status of 409/,
     );
 
+    await check('offsets: records of partitions without an offset are not passed over without a word', tab, async () => {
+        await commit(kafka, 'newcomers', 'prices', [0]);
+        await tab.go('groups/newcomers');
+        await click(tab, 'Move offsets');
+        await dialog.locator('[name=to]').selectOption('end');
+        await sees(dialog, '2 records will not be read where the group has no offset yet.');
+    });
+
+    await check('offsets: the preview goes on by itself once its obstacle is gone', tab, async () => {
+        await tab.go('groups/billing');
+        await tab.route(/offsets$/, (route) => route.fulfill({ json: { obstacle: 'Stop them first.', partitions: [] } }));
+        await click(tab, 'Move offsets');
+        await sees(dialog, 'Stop them first.');
+        await tab.unroute(/offsets$/);
+        await sees(dialog, '70 records will be read again.');
+        assert.ok(await dialog.getByRole('button', { name: 'Move' }).isEnabled());
+    });
+
     await check('offsets: those of a group at work cannot be moved, and the preview says why', tab, async () => {
         await tab.go('groups/watchers');
         await click(tab, 'Move offsets');

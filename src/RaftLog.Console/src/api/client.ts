@@ -19,14 +19,15 @@ export function get<T>(path: string, signal: AbortSignal): Promise<T> {
     return send(path, { signal: AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]) }, 'The broker does not answer.');
 }
 
-export function post<T>(path: string, body: unknown): Promise<T> {
+export function post<T>(path: string, body: object): Promise<T> {
     const request = {
         method: 'POST',
         headers: { 'Content-Type': 'application/json' },
         body: JSON.stringify(body),
         signal: AbortSignal.timeout(2 * patienceMs),
     };
-    return send(path, request, 'The broker did not answer. It may have done this all the same, so look before you try again.');
+    const doubt = 'dryRun' in body ? '' : ' It may have done this all the same, so look before you try again.';
+    return send(path, request, `The broker did not answer.${doubt}`);
 }
 
 /** Rejects with a {@link Problem}, and with nothing else. */

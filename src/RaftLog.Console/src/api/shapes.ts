@@ -186,6 +186,7 @@ export interface OffsetMove {
         partition: number;
         before: Long | null;
         after: Long;
+        startOffset: Long;
         lagBefore: number | null;
         lagAfter: number;
         skipped: number;

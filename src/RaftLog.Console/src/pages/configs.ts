@@ -1,8 +1,8 @@
 import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import { Poll } from '../api/poll';
-import type { Config } from '../api/shapes';
-import { answer } from '../parts/answer';
+import type { Config, Gathered } from '../api/shapes';
+import { answer, caveats } from '../parts/answer';
 import { empty, filterBox, tag, toggle } from '../parts/blocks';
 import { Page } from '../parts/page';
 import { pagedTable, type Table } from '../parts/table';
@@ -33,7 +33,7 @@ export class Configs extends Page {
     /** The topic's or the broker's path in the API. */
     @property() owner = '';
 
-    readonly #configs = new Poll<{ items: Config[] }>(this, () => `${this.owner}/configs`, { pauseMs: () => 5000 });
+    readonly #configs = new Poll<{ items: Config[] } & Partial<Gathered>>(this, () => `${this.owner}/configs`, { pauseMs: () => 5000 });
 
     protected override render() {
         const isDefault = (config: Config) => config.source === 'default';
@@ -43,6 +43,7 @@ export class Configs extends Page {
             items.filter(isWanted).sort((a, b) => Number(isDefault(a)) - Number(isDefault(b)) || a.name.localeCompare(b.name));
         return html`
             <div class="toolbar">${filterBox('Search configs')} ${toggle('Only what is set', 'set')}</div>
+            ${caveats(this.#configs)}
             <div class="card">${answer(this.#configs, ({ items }) => pagedTable(configs, rows(items)))}</div>
         `;
     }

@@ -4,6 +4,7 @@ import { get, Problem } from '../api/client';
 import type { Cause, Explanation } from '../api/shapes';
 import { caveats } from '../parts/answer';
 import { commandLine, notice, severity } from '../parts/blocks';
+import { leadHere } from '../parts/command';
 import { Dialog } from '../parts/dialog';
 import { visible } from '../text/decode';
 import { duration } from '../text/format';
@@ -69,7 +70,7 @@ function cause({ severity: level, message, evidence, advice, command }: Cause) {
             <ul class="quiet">
                 ${evidence.map((seen) => html`<li>${visible(seen)}</li>`)}
             </ul>
-            <p>${visible(advice)}</p>
+            <p>${visible(leadHere(advice))}</p>
             ${command ? commandLine(command) : nothing}
         </section>
     `;

@@ -6,6 +6,7 @@ import { Poll } from '../api/poll';
 import type { Broker, ClusterEvent, GroupSummary, Items, Overview, Paged, TopicSummary } from '../api/shapes';
 import { answer, caveats } from '../parts/answer';
 import { card, figures } from '../parts/blocks';
+import { leadHere } from '../parts/command';
 import { icon } from '../parts/icons';
 import { heading, Page } from '../parts/page';
 import { FirstShown } from '../parts/shown';
@@ -27,7 +28,7 @@ const cardRows = 5;
 /** For answers that take a look at every topic or group. */
 const seldomMs = 15_000;
 
-/** The cards share what one page may cost, so each asks half as often as the page that it is a glimpse of. */
+/** The cards share what one page may cost, so each wishes for twice the pause of the page that it is a glimpse of. */
 const aside = (leastMs: number, ownPageMs: number) => Math.max(leastMs, 2 * ownPageMs);
 
 @customElement('rl-overview')
@@ -62,7 +63,7 @@ export class OverviewPage extends Page {
             }),
             answer(overview, (value) => [
                 health(value, overview.problem === undefined),
-                caveats(overview, this.#topics, this.#groups),
+                caveats(overview, this.#topics, this.#groups, this.#brokers, this.#events),
                 value.counts.topics === 0 ? html`<div class="card">${noTopics()}</div>` : nothing,
                 this.figures(value),
                 trafficCharts(traffic.cluster, explainLatency()),
@@ -130,7 +131,8 @@ function health({ health, problems, counts, controller }: Overview, isCurrent: b
                 }
                 <ul>
                     ${problems.map(
-                        ({ message, advice }) => html`<li>${visible(message)} <span class="quiet">${visible(advice ?? '')}</span></li>`,
+                        ({ message, advice }) =>
+                            html`<li>${visible(message)} <span class="quiet">${visible(leadHere(advice ?? ''))}</span></li>`,
                     )}
                 </ul>
             </div>

@@ -17,9 +17,9 @@ export function answer<T>(poll: Poll<T>, content: (value: T) => unknown) {
 }
 
 /** What the reader has to know about these answers: that they are old, or partial. That the broker is away, the frame says. */
-export function caveats(...polls: Pick<Poll<Gathered>, 'value' | 'at' | 'problem'>[]) {
+export function caveats(...polls: Pick<Poll<Partial<Gathered>>, 'value' | 'at' | 'problem'>[]) {
     const failed = polls.find((poll) => poll.value && poll.problem?.status);
-    const reasons = [...new Set(polls.flatMap((poll) => poll.value?.missing.map((gap) => gap.reason) ?? []))];
+    const reasons = [...new Set(polls.flatMap((poll) => poll.value?.missing?.map((gap) => gap.reason) ?? []))];
     const more = reasons.length > reasonsMax ? ` And ${count(reasons.length - reasonsMax)} more.` : '';
     return [
         failed?.problem

@@ -14,7 +14,13 @@ export function noteServer(address: string | null): void {
     dispatchEvent(new Event(serverChanged));
 }
 
-/** A command to copy. It names this cluster: pasted without that, it would go to that of the user's profile. */
+/** A command, or advice that ends with one, naming this cluster: pasted without that, it would go to that of the user's profile. */
+export function leadHere(text: string): string {
+    const address = server && (/^[\w.:-]+$/.test(server) ? server : `'${server.replaceAll("'", '')}'`);
+    return address ? text.replace(/(?<=^|[|:] )raftlog /, (program) => `${program}-b ${address} `) : text;
+}
+
+/** A command to copy. */
 @customElement('rl-command')
 export class Command extends View {
     @property({ attribute: false }) text = '';
@@ -26,8 +32,7 @@ export class Command extends View {
     }
 
     protected override render() {
-        const address = server && (/^[\w.:-]+$/.test(server) ? server : `'${server.replaceAll("'", '')}'`);
-        const text = address ? this.text.replace(/(?<=^|\| )raftlog /, (program) => `${program}-b ${address} `) : this.text;
+        const text = leadHere(this.text);
         return html`<code>${visible(text)}</code><rl-copy what="command" .text=${text}></rl-copy>`;
     }
 }

@@ -14,6 +14,9 @@ interface Target {
     readonly path: readonly [Icon, ...string[]];
 }
 
+/** Of topics and of groups. The brokers find names in the order of the alphabet, so more are asked for than are shown. */
+const [askedMax, shownMax] = [50, 6];
+
 /** Goes to a page, a topic or a group by a part of its name. */
 @customElement('rl-palette')
 export class Palette extends Dialog {
@@ -57,20 +60,21 @@ export class Palette extends Dialog {
     }
 
     private search<T>(resource: string): Poll<Paged<T>> {
-        return new Poll(this, () => (this.typed ? resource + queryString({ search: this.typed, limit: 6 }) : undefined), {
+        return new Poll(this, () => (this.typed ? resource + queryString({ search: this.typed, limit: askedMax }) : undefined), {
             repeats: () => false,
         });
     }
 
+    /** A name that is typed in full comes first, and then those that begin so. */
     private targets(): Target[] {
-        const named = this.typed
-            ? [
-                  ...(this.#topics.value?.items ?? []).map(({ name }): Target => ({ text: name, kind: 'Topic', path: ['topics', name] })),
-                  ...(this.#groups.value?.items ?? []).map(({ id }): Target => ({ text: id, kind: 'Group', path: ['groups', id] })),
-              ]
-            : [];
         const pages = sections.map(({ name, title }): Target => ({ text: title, kind: 'Page', path: [name] }));
-        return [...pages, ...named].filter(({ text }) => text.toLowerCase().includes(this.typed.toLowerCase()));
+        if (!this.typed) return pages;
+        const topics = (this.#topics.value?.items ?? []).map(({ name }): Target => ({ text: name, kind: 'Topic', path: ['topics', name] }));
+        const groups = (this.#groups.value?.items ?? []).map(({ id }): Target => ({ text: id, kind: 'Group', path: ['groups', id] }));
+        const typed = this.typed.toLowerCase();
+        const rank = ({ text }: Target) => (text.toLowerCase() === typed ? 0 : text.toLowerCase().startsWith(typed) ? 1 : 2);
+        const best = (all: Target[]) => all.filter(({ text }) => text.toLowerCase().includes(typed)).sort((a, b) => rank(a) - rank(b));
+        return best([pages, topics, groups].flatMap((kind) => best(kind).slice(0, shownMax)));
     }
 
     private type(event: Event): void {

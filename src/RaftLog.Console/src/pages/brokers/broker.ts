@@ -4,7 +4,7 @@ import type { Cluster } from '../../api/cluster';
 import { pace } from '../../api/pace';
 import { Poll } from '../../api/poll';
 import type { Broker, Items } from '../../api/shapes';
-import { answer } from '../../parts/answer';
+import { answer, caveats } from '../../parts/answer';
 import { card, empty, figures, status, tag } from '../../parts/blocks';
 import { heading, Page, tabs } from '../../parts/page';
 import { table, type Table } from '../../parts/table';
@@ -51,6 +51,7 @@ export class BrokerPage extends Page {
         const beside = broker && [brokerStatus(broker), broker.isController ? tag('Controller', 'accent') : nothing];
         return [
             heading(`Broker ${this.name}`, { up: 'Brokers', beside }),
+            caveats(this.#brokers),
             answer(this.#brokers, () => (broker ? this.content(broker) : empty('Not found', 'The cluster has no such broker.'))),
         ];
     }

@@ -58,7 +58,10 @@ export function groupTable(groups: readonly GroupSummary[], topic = ''): Table<G
             { title: 'State', cell: ({ state }) => groupStatus(state) },
             { title: 'Topics', cell: ({ topics }) => clipped(topics.join(', ')), look: 'minor name quiet' },
             numbers('Members', (group) => group.members, { sort: 'members', look: 'minor' }),
-            numbers('Lag', (group) => group.lag, { sort: 'lag', cell: ({ lag }) => meter(count(lag), lag, most, 'second') }),
+            numbers(topic ? 'Lag in all topics' : 'Lag', (group) => group.lag, {
+                sort: 'lag',
+                cell: ({ lag }) => meter(count(lag), lag, most, 'second'),
+            }),
         ],
         empty: empty(topic ? 'No group reads this topic' : 'No groups yet', 'A group remembers how far its consumers have read.', command),
     };

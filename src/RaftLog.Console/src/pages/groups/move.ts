@@ -16,6 +16,9 @@ const targets: Options = [
     ['shift', 'Back or forth by'],
 ];
 
+/** Between previews while something is in the way that passes, such as consumers that are being stopped. */
+const againMs = 2000;
+
 const changes: Table<OffsetMove['partitions'][number]> = {
     label: 'What would change',
     key: (one) => one.partition,
@@ -94,20 +97,30 @@ export class MoveOffsetsDialog extends FormDialog {
         return this.to === 'shift' ? field('Records', html`<input name="value" placeholder="-100" />`) : html`<span></span>`;
     }
 
-    /** Of several previews under way only the last one counts. */
     private async rehearse(): Promise<void> {
         const turn = ++this.#previews;
         this.to = this.entered('to');
         this.preview = undefined;
         this.failure = '';
         await this.updateComplete;
+        await this.look(turn);
+    }
+
+    /** Of several previews under way only the last one counts. */
+    private async look(turn: number): Promise<void> {
+        const counts = () => turn === this.#previews && this.isConnected;
+        const again = () => setTimeout(() => counts() && this.look(turn), againMs);
         try {
             const request = this.request();
             const move = request && (await this.send({ ...request, dryRun: true }));
-            if (move && turn === this.#previews) this.preview = move;
+            if (!move || !counts()) return;
+            [this.preview, this.failure] = [move, ''];
+            if (move.obstacle) again();
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
-            if (turn === this.#previews) this.failure = error.message;
+            if (!counts()) return;
+            this.failure = error.message;
+            if (error.isPassing) again();
         }
     }
 
@@ -140,9 +153,12 @@ function change(before: string, after: string) {
 
 function effectOf({ partitions }: OffsetMove): string {
     const [skipped, repeated] = [sum(partitions, (one) => one.skipped), sum(partitions, (one) => one.repeated)];
+    // Without an offset, a consumer's auto.offset.reset says whether it would have read them.
+    const passed = sum(partitions, (one) => (one.before === null ? Number(BigInt(one.after) - BigInt(one.startOffset)) : 0));
     const effects = [
         skipped && `${plural(skipped, 'record')} will be skipped`,
         repeated && `${plural(repeated, 'record')} will be read again`,
+        passed && `${plural(passed, 'record')} will not be read where the group has no offset yet`,
     ];
     return `${effects.filter(Boolean).join(', and ') || 'No record is skipped or read again'}.`;
 }

@@ -42,7 +42,7 @@ export class TopicPage extends Page {
             this.produced ? this.receipt(this.produced) : nothing,
             answer(this.#topic, (topic) => [
                 figures(
-                    ['Records', count(topic.summary.records)],
+                    ['Records', count(topic.summary.records), 'by offsets'],
                     ['Size', bytes(topic.summary.bytes), 'one copy'],
                     ['Partitions', count(topic.summary.partitions)],
                     ['Replicas', count(topic.summary.replicationFactor)],
