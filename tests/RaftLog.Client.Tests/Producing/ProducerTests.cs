@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Reflection;
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
@@ -273,6 +275,9 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     public async Task A_record_that_is_sent_alone_allocates_next_to_nothing_on_its_callers_thread()
     {
         const int Records = 100;
+        Assert.SkipWhen(
+            typeof(RaftLogClient).Assembly.GetCustomAttribute<DebuggableAttribute>() is { IsJITOptimizerDisabled: true },
+            "code that is not optimised allocates 64 bytes here; dotnet test -c Release runs this");
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
         await using var producer = client.CreateProducer<string, byte[]>(new() { Linger = TimeSpan.Zero });
