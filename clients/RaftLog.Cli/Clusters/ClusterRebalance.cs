@@ -40,7 +40,7 @@ internal sealed class ClusterRebalance : Verb
         placement.EvenOutLeaders();
         var relocation = new Relocation(survey, placement.Moves);
 
-        var planned = relocation.Moves.ToDictionary(static move => move.Partition, static move => move.To);
+        var planned = relocation.Planned;
         var moving = partitions.Select(static p => p.Name).Where(name => survey.Moves?.ContainsKey(name) == true).ToList();
         var misled = partitions.Where(p => p.State.Leader >= 0 && p.State.Leader != (planned.GetValueOrDefault(p.Name) ?? survey.HomeOf(p.Name, p.State))[0])
             .Select(static p => p.Name).ToList();

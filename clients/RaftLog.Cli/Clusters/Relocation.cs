@@ -16,12 +16,16 @@ internal sealed class Relocation
     internal Relocation(ClusterSurvey survey, IEnumerable<Move> moves)
     {
         (_survey, Moves) = (survey, [.. moves]);
+        Planned = Moves.ToDictionary(static move => move.Partition, static move => move.To);
         var leaderless = survey.Partitions.Where(static p => p.State.Leader < 0).Select(static p => p.Name).ToHashSet();
         if (Moves.FirstOrDefault(move => move.Copies > 0 && leaderless.Contains(move.Partition)) is { } stuck)
             throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Partition {stuck.Partition} has no leader to copy it from.", "raftlog cluster health");
     }
 
     internal IReadOnlyList<Move> Moves { get; }
+
+    /// <summary>Where each partition of <see cref="Moves"/> is to be.</summary>
+    internal IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> Planned { get; }
 
     /// <summary><c>6 partitions, copying 1.5 GiB</c></summary>
     internal string Summary => $"{Wording.Count(Moves.Count, "partition")}, copying {(Moves.Any(static move => move.Copies > 0) ? Wording.Bytes(Moves.Sum(BytesOf) ?? 0) : "nothing")}";
@@ -45,9 +49,8 @@ internal sealed class Relocation
     /// <exception cref="CliException">Somebody has cancelled or changed a move.</exception>
     internal async Task RunAsync(Invocation run, AdminClient admin, IEnumerable<TopicPartition> earlier)
     {
-        var planned = Moves.ToDictionary(static move => move.Partition, static move => move.To);
-        await admin.ReassignPartitionsAsync(planned, run.Token);
-        var awaited = planned.Keys.Concat(earlier).ToHashSet();
+        await admin.ReassignPartitionsAsync(Planned, run.Token);
+        var awaited = Planned.Keys.Concat(earlier).ToHashSet();
         if (awaited.Count > 0) run.Terminal.Note(run.Advise("The moves go on if you stop this command. To see them: raftlog cluster moves list"));
         while ((await admin.ListReassignmentsAsync(run.Token)).Keys.Count(awaited.Contains) is > 0 and var left)
         {
@@ -70,11 +73,10 @@ internal sealed class Relocation
     internal TopicPartition? FindStray(IReadOnlySet<TopicPartition> awaited, IReadOnlyList<TopicDescription> topics)
     {
         var homes = _survey.Partitions.ToDictionary(static p => p.Name, p => _survey.HomeOf(p.Name, p.State));
-        var planned = Moves.ToDictionary(static move => move.Partition, static move => move.To);
         foreach (var (name, state) in (_survey with { Topics = topics }).Partitions.Where(p => awaited.Contains(p.Name)))
         {
             // The order that an earlier move has asked for is not told.
-            var isThere = planned.TryGetValue(name, out var replicas) ? replicas.SequenceEqual(state.Replicas) : homes[name].Order().SequenceEqual(state.Replicas.Order());
+            var isThere = Planned.TryGetValue(name, out var replicas) ? replicas.SequenceEqual(state.Replicas) : homes[name].Order().SequenceEqual(state.Replicas.Order());
             if (!isThere) return name;
         }
 
