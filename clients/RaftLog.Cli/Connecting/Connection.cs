@@ -99,7 +99,7 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         : IsMeantForFirst(file) ? null
         : run.Surroundings.Variable(SecretVariable(file));
 
-    /// <summary>The variable that logs in at the first cluster is not shown to a second. SCRAM shows nothing, so the same user may try it there.</summary>
+    /// <summary>The variable that logs in at the first cluster is not shown to a second. SCRAM does not send the password, so the same user may try it there.</summary>
     private bool IsMeantForFirst(Setting file) =>
         first?.Mechanism is { } mechanism && first[file] is null && file == (mechanism == SaslMechanism.OAuthBearer ? Options.SaslTokenFile : Options.SaslPasswordFile)
         && !(settings.Mechanism is SaslMechanism.ScramSha256 or SaslMechanism.ScramSha512 && settings[Options.SaslUser] == first[Options.SaslUser]);
