@@ -26,7 +26,7 @@ export function post<T>(path: string, body: object): Promise<T> {
         body: JSON.stringify(body),
         signal: AbortSignal.timeout(2 * patienceMs),
     };
-    const doubt = 'dryRun' in body ? '' : ' It may have done this all the same, so look before you try again.';
+    const doubt = 'dryRun' in body && body.dryRun ? '' : ' It may have done this all the same, so look before you try again.';
     return send(path, request, `The broker did not answer.${doubt}`);
 }
 
