@@ -89,6 +89,7 @@ public class ClusterTests(LiveCluster live)
         Assert.Contains("warning: Broker 4 is down.", (await scene.RunAsync("cluster health")).Expect(ExitCode.Failed).Lines);
         Assert.Equal(4, (await scene.RunAsync("debug ping -o json")).Fails(ExitCode.CannotConnect, "Broker 4").Items.Length);
         (await scene.RunAsync("cluster rebalance --yes")).Fails(ExitCode.Conflict, "Nothing was changed.");
+        Assert.Contains("broker-4-configs.json The broker is down.", (await scene.DoAsync("debug bundle")).Rows);
 
         var removal = await OperatorScene.ChangeAsync(scene, "cluster node remove 4 --yes -o json");
         Assert.Equal(3, removal.Items[0].GetProperty("vote").GetProperty("voters").GetInt32());
