@@ -12,7 +12,7 @@ public sealed class NodeOptions
     /// <summary>The folder of logs and Raft state, relative to the working directory, or <see cref="InMemoryDataDir"/>.</summary>
     public string DataDir { get; set; } = "data";
 
-    /// <summary>The rack or zone told to clients; null when there is none.</summary>
+    /// <summary>The rack or zone of this broker. The replicas of a new partition are spread across racks. Null for none.</summary>
     public string? Rack { get; set; }
 
     /// <summary>True when <see cref="DataDir"/> asks for logs in memory.</summary>

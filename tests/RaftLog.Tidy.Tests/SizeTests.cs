@@ -1,7 +1,7 @@
 namespace RaftLog.Tidy.Tests;
 
 /// <summary>
-/// A type past 600 lines usually hides a second one, a function past 70 a second thought. The parts of a partial type (<c>Name.cs</c>,
+/// A type past 600 lines usually hides a second one. The parts of a partial type (<c>Name.cs</c>,
 /// <c>Name.Part.cs</c>) count together: who changes one of them has the state of all in view. Those that are larger for a reason are listed with their
 /// size; the list may only shrink.
 /// </summary>

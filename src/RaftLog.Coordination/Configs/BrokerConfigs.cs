@@ -216,7 +216,7 @@ public static class BrokerConfigs
     [
         Int(NodeId, null, "The stable number of this broker.", 0),
         Int(BrokerId, null, "The stable number of this broker; the older name of node.id.", 0),
-        Text(BrokerRack, null, "Where this broker stands: replicas are spread over racks, consumers may read nearby."),
+        Text(BrokerRack, null, "The rack or zone of this broker. The replicas of a new partition are spread across racks."),
         Text("process.roles", "broker,controller", "What this process does; every RaftLog broker can do both."),
         List(Listeners, "PLAINTEXT://127.0.0.1:9092", "The addresses this broker listens on for Kafka clients."),
         List(AdvertisedListeners, null, "The addresses clients are told to connect to."),

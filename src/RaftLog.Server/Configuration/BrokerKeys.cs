@@ -60,7 +60,7 @@ internal static class BrokerKeys
         new ValueKey<NodeOptions, string>("dataDir", new Text("a folder"), o => o.DataDir, (o, v) => o.DataDir = v,
             "The folder of logs and Raft state, relative to the working directory. `:memory:` keeps everything in memory: nothing touches a disk and nothing survives the process."),
         new ValueKey<NodeOptions, string?>("rack", new OptionalText(new Text("a rack name")), o => o.Rack, (o, v) => o.Rack = v,
-            "The rack or zone told to clients, so that they can read nearby."));
+            "The rack or zone of this broker. The replicas of a new partition are spread across racks."));
 
     private static SectionKey<BrokerOptions, ClusterOptions> Cluster() => new("cluster", o => o.Cluster,
         "The cluster the broker belongs to. Without seeds the broker is alone.",
