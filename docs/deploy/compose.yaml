@@ -5,7 +5,7 @@
 name: raftlog
 
 x-broker: &broker
-  image: raftlog:0.1.0
+  image: raftlog:0.2.0
   restart: unless-stopped
   # A broker hands over what it leads and drains, which takes at most 15 s.
   stop_grace_period: 20s

@@ -89,7 +89,7 @@ spec:
             matchLabels: { app: raftlog }
       containers:
         - name: broker
-          image: registry.example.com/raftlog:0.1.0
+          image: registry.example.com/raftlog:0.2.0
           command: [/usr/local/bin/raftlog-broker, --config, /etc/raftlog/broker.yaml]
           env:
             # raftlog-2 is node 2, for as long as its volume lives.

@@ -8,7 +8,7 @@ public static class BuildIdentity
     private static readonly string[] Parts =
         (typeof(BuildIdentity).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0").Split('+', 2);
 
-    /// <summary>The version without build metadata: <c>0.1.0</c>.</summary>
+    /// <summary>The version without build metadata: <c>0.2.0</c>.</summary>
     public static string Version => Parts[0];
 
     /// <summary>The commit it was built from, <c>unknown</c> when the build was not made from a repository.</summary>

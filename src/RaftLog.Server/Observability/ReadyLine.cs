@@ -6,7 +6,7 @@ namespace RaftLog.Server.Observability;
 /// <summary>The line on stdout that scripts and containers wait for. Its form is a contract.</summary>
 public static class ReadyLine
 {
-    /// <summary><c>RaftLog is ready: kafka=localhost:9092 admin=http://localhost:9644 node=1 version=0.1.0 startup=0.41s</c></summary>
+    /// <summary><c>RaftLog is ready: kafka=localhost:9092 admin=http://localhost:9644 node=1 version=0.2.0 startup=0.41s</c></summary>
     /// <param name="kafka">Where the listeners are bound, in the order of the configuration; several are joined by commas.</param>
     /// <param name="admin">Where the admin endpoint is bound; null leaves <c>admin=</c> with <c>none</c>.</param>
     /// <param name="nodeId">The broker's <c>node.id</c>.</param>
