@@ -14,6 +14,22 @@ public sealed class MechanismTests : IDisposable
 
     public void Dispose() => _bench.Dispose();
 
+    [Theory]
+    [InlineData("alice", ErrorCode.None)]
+    [InlineData("admin", ErrorCode.SaslAuthenticationFailed)]
+    public async Task The_configured_administrator_fails_a_running_SCRAM_exchange_only_if_the_new_user_replaces_it(string newUser, ErrorCode expected)
+    {
+        var login = _bench.NewLogin();
+        login.Choose(LoginBench.Sha256, 1);
+        var client = new ScramClient(HashAlgorithmName.SHA256, "admin", "first-secret");
+        var challenge = await LoginBench.SayAsync(login, client.First);
+
+        await _bench.SetAsync(newUser, "another-secret", iterations: 8192);
+        var end = await LoginBench.SayAsync(login, client.Final(Encoding.UTF8.GetString(challenge.Token)));
+
+        Assert.Equal(expected, end.Error);
+    }
+
     [Fact]
     public async Task The_example_of_RFC_7677_comes_out()
     {

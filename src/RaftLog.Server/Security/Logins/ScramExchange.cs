@@ -27,7 +27,7 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
 
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    private ScramFirstMessage? _first;
+    private (ScramFirstMessage First, ScramCredential Credential)? _challenge;
     private string _nonce = "";
     private string _serverFirst = "";
 
@@ -47,7 +47,7 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
             return Malformed;
         }
 
-        return _first is null ? Challenge(message) : Verify(_first, message);
+        return _challenge is var (first, credential) ? Verify(first, credential, message) : Challenge(message);
     }
 
     private static SaslStep Malformed => SaslStep.Fail("the token is not SCRAM's");
@@ -56,14 +56,14 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
     {
         if (ScramFirstMessage.Read(message) is not { } first) return Malformed;
         if (first.ActsAs.Length > 0 && first.ActsAs != first.User) return SaslStep.Fail("it wants to act as somebody else");
-        _first = first;
         var (credential, _) = users.Find(first.User, mechanism);
+        _challenge = (first, credential);
         _nonce = first.Nonce + (ownNonce ?? Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(NonceBytes)));
         _serverFirst = $"r={_nonce},s={Convert.ToBase64String(credential.Salt.AsSpan())},i={credential.Iterations}";
         return new SaslStep(Encoding.UTF8.GetBytes(_serverFirst));
     }
 
-    private SaslStep Verify(ScramFirstMessage first, string message)
+    private SaslStep Verify(ScramFirstMessage first, ScramCredential challenged, string message)
     {
         var proofAt = message.LastIndexOf(",p=", StringComparison.Ordinal);
         if (proofAt < 0) return Malformed;
@@ -72,7 +72,7 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
         if (parts.Length < 2 || !IsSameBinding(first, parts[0]) || !IsSameNonce(first, parts[1])) return Malformed;
 
         // Found again: since the challenge, the user may have been removed or given another password, and then the proof is none.
-        var (credential, isReal) = users.Find(first.User, mechanism);
+        var (credential, isReal) = users.FindForProof(first.User, mechanism, challenged);
         var proof = new byte[credential.StoredKey.Length];
         var encoded = message.AsSpan(proofAt + 3);
         if (!Base64.IsValid(encoded, out var length) || length != proof.Length || !Convert.TryFromBase64Chars(encoded, proof, out _)) return Malformed;

@@ -18,6 +18,19 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
     /// <summary>What a login is checked against, and whether it can succeed.</summary>
     internal (ScramCredential Credential, bool IsReal) Find(string name, ScramMechanism mechanism) => Current().Find(name, mechanism);
 
+    /// <summary>The credential for verifying a SCRAM proof that the client computed from the salt and iterations of <paramref name="challenged"/>.</summary>
+    internal (ScramCredential Credential, bool IsReal) FindForProof(string name, ScramMechanism mechanism, ScramCredential challenged)
+    {
+        var known = Current();
+        var found = known.Find(name, mechanism);
+
+        // The configured administrator's salt and iterations follow the decoys, which may have changed since the challenge. The password has not.
+        var hasChanged = found.Credential.Iterations != challenged.Iterations || !found.Credential.Salt.SequenceEqual(challenged.Salt);
+        return hasChanged && administrator is var (configured, password) && name == configured && !known.Users.ContainsKey(name)
+            ? (ScramKeys.OfPassword(mechanism, Encoding.UTF8.GetBytes(password), challenged.Salt, challenged.Iterations), true)
+            : found;
+    }
+
     /// <summary>
     /// What a password itself is checked against. It is never more than one credential: if the other one counted as well, a password that was replaced
     /// in one of them would stay valid.
