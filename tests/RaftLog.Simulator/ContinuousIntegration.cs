@@ -6,23 +6,24 @@ using RaftLog.Simulator.Scope;
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// What every change has to pass, in about three minutes: many seeds, replays, the small scope, a sample of the bank. One line per check, and what
-/// was asked for beside what was done: a machine that is too slow for the events runs fewer and says so.
+/// The simulator's checks for CI: regression seeds, many other seeds, replays, the small scope and a sample of the bug bank. The arguments alone decide what runs, so
+/// a slow machine takes longer and reaches the same verdict.
 /// </summary>
 internal sealed class ContinuousIntegration
 {
     private const long EventsPerSeed = 20_000;
-    private const long EventsWanted = 30_000_000;
     private const int LivenessSeeds = 100;
     private const int Replays = 20;
 
-    /// <summary>Seeds differ a lot, and each commit has its own: a share wavers by a third.</summary>
+    /// <summary>Coverage is checked after each batch of this many seeds.</summary>
+    private const int SeedsPerBatch = 32;
+
+    /// <summary>Seeds differ a lot: the share of one fault varies by a third between samples.</summary>
     private const int RarestFaultPercentMin = 1;
 
-    /// <summary>Processor time per thread, so that a busy machine takes longer and does not do less; but not for ever.</summary>
-    private static readonly TimeSpan SeedsProcessorTime = TimeSpan.FromSeconds(80);
-    private static readonly TimeSpan SeedsTimeMax = TimeSpan.FromSeconds(480);
-    private static readonly TimeSpan ScopeTime = TimeSpan.FromSeconds(40);
+    /// <summary>A sample that lacks seeds, faults or points is extended up to this many events.</summary>
+    private const long CoverageEventsMax = 40_000_000;
+
     private int _passed;
     private int _failed;
 
@@ -30,6 +31,7 @@ internal sealed class ContinuousIntegration
     {
         var run = new ContinuousIntegration();
         var first = Seed(arguments.Draw);
+        run.RepeatRegressionSeeds();
         run.Seeds(arguments, first);
         run.ReplaySeeds(arguments, first);
         run.SearchScope(arguments);
@@ -38,26 +40,29 @@ internal sealed class ContinuousIntegration
         return run._failed == 0 ? 0 : 1;
     }
 
-    /// <summary>Each commit looks at seeds of its own; without a commit, always at the same.</summary>
-    private static ulong Seed(string commit) =>
-        commit.Length == 0 ? Swarm.FirstWideSeed : BitConverter.ToUInt32(SHA256.HashData(Encoding.UTF8.GetBytes(commit))) * 1_000_000UL;
+    /// <summary>The first seed, derived from the text of <c>--draw</c>.</summary>
+    private static ulong Seed(string draw) =>
+        draw.Length == 0 ? Swarm.FirstWideSeed : BitConverter.ToUInt32(SHA256.HashData(Encoding.UTF8.GetBytes(draw))) * 1_000_000UL;
+
+    private void RepeatRegressionSeeds()
+    {
+        var failures = RegressionSeeds.All.Select(static run => (run.Seed, run.Events, Outcome: Cluster.Run(run.Seed, run.Events)))
+            .Where(static run => run.Outcome.Violation is not null).ToList();
+        foreach (var (seed, events, outcome) in failures) SeedRun.PrintFailure(seed, events, outcome);
+        Check("regression seeds", failures.Count == 0, $"{RegressionSeeds.All.Count} seeds, {failures.Count} violations");
+    }
 
     private void Seeds(Arguments arguments, ulong first)
     {
-        var wanted = arguments.Events == new Arguments().Events ? EventsWanted : arguments.Events;
         var watch = Stopwatch.StartNew();
         var before = Environment.CpuUsage.TotalTime;
-        var budget = SeedsProcessorTime * Math.Min(arguments.Threads, Environment.ProcessorCount);
         var totals = new Statistics();
         var failures = new List<(ulong Seed, Outcome Outcome)>();
         var next = first;
-        bool HasTime(int budgets) => Environment.CpuUsage.TotalTime - before < budget * budgets;
-
-        // What a sample covers must not depend on how slow or busy the machine is.
         bool IsThin() => next - first < LivenessSeeds || !HasEveryFault(totals) || !HasMostPoints(totals);
-        while (totals.Events < wanted && ((watch.Elapsed < SeedsTimeMax && HasTime(1)) || (IsThin() && HasTime(3))))
+        while (totals.Events < arguments.Events || (IsThin() && totals.Events < CoverageEventsMax))
         {
-            var last = next + (ulong)(arguments.Threads * 8) - 1;
+            var last = next + SeedsPerBatch - 1;
             var (some, failed) = SeedRun.Run(next, last, EventsPerSeed, arguments.Threads);
             totals.Add(some);
             failures.AddRange(failed);
@@ -65,10 +70,8 @@ internal sealed class ContinuousIntegration
         }
 
         foreach (var (seed, outcome) in failures) SeedRun.PrintFailure(seed, EventsPerSeed, outcome);
-        var used = Environment.CpuUsage.TotalTime - before;
-        totals.Print(Console.Out, watch.Elapsed, used);
-        var scaled = totals.Events < wanted ? $" (of {wanted} wanted: as many as {used.TotalSeconds:F0} s of processor time and {watch.Elapsed.TotalSeconds:F0} s allowed)" : "";
-        Check("safety", failures.Count == 0, $"{totals.Events} events{scaled}, {totals.Faults} faults, {next - first} seeds, {failures.Count} violations");
+        totals.Print(Console.Out, watch.Elapsed, Environment.CpuUsage.TotalTime - before);
+        Check("safety", failures.Count == 0, $"{totals.Events} events, {totals.Faults} faults, seeds {first}..{next - 1}, {failures.Count} violations");
         var converged = (long)(next - first) - failures.Count;
         Check("liveness", converged >= LivenessSeeds, $"{converged} seeds converged within 20 election timeouts of their healing, at least {LivenessSeeds}");
         Check("faults", totals.Faults * 200 >= totals.Events, $"{totals.Faults * 100.0 / totals.Events:F2} per 100 events, at least 0.5");
@@ -100,10 +103,8 @@ internal sealed class ContinuousIntegration
     private void SearchScope(Arguments arguments)
     {
         var watch = Stopwatch.StartNew();
-        var outcome = SmallScope.Search(arguments.States, ScopeTime);
-        var extent = outcome.IsComplete ? "all there are" : outcome.States < arguments.States
-            ? $"as many as {ScopeTime.TotalSeconds} s of processor time allow, {arguments.States} wanted, complete to depth {outcome.Depth}"
-            : $"complete to depth {outcome.Depth}";
+        var outcome = SmallScope.Search(arguments.States);
+        var extent = outcome.IsComplete ? "all there are" : $"complete to depth {outcome.Depth}";
         Check("small scope", outcome.Violation is null && outcome.Commits > 0 && outcome.TwoLeaders > 0,
             $"{outcome.States} states in {watch.Elapsed.TotalSeconds:F0} s, {extent}, {outcome.Commits} with commits; {outcome.Violation ?? "no violation"}");
     }
@@ -111,8 +112,8 @@ internal sealed class ContinuousIntegration
     private void FindBugs(Arguments arguments)
     {
         var draw = arguments.Draw.Length == 0 ? "nothing" : arguments.Draw;
-        var exitCode = BugBankRun.Run(["--draw", draw, "--count", "10", "--threads", $"{arguments.Threads}"]);
-        Check("bug bank", exitCode == 0, $"10 bugs, drawn by {draw}");
+        var exitCode = BugBankRun.Run(["--draw", draw, "--count", $"{arguments.Count}", "--threads", $"{arguments.Threads}"]);
+        Check("bug bank", exitCode == 0, $"{arguments.Count} bugs, drawn by {draw}");
     }
 
     private void Check(string name, bool holds, string what)

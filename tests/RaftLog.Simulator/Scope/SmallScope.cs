@@ -33,13 +33,10 @@ public sealed class SmallScope
     private long _twoLeaders;
     private string? _violation;
 
-    private readonly TimeSpan _timeIsUp;
+    private SmallScope(long statesMax) => (_statesMax, _seen) = (statesMax, new SeenStates(statesMax));
 
-    private SmallScope(long statesMax, TimeSpan timeIsUp) => (_statesMax, _timeIsUp, _seen) = (statesMax, timeIsUp, new SeenStates(statesMax));
-
-    /// <summary>Searches until so many states are seen, all are, or a claim is broken; or until the process has used so much more processor time.</summary>
-    public static ScopeOutcome Search(long statesMax, TimeSpan? processorTime = null) =>
-        new SmallScope(statesMax, processorTime is { } time ? Environment.CpuUsage.TotalTime + time : TimeSpan.MaxValue).Run();
+    /// <summary>Searches until so many states are seen, all are, or a claim is broken.</summary>
+    public static ScopeOutcome Search(long statesMax) => new SmallScope(statesMax).Run();
 
     private ScopeOutcome Run()
     {
@@ -52,10 +49,9 @@ public sealed class SmallScope
         {
             _next = [];
             var isCut = false;
-            var expanded = 0;
             for (var at = 0; at < level.Count && _violation is null; at += Header + 1 + level[at + Header])
             {
-                if (_seen.Count >= _statesMax || (++expanded % 4096 == 0 && Environment.CpuUsage.TotalTime > _timeIsUp))
+                if (_seen.Count >= _statesMax)
                 {
                     isCut = true;
                     break;
