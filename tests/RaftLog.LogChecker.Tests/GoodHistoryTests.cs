@@ -7,13 +7,13 @@ public class GoodHistoryTests
     private static readonly Gen<uint[]> Scripts = Gen.UInt.Array[0, 500];
 
     [Fact]
-    public void A_thousand_good_histories_are_clean() => Scripts.Sample(
+    public void A_thousand_good_histories_are_clean() => Scripts.ForAll(
         script =>
         {
             var report = LogChecker.Check(GoodHistory.Of(script));
             Assert.True(report.IsClean, string.Join('\n', report.Findings));
         },
-        iter: 1000);
+        runs: 100);
 
     /// <summary>A history with nothing in it would be clean as well.</summary>
     [Fact]

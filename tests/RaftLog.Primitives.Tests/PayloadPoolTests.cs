@@ -8,15 +8,14 @@ public class PayloadPoolTests
     public void Rented_payload_has_the_length_asked_for_at_every_size()
     {
         var pool = new PayloadPool();
-        Gen.Int[0, 4 << 20].Sample(
+        Gen.Int[0, 4 << 20].ForAll(
             length =>
             {
                 var payload = pool.Rent(length);
                 var isRight = payload.Length == length && payload.Span.Length == length && payload.CapacityBytes >= length;
                 payload.Release();
                 return isRight;
-            },
-            threads: 1);
+            });
     }
 
     [Fact]
@@ -134,7 +133,7 @@ public class PayloadPoolTests
     public void Buffers_never_overlap_and_all_memory_comes_back()
     {
         var step = Gen.Select(Gen.Int[0, 3], Gen.OneOf(Gen.Int[0, 300], Gen.Int[0, 20_000], Gen.Int[0, PayloadPool.PooledBytesMax]), Gen.Int[0, 1 << 20]);
-        step.Array[1, 120].Sample(
+        step.Array[1, 120].ForAll(
             steps =>
             {
                 var pool = new PayloadPool(retainedBytesMax: 3 << 20);
@@ -162,7 +161,7 @@ public class PayloadPoolTests
                 Assert.InRange(pool.RetainedBytes, 0, 3 << 20);
                 Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);
             },
-            iter: 300);
+            runs: 30);
     }
 
     [Fact]

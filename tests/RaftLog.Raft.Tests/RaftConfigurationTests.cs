@@ -23,7 +23,7 @@ public class RaftConfigurationTests
 
     [Fact]
     public void Every_configuration_survives_its_bytes() =>
-        Gen.Select(Gen.Int[1, 7], Gen.Int[0, 7], Gen.Int[0, 5]).Sample((voters, outgoing, learners) =>
+        Gen.Select(Gen.Int[1, 7], Gen.Int[0, 7], Gen.Int[0, 5]).ForAll((voters, outgoing, learners) =>
         {
             var configuration = RaftConfiguration.Create(
                 TestCluster.Members(3, voters), TestCluster.Members(1, outgoing), TestCluster.Members(50, learners));

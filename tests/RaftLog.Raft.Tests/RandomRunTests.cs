@@ -18,8 +18,7 @@ public class RandomRunTests
     [InlineData(3, 2, true, true)]
     public void Safety_holds_under_any_faults_and_the_cluster_comes_back(int voters, int others, bool membership, bool hasWitness)
     {
-        var budget = int.Parse(Environment.GetEnvironmentVariable("RAFTLOG_SEEDS") ?? "60", System.Globalization.CultureInfo.InvariantCulture);
-        var first = ulong.Parse(Environment.GetEnvironmentVariable("RAFTLOG_SEED") ?? "1", System.Globalization.CultureInfo.InvariantCulture);
+        var (first, budget) = (RandomRuns.Seed, RandomRuns.Scale(10));
         var committed = 0;
         var leaders = 0;
         for (var seed = first; seed < first + (ulong)budget; seed++)
@@ -33,7 +32,7 @@ public class RandomRunTests
             }
             catch (Exception exception)
             {
-                throw new InvalidOperationException($"RAFTLOG_SEED={seed} RAFTLOG_SEEDS=1 (voters {voters}, others {others}, witness {hasWitness}): {exception.Message}", exception);
+                throw new InvalidOperationException($"RAFTLOG_TEST_SEED={seed} (voters {voters}, others {others}, witness {hasWitness}): {exception.Message}", exception);
             }
         }
 

@@ -31,16 +31,16 @@ public class Crc32CTests
     public void Any_start_length_and_seed_agree_with_the_bitwise_reference()
     {
         var bytes = Noise(40_000);
-        Gen.Select(Gen.Int[0, 64], Gen.Int[0, 20_000], Gen.UInt).Sample(
+        Gen.Select(Gen.Int[0, 64], Gen.Int[0, 20_000], Gen.UInt).ForAll(
             (start, length, seed) => Crc32C.Append(seed, bytes.AsSpan(start, length)) == Reference(seed, bytes.AsSpan(start, length)),
-            iter: 300);
+            runs: 300);
     }
 
     [Fact]
     public void Crc_of_two_parts_is_the_second_seeded_with_the_first()
     {
         var bytes = Noise(9000);
-        Gen.Int[0, 9000].Sample(cut =>
+        Gen.Int[0, 9000].ForAll(cut =>
             Crc32C.Append(Crc32C.Compute(bytes.AsSpan(0, cut)), bytes.AsSpan(cut)) == Crc32C.Compute(bytes));
     }
 
@@ -48,7 +48,7 @@ public class Crc32CTests
     public void Crc_of_a_sequence_is_that_of_its_bytes()
     {
         var bytes = Noise(6000);
-        Gen.Int[0, 6000].Array[0, 6].Sample(cuts =>
+        Gen.Int[0, 6000].Array[0, 6].ForAll(cuts =>
         {
             Array.Sort(cuts);
             return Crc32C.Compute(Sequence(bytes, cuts)) == Crc32C.Compute(bytes);

@@ -9,7 +9,7 @@ namespace RaftLog.Records.Tests;
 public class RecordBatchTests
 {
     [Fact]
-    public void Any_records_come_back_through_every_codec() => Rows.Sample(
+    public void Any_records_come_back_through_every_codec() => Rows.ForAll(
         rows =>
         {
             foreach (var codec in Codecs)
@@ -25,7 +25,7 @@ public class RecordBatchTests
                 Assert.False(summary.MaxTimestampNeedsRepair);
             }
         },
-        iter: 60);
+        runs: 60);
 
     [Fact]
     public void Frames_are_found_one_after_the_other_and_a_cut_one_needs_more_data()

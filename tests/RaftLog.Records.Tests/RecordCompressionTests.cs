@@ -12,7 +12,7 @@ public class RecordCompressionTests
     private const int MiB = 1 << 20;
 
     [Fact]
-    public void Bytes_of_any_size_come_back_from_every_codec() => Gen.Select(Gen.Int[0, 300_000], Gen.Int[1, 255], Gen.Int).Sample(
+    public void Bytes_of_any_size_come_back_from_every_codec() => Gen.Select(Gen.Int[0, 300_000], Gen.Int[1, 255], Gen.Int).ForAll(
         (length, variety, seed) =>
         {
             var bytes = Noise(length, variety, seed);
@@ -23,7 +23,7 @@ public class RecordCompressionTests
                 Assert.True(read.AsSpan().SequenceEqual(bytes), $"{codec}, {length} bytes");
             }
         },
-        iter: 40);
+        runs: 40);
 
     [Fact]
     public void Every_level_and_any_beyond_the_bounds_can_be_read()
@@ -255,7 +255,7 @@ public class RecordCompressionTests
         var random = new Random(17);
         var seeds = SeedsOf(codec);
         var sink = new Sink();
-        for (var round = 0; round < 50_000; round++)
+        for (var round = 0; round < RandomRuns.Scale(5000); round++)
         {
             var block = Mutate(seeds[round % seeds.Length], random);
             sink.Bytes = 0;

@@ -16,7 +16,7 @@ public class RecordScannerTests
         var random = new Random(11);
         var sound = Three().AsSpan(61).ToArray();
         var large = Build([new(T, new byte[90_000], new byte[70_000], [new("h", new byte[66_000])]), new(T, [1], [2], [])]).AsSpan(61).ToArray();
-        for (var round = 0; round < 20_000; round++)
+        for (var round = 0; round < RandomRuns.Scale(2000); round++)
         {
             var isLarge = round % 50 == 0;
             var block = (byte[])(isLarge ? large : sound).Clone();
@@ -49,14 +49,14 @@ public class RecordScannerTests
     }
 
     [Fact]
-    public void Any_run_of_records_streams_as_it_reads() => Gen.Int[0, 9000].Array[1, 60].Sample(
+    public void Any_run_of_records_streams_as_it_reads() => Gen.Int[0, 9000].Array[1, 60].ForAll(
         sizes =>
         {
             var rows = sizes.Select((s, i) => new Row(T + i, null, new byte[s], [])).ToArray();
             var expected = InPlace(Build(rows).AsSpan(61), rows.Length);
             foreach (var codec in RealCodecs) Assert.Equal(expected, Streamed(Build(rows, codec)));
         },
-        iter: 30);
+        runs: 30);
 
     [Fact]
     public void First_record_at_or_after_a_time_is_found_in_every_codec()

@@ -28,7 +28,7 @@ public class VarIntTests
     }
 
     [Fact]
-    public void Every_int_comes_back_and_every_truncation_of_it_needs_more_data() => Gen.Int.Sample(value =>
+    public void Every_int_comes_back_and_every_truncation_of_it_needs_more_data() => Gen.Int.ForAll(value =>
     {
         var bytes = new byte[5];
         var length = VarInt.WriteInt32(bytes, value);
@@ -39,7 +39,7 @@ public class VarIntTests
     });
 
     [Fact]
-    public void Every_long_comes_back_and_every_truncation_of_it_needs_more_data() => Gen.Long.Sample(value =>
+    public void Every_long_comes_back_and_every_truncation_of_it_needs_more_data() => Gen.Long.ForAll(value =>
     {
         var bytes = new byte[10];
         var length = VarInt.WriteInt64(bytes, value);

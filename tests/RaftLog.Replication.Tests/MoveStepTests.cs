@@ -9,7 +9,7 @@ public sealed class MoveStepTests
 {
     [Fact]
     public void Steps_from_any_configuration_are_legal_and_end_at_the_target() =>
-        Gen.Select(Voters(), Members(0, 3), Voters()).Sample((voters, learners, target) =>
+        Gen.Select(Voters(), Members(0, 3), Voters()).ForAll((voters, learners, target) =>
         {
             var configuration = RaftConfiguration.Create(voters, learners: learners.Where(l => voters.All(v => v.Node != l.Node)));
             var leader = configuration.Voters.First(v => !v.IsWitness);

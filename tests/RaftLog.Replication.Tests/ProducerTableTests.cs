@@ -44,7 +44,7 @@ public class ProducerTableTests
     public void A_snapshot_and_what_follows_give_the_same_table_as_the_whole_log()
     {
         var gen = Gen.Select(Gen.Long[1, 4], Gen.Short[0, 2], Gen.Int[0, 3], Gen.Int[1, 3], Gen.Int[0, 400]);
-        gen.Array[1, 80].Sample(steps =>
+        gen.Array[1, 80].ForAll(steps =>
         {
             var whole = new ProducerTable(new ProducerLimits(ExpirationMs));
             var resumed = new ProducerTable(new ProducerLimits(ExpirationMs));

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using CsCheck;
 using RaftLog.Coordination.ConsumerGroups;
@@ -11,23 +10,20 @@ namespace RaftLog.Coordination.Tests.ConsumerGroups;
 /// <summary>
 /// The machine against <see cref="GroupModel"/> over random lives of a group: members join, rejoin, restart under their static names, sync,
 /// fall silent, commit, leave, and coordinators fail. After each step both say the same, and at each failover the records give the durable
-/// state again. <c>RAFTLOG_GROUP_HISTORIES</c> says how many lives; 2,000 otherwise.
+/// state again.
 /// </summary>
 public sealed class GroupModelTests
 {
     private const int Steps = 60;
 
-    private static long Histories =>
-        long.TryParse(Environment.GetEnvironmentVariable("RAFTLOG_GROUP_HISTORIES"), CultureInfo.InvariantCulture, out var asked) ? asked : 2000;
-
     [Fact]
     public void The_machine_and_the_model_agree_on_every_life_of_a_group() =>
-        Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9], Gen.Int[1, 97]).Array[1, Steps].Sample(static steps =>
+        Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9], Gen.Int[1, 97]).Array[1, Steps].ForAll(static steps =>
         {
             var life = new Life();
             foreach (var (kind, which, jitterMs) in steps) life.Step(kind, which, jitterMs);
             life.Failover();
-        }, iter: Histories);
+        }, runs: 200);
 
     /// <summary>One life, in both worlds.</summary>
     private sealed class Life

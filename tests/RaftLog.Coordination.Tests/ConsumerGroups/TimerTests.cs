@@ -10,7 +10,7 @@ public sealed class TimerTests
     public void Timers_fire_at_their_last_setting_and_only_then()
     {
         var operation = Gen.Select(Gen.Int[0, 3], Gen.Int[0, 5], Gen.Int[0, 100]);
-        operation.Array[1, 60].Sample(static operations =>
+        operation.Array[1, 60].ForAll(static operations =>
         {
             var timers = new Timers<GroupTimer>();
             var model = new Dictionary<GroupTimer, long>();

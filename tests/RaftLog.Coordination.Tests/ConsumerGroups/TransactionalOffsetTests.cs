@@ -33,7 +33,7 @@ public sealed class TransactionalOffsetTests
 
     /// <summary>Two producers, plain commits and deletions on one key, against a list of what was sent.</summary>
     [Fact]
-    public void The_last_record_that_counts_wins_in_whatever_order_markers_come() => Gen.Select(Gen.Int[0, 6], Gen.Int[1, 2]).Array[1, 30].Sample(static steps =>
+    public void The_last_record_that_counts_wins_in_whatever_order_markers_come() => Gen.Select(Gen.Int[0, 6], Gen.Int[1, 2]).Array[1, 30].ForAll(static steps =>
     {
         var bench = new GroupBench();
         List<(long Position, int OpenIn)> sent = [(-1, 0)];

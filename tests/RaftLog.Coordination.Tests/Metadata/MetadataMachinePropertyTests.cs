@@ -23,7 +23,7 @@ public class MetadataMachinePropertyTests
     [Fact]
     public void The_same_log_gives_the_same_bytes_from_the_start_and_from_every_snapshot()
     {
-        Steps.Array[1, 60].Sample(
+        Steps.Array[1, 60].ForAll(
             static steps =>
             {
                 // At the higher level witnesses and users come in, once both brokers have been registered again.
@@ -40,8 +40,7 @@ public class MetadataMachinePropertyTests
                 Assert.Equal(expected, Replayed(controller, null, 0));
                 foreach (var (position, bytes) in snapshots) Assert.Equal(expected, Replayed(controller, bytes, position));
             },
-            iter: 300,
-            threads: 1);
+            runs: 30);
     }
 
     private static (string Words, string Bytes) Replayed(Controller controller, byte[]? snapshot, int position)

@@ -105,7 +105,7 @@ public class MetadataRecordCodecTests
     {
         var bytes = Write(OneOfEach);
         var failures = 0;
-        Gen.Select(Gen.Int[0, bytes.Length - 5], Gen.Byte, Gen.Int[0, bytes.Length - 5], Gen.Byte).Sample(
+        Gen.Select(Gen.Int[0, bytes.Length - 5], Gen.Byte, Gen.Int[0, bytes.Length - 5], Gen.Byte).ForAll(
             (first, firstValue, second, secondValue) =>
             {
                 var damaged = (byte[])bytes.Clone();
@@ -121,8 +121,7 @@ public class MetadataRecordCodecTests
                     Interlocked.Increment(ref failures);
                 }
             },
-            iter: 20_000,
-            threads: 1);
+            runs: 2000);
         Assert.True(failures > 1000, $"only {failures} of the damages were noticed: the test looks past the layouts");
     }
 

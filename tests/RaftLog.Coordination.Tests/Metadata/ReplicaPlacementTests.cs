@@ -85,7 +85,7 @@ public class ReplicaPlacementTests
     [Fact]
     public void Wherever_it_is_placed_a_partition_is_balanced_spread_over_racks_and_led_by_a_live_broker()
     {
-        Gen.Select(Gen.Int[1, 9], Gen.Int[1, 4], Gen.Int[1, 5], Gen.Int[1, 60], Gen.Int[0, (1 << 9) - 1], Gen.Int[0, 1 << 20]).Sample(
+        Gen.Select(Gen.Int[1, 9], Gen.Int[1, 4], Gen.Int[1, 5], Gen.Int[1, 60], Gen.Int[0, (1 << 9) - 1], Gen.Int[0, 1 << 20]).ForAll(
             static (brokers, racks, factor, partitions, fenced, topic) =>
             {
                 factor = Math.Min(factor, brokers);
@@ -101,7 +101,7 @@ public class ReplicaPlacementTests
                 Assert.Equal(live.Count > 0, created.Error == Protocol.ErrorCode.None);
                 if (live.Count > 0) AssertWellPlaced(controller, live, factor);
             },
-            iter: 300);
+            runs: 300);
     }
 
     private static void AssertWellPlaced(Controller controller, HashSet<int> live, int factor)

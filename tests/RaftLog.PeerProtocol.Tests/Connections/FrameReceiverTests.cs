@@ -14,7 +14,7 @@ public class FrameReceiverTests
     public void However_frames_arrive_their_entries_come_out_whole_and_in_order()
     {
         var payloadBytes = Gen.OneOf(Gen.Int[1, 200], Gen.Int[65_000, 66_000], Gen.Int[100_000, 300_000]);
-        Gen.Select(payloadBytes.Array[1, 3].Array[1, 4], Gen.Int[1, 200_000].Array[1, 6]).Sample((frames, arrivals) =>
+        Gen.Select(payloadBytes.Array[1, 3].Array[1, 4], Gen.Int[1, 200_000].Array[1, 6]).ForAll((frames, arrivals) =>
         {
             var pool = new PayloadPool();
             var sent = frames.SelectMany(static frame => frame).Select(Content).ToList();
@@ -25,7 +25,7 @@ public class FrameReceiverTests
 
             Assert.True(sent.Select(Convert.ToHexString).SequenceEqual(sink.Messages.SelectMany(static message => message.Payloads)));
             Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);
-        }, iter: 50);
+        }, runs: 50);
     }
 
     [Fact]

@@ -100,7 +100,7 @@ public class RoundTripTests
     };
 
     [Fact]
-    public void Messages_keep_every_field() => Gen.Select(Group, Message, Gen.Byte.Array[0, 300], Gen.Int[1, 99]).Sample((group, message, chunk, cut) =>
+    public void Messages_keep_every_field() => Gen.Select(Group, Message, Gen.Byte.Array[0, 300], Gen.Int[1, 99]).ForAll((group, message, chunk, cut) =>
     {
         var pool = new PayloadPool();
         var bytes = Frames.OfMessage(group, message with { Chunk = chunk.Length == 0 ? null : pool.Copy(chunk) });
@@ -115,7 +115,7 @@ public class RoundTripTests
     });
 
     [Fact]
-    public void Entries_keep_every_field() => Gen.Select(Message, Entry.Array[0, 12], Gen.Int[1, 5000]).Sample((message, entries, cut) =>
+    public void Entries_keep_every_field() => Gen.Select(Message, Entry.Array[0, 12], Gen.Int[1, 5000]).ForAll((message, entries, cut) =>
     {
         var pool = new PayloadPool();
         message = message with { Kind = RaftMessageKind.AppendEntries, Snapshot = null };
@@ -130,7 +130,7 @@ public class RoundTripTests
     });
 
     [Fact]
-    public void Beats_keep_every_field() => Gen.Select(Gen.Select(Group, BeatMessage).Array[0, 60], Gen.Int[1, 200]).Sample((rows, cut) =>
+    public void Beats_keep_every_field() => Gen.Select(Gen.Select(Group, BeatMessage).Array[0, 60], Gen.Int[1, 200]).ForAll((rows, cut) =>
     {
         var beats = rows.Select(static row =>
         {
@@ -145,7 +145,7 @@ public class RoundTripTests
     });
 
     [Fact]
-    public void A_beat_holds_only_what_loses_nothing() => Gen.Select(Group, Message).Sample((group, message) =>
+    public void A_beat_holds_only_what_loses_nothing() => Gen.Select(Group, Message).ForAll((group, message) =>
     {
         if (Beat.TryFrom(group, message, out var beat)) Assert.Equal(message, beat.ToMessage(Frames.From, Frames.To));
     });

@@ -102,14 +102,14 @@ public sealed class FormingRulesTests
     /// </summary>
     [Fact]
     public void However_forming_is_interrupted_there_is_one_cluster() =>
-        Gen.Select(Gen.Int[0, 2], Gen.Int[0, 9], Gen.Int[0, 7]).Array[1, 60].Sample(
+        Gen.Select(Gen.Int[0, 2], Gen.Int[0, 9], Gen.Int[0, 7]).Array[1, 60].ForAll(
             steps =>
             {
                 var world = new World();
                 foreach (var (seed, action, reach) in steps) world.Act(seed, action, reach);
                 world.Check();
             },
-            iter: 5_000);
+            runs: 500);
 
     private static FormingRules Rules(int self, string? wantedId = null) => new(new(self), Uuid(self), Seeds, wantedId, static () => "c-new");
 

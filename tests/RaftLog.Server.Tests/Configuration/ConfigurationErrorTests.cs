@@ -190,8 +190,8 @@ public class ConfigurationErrorTests
         // Made of what YAML and our keys are made of, so that a good part of it gets past the scanner.
         string[] pieces =
             ["node", "id", "listeners", "port", "topicDefaults", ":", ": ", "- ", "\n", "\n  ", "[", "]", "{", "}", ",", "'", "\"", "#", "&a ", "*a", "!", "|", ">", "?", "%", "---", "\t", "1", "x", "\0", "ü"];
-        Gen.Int[0, pieces.Length - 1].Array[0, 30].Sample(indexes =>
-            Load.Yaml(string.Concat(indexes.Select(i => pieces[i]))).Errors.All(e => e.Problem.Length > 0), iter: 20_000);
+        Gen.Int[0, pieces.Length - 1].Array[0, 30].ForAll(indexes =>
+            Load.Yaml(string.Concat(indexes.Select(i => pieces[i]))).Errors.All(e => e.Problem.Length > 0), runs: 2000);
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public class UnitsTests
 
     [Fact]
     public void What_is_written_reads_back_as_the_same() =>
-        Gen.Long[0, long.MaxValue].Select(Gen.Int[0, 62], (value, shift) => value >> shift).Sample(value =>
+        Gen.Long[0, long.MaxValue].Select(Gen.Int[0, 62], (value, shift) => value >> shift).ForAll(value =>
             Units.TryParseSize(Units.FormatSize(value), out var bytes) && bytes == value
             && Units.TryParseMilliseconds(Units.FormatMilliseconds(value), out var milliseconds) && milliseconds == value);
 

@@ -13,7 +13,7 @@ public sealed class FrameCollectorTests
     public void However_large_and_small_frames_arrive_they_come_out_whole_and_in_order()
     {
         var bytes = Gen.OneOf(Gen.Int[1, 100], Gen.Int[FrameCollector.CollectedBytesMin - 10, FrameCollector.CollectedBytesMin + 10], Gen.Int[1, Large]);
-        Gen.Select(bytes.Array[1, 6], Gen.Int[1, 200_000].Array[1, 8]).Sample((lengths, arrivals) =>
+        Gen.Select(bytes.Array[1, 6], Gen.Int[1, 200_000].Array[1, 8]).ForAll((lengths, arrivals) =>
         {
             var contents = lengths.Select(static (length, i) => Content(length, i)).ToList();
             var pool = new PayloadPool();
@@ -24,7 +24,7 @@ public sealed class FrameCollectorTests
             Assert.Equal(contents.Count, found.Count);
             Assert.All(contents.Zip(found), static pair => Assert.True(pair.First.AsSpan().SequenceEqual(pair.Second)));
             Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);
-        }, iter: 100);
+        }, runs: 100);
     }
 
     [Fact]

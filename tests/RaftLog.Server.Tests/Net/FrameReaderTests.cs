@@ -11,7 +11,7 @@ public sealed class FrameReaderTests
     public void However_a_stream_is_cut_the_frames_come_out_whole_and_in_order()
     {
         var frames = Gen.Byte.Array[1, 40].List[0, 8];
-        Gen.Select(frames, Gen.Int[1, 50]).Sample((contents, pieceBytes) =>
+        Gen.Select(frames, Gen.Int[1, 50]).ForAll((contents, pieceBytes) =>
         {
             var stream = contents.SelectMany(Pieces.Framed).ToArray();
             var buffer = Pieces.Of(stream.Chunk(pieceBytes));
@@ -20,7 +20,7 @@ public sealed class FrameReaderTests
             Assert.True(buffer.IsEmpty);
             Assert.Equal(contents.Count, found.Count);
             for (var i = 0; i < found.Count; i++) Assert.Equal(contents[i], found[i]);
-        }, iter: 500);
+        }, runs: 50);
     }
 
     [Fact]

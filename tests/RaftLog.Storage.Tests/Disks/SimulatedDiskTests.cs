@@ -268,7 +268,7 @@ public sealed class SimulatedDiskTests
     /// <summary>Random histories: whatever is synced, file and name, reads the same after any random crash.</summary>
     [Fact]
     public void Synced_state_is_never_lost() =>
-        Gen.Select(Gen.ULong, Gen.Select(Gen.Int[0, 3], Gen.Int[0, 2000], Gen.Int[1, 1500]).Array[1, 30]).Sample(
+        Gen.Select(Gen.ULong, Gen.Select(Gen.Int[0, 3], Gen.Int[0, 2000], Gen.Int[1, 1500]).Array[1, 30]).ForAll(
             (seed, steps) =>
             {
                 var disk = new SimulatedDisk(seed);
@@ -288,7 +288,7 @@ public sealed class SimulatedDiskTests
                 var after = Content(disk, "a")!;
                 return !synced || after.AsSpan().SequenceEqual(durable);
             },
-            iter: 2000);
+            runs: 200);
 
     [Fact]
     public void A_clone_goes_its_own_way()

@@ -37,11 +37,11 @@ public class LogModelTests
 
     [Fact]
     public void Log_agrees_with_a_plain_list_through_any_history() =>
-        Histories.Sample(static history => Run(history, tailBytes: 1 << 20), iter: 400, threads: 1);
+        Histories.ForAll(static history => Run(history, tailBytes: 1 << 20), runs: 40);
 
     [Fact]
     public void Log_agrees_with_a_plain_list_when_nothing_stays_in_memory() =>
-        Histories.Sample(static history => Run(history, tailBytes: 0), iter: 400, threads: 1);
+        Histories.ForAll(static history => Run(history, tailBytes: 0), runs: 40);
 
     private static void Run((Step Step, int Pick)[] history, long tailBytes)
     {

@@ -35,7 +35,7 @@ public sealed class SparseIndexTests
     [Fact]
     public void Each_row_knows_the_largest_timestamp_before_it_however_often_the_index_was_thinned()
     {
-        Gen.Int[0, 50].Array[10_000, 20_000].Sample(
+        Gen.Int[0, 50].Array[10_000, 20_000].ForAll(
             steps =>
             {
                 var index = new SparseIndex();
@@ -56,7 +56,7 @@ public sealed class SparseIndexTests
                     if (index.FloorTime(ms) is { } row) Assert.True(largestBefore[row.Index.Value - 1] < ms);
                 }
             },
-            iter: 20);
+            runs: 20);
     }
 
     private static SparseRow RowAt(int entry) => new(new LogIndex(entry + 1), new Offset(entry), 128 + ((long)entry * EntryBytes), (uint)entry);

@@ -13,7 +13,7 @@ public sealed class AssignorTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Every_partition_of_every_subscribed_topic_goes_to_one_of_its_readers(string name) => Cases(isEqual: false).Sample(input =>
+    public void Every_partition_of_every_subscribed_topic_goes_to_one_of_its_readers(string name) => Cases(isEqual: false).ForAll(input =>
     {
         var targets = BuiltInAssignors.Find(name)!.Assign(input); // built in
 
@@ -21,7 +21,7 @@ public sealed class AssignorTests
     });
 
     [Fact]
-    public void Equal_subscriptions_come_to_loads_that_differ_by_one_at_most() => Cases(isEqual: true).Sample(static input =>
+    public void Equal_subscriptions_come_to_loads_that_differ_by_one_at_most() => Cases(isEqual: true).ForAll(static input =>
     {
         var loads = new UniformAssignor().Assign(input).Select(static target => target.Count).ToList();
 
@@ -29,7 +29,7 @@ public sealed class AssignorTests
     });
 
     [Fact]
-    public void No_single_move_would_make_uniform_more_equal() => Cases(isEqual: false).Sample(static input =>
+    public void No_single_move_would_make_uniform_more_equal() => Cases(isEqual: false).ForAll(static input =>
     {
         var targets = new UniformAssignor().Assign(input);
 
@@ -46,7 +46,7 @@ public sealed class AssignorTests
     });
 
     [Fact]
-    public void Uniform_changes_nothing_when_nothing_has_changed() => Cases(isEqual: false).Sample(static input =>
+    public void Uniform_changes_nothing_when_nothing_has_changed() => Cases(isEqual: false).ForAll(static input =>
     {
         var targets = new UniformAssignor().Assign(input);
 
@@ -54,7 +54,7 @@ public sealed class AssignorTests
     });
 
     [Fact]
-    public void With_uniform_only_what_a_new_member_gets_changes_hands() => Cases(isEqual: true).Sample(static input =>
+    public void With_uniform_only_what_a_new_member_gets_changes_hands() => Cases(isEqual: true).ForAll(static input =>
     {
         var before = new UniformAssignor().Assign(input);
         List<AssignorMember> members = [.. After(input, before).Members, new AssignorMember("z", null, input.Members[0].Topics, PartitionSet.Empty)];
@@ -66,7 +66,7 @@ public sealed class AssignorTests
     });
 
     [Fact]
-    public void With_uniform_the_others_keep_what_they_have_when_a_member_goes() => Cases(isEqual: true).Sample(static input =>
+    public void With_uniform_the_others_keep_what_they_have_when_a_member_goes() => Cases(isEqual: true).ForAll(static input =>
     {
         if (input.Members.Count < 2) return;
         var before = new UniformAssignor().Assign(input);

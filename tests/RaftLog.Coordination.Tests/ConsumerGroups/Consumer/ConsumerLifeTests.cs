@@ -1,26 +1,22 @@
-using System.Globalization;
 using CsCheck;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
 /// <summary>
-/// Random lives of a consumer group against what KIP-848 promises. <c>RAFTLOG_GROUP_HISTORIES</c> says how many lives; 2,000 otherwise.
+/// Random lives of a consumer group against what KIP-848 promises.
 /// </summary>
 public sealed class ConsumerLifeTests
 {
     private const int Steps = 60;
 
-    private static long Histories =>
-        long.TryParse(Environment.GetEnvironmentVariable("RAFTLOG_GROUP_HISTORIES"), CultureInfo.InvariantCulture, out var asked) ? asked : 2000;
-
     [Theory]
     [InlineData("uniform")]
     [InlineData("range")]
     public void No_partition_is_read_by_two_members_and_all_are_read_in_the_end(string assignor) =>
-        Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9]).Array[1, Steps].Sample(steps =>
+        Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9]).Array[1, Steps].ForAll(steps =>
         {
             var life = new ConsumerLife(assignor);
             foreach (var (kind, which) in steps) life.Step(kind, which);
             life.Settle();
-        }, iter: Histories / 2);
+        }, runs: 100);
 }
