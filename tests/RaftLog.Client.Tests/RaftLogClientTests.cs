@@ -158,8 +158,8 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class RaftLogClientTestsOnRaftLog(RaftLogBroker broker) : RaftLogClientTests(broker);
+public class RaftLogClientTestsOnRaftLog(RaftLogBroker broker) : RaftLogClientTests(broker), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class RaftLogClientTestsOnKafka(KafkaBroker broker) : RaftLogClientTests(broker);

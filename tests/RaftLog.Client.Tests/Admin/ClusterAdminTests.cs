@@ -171,8 +171,8 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class ClusterAdminTestsOnRaftLog(RaftLogBroker broker) : ClusterAdminTests(broker);
+public class ClusterAdminTestsOnRaftLog(RaftLogBroker broker) : ClusterAdminTests(broker), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class ClusterAdminTestsOnKafka(KafkaBroker broker) : ClusterAdminTests(broker);

@@ -135,8 +135,8 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class GroupAdminTestsOnRaftLog(RaftLogBroker broker) : GroupAdminTests(broker);
+public class GroupAdminTestsOnRaftLog(RaftLogBroker broker) : GroupAdminTests(broker), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class GroupAdminTestsOnKafka(KafkaBroker broker) : GroupAdminTests(broker);

@@ -174,8 +174,8 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class TopicAdminTestsOnRaftLog(RaftLogBroker broker) : TopicAdminTests(broker);
+public class TopicAdminTestsOnRaftLog(RaftLogBroker broker) : TopicAdminTests(broker), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class TopicAdminTestsOnKafka(KafkaBroker broker) : TopicAdminTests(broker);

@@ -43,8 +43,8 @@ public abstract class TransactionAdminTests(BrokerUnderTest broker) : Transactio
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class TransactionAdminTestsOnRaftLog(RaftLogBroker broker) : TransactionAdminTests(broker);
+public class TransactionAdminTestsOnRaftLog(RaftLogBroker broker) : TransactionAdminTests(broker), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class TransactionAdminTestsOnKafka(KafkaBroker broker) : TransactionAdminTests(broker);

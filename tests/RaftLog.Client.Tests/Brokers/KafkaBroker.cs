@@ -1,8 +1,5 @@
 using System.Net;
-using RaftLog.Client.Tests.Brokers;
 using RaftLog.Client.Tests.Security;
-
-[assembly: AssemblyFixture(typeof(KafkaBroker))]
 
 namespace RaftLog.Client.Tests.Brokers;
 
@@ -45,3 +42,7 @@ public sealed class KafkaBroker : BrokerUnderTest
         Security.Dispose();
     }
 }
+
+/// <summary>The tests against Apache Kafka share one JVM, which starts only if one of them runs.</summary>
+[CollectionDefinition(KafkaBroker.Collection)]
+public sealed class SharedKafka : ICollectionFixture<KafkaBroker>;

@@ -1,15 +1,11 @@
-using RaftLog.Client.Tests.Brokers;
 using RaftLog.Server;
 using RaftLog.Server.Configuration;
 
-[assembly: AssemblyFixture(typeof(RaftLogBroker))]
-
 namespace RaftLog.Client.Tests.Brokers;
 
-/// <summary>RaftLog's broker, in this process and in memory.</summary>
+/// <summary>RaftLog's broker, in this process and in memory. Each test class has its own, so classes run in parallel.</summary>
 public sealed class RaftLogBroker : BrokerUnderTest
 {
-    internal const string Collection = "RaftLog";
     private BrokerServer? _broker;
 
     public override async ValueTask InitializeAsync()

@@ -6,6 +6,7 @@ using RaftLog.Server.Tests.Clusters;
 namespace RaftLog.Client.Tests.Clusters;
 
 /// <summary>A group of two on three real brokers in this process, each of which dies in turn: leaders of partitions, and the group's coordinator.</summary>
+[Slow(SlowBecause.RealTime)]
 public class ConsumerFailoverTests
 {
     private const int Partitions = 6;

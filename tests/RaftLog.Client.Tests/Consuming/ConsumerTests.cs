@@ -70,6 +70,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task The_others_go_on_with_the_partitions_of_a_member_that_dies_without_a_word()
     {
         await using var client = broker.Connect();
@@ -474,14 +475,14 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class ConsumerTestsOnRaftLog(RaftLogBroker broker) : ConsumerTests(broker, isClassic: false);
+public class ConsumerTestsOnRaftLog(RaftLogBroker broker) : ConsumerTests(broker, isClassic: false), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class ConsumerTestsOnKafka(KafkaBroker broker) : ConsumerTests(broker, isClassic: false);
 
-[Collection(RaftLogBroker.Collection)]
-public class ClassicConsumerTestsOnRaftLog(RaftLogBroker broker) : ConsumerTests(broker, isClassic: true);
+public class ClassicConsumerTestsOnRaftLog(RaftLogBroker broker) : ConsumerTests(broker, isClassic: true), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class ClassicConsumerTestsOnKafka(KafkaBroker broker) : ConsumerTests(broker, isClassic: true);

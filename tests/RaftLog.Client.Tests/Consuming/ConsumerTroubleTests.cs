@@ -384,8 +384,8 @@ public abstract class ConsumerTroubleTests(BrokerUnderTest broker)
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class ConsumerTroubleTestsOnRaftLog(RaftLogBroker broker) : ConsumerTroubleTests(broker);
+public class ConsumerTroubleTestsOnRaftLog(RaftLogBroker broker) : ConsumerTroubleTests(broker), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class ConsumerTroubleTestsOnKafka(KafkaBroker broker) : ConsumerTroubleTests(broker);

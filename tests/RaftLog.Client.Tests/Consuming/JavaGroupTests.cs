@@ -55,8 +55,9 @@ public abstract class JavaGroupTests(BrokerUnderTest broker)
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class JavaGroupTestsOnRaftLog(RaftLogBroker broker) : JavaGroupTests(broker);
+[Slow(SlowBecause.Processes)]
+public class JavaGroupTestsOnRaftLog(RaftLogBroker broker) : JavaGroupTests(broker), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class JavaGroupTestsOnKafka(KafkaBroker broker) : JavaGroupTests(broker);

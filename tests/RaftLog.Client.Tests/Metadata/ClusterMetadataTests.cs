@@ -3,8 +3,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Metadata;
 
-[Collection(RaftLogBroker.Collection)]
-public class ClusterMetadataTests(RaftLogBroker broker)
+public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 

@@ -168,6 +168,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task A_topic_that_does_not_exist_fails_long_before_the_time_of_a_call_is_over()
     {
         await using var client = broker.Connect(static o => o.CallTimeout = TimeSpan.FromHours(1));
@@ -394,8 +395,8 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class ProducerTestsOnRaftLog(RaftLogBroker broker) : ProducerTests(broker);
+public class ProducerTestsOnRaftLog(RaftLogBroker broker) : ProducerTests(broker), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class ProducerTestsOnKafka(KafkaBroker broker) : ProducerTests(broker);

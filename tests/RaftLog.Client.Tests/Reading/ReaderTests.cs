@@ -198,8 +198,8 @@ public abstract class ReaderTests(BrokerUnderTest broker)
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class ReaderTestsOnRaftLog(RaftLogBroker broker) : ReaderTests(broker);
+public class ReaderTestsOnRaftLog(RaftLogBroker broker) : ReaderTests(broker), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class ReaderTestsOnKafka(KafkaBroker broker) : ReaderTests(broker);

@@ -6,6 +6,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Client.Tests.Security;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class KafkaSecurityTests(KafkaBroker broker)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -6,8 +6,7 @@ using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Client.Tests.Security;
 
-[Collection(RaftLogBroker.Collection)]
-public class SaslTests(RaftLogBroker broker)
+public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 

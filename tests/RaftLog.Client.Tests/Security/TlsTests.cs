@@ -5,8 +5,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Security;
 
-[Collection(RaftLogBroker.Collection)]
-public sealed class TlsTests(RaftLogBroker broker) : IDisposable
+public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<RaftLogBroker>
 {
     private readonly CertificateFolder _files = new();
 

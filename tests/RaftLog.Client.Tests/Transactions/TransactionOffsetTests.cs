@@ -178,14 +178,14 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class TransactionOffsetTestsV1OnRaftLog(RaftLogBroker broker) : TransactionOffsetTests(broker, isV2: false);
+public class TransactionOffsetTestsV1OnRaftLog(RaftLogBroker broker) : TransactionOffsetTests(broker, isV2: false), IClassFixture<RaftLogBroker>;
 
-[Collection(RaftLogBroker.Collection)]
-public class TransactionOffsetTestsV2OnRaftLog(RaftLogBroker broker) : TransactionOffsetTests(broker, isV2: true);
+public class TransactionOffsetTestsV2OnRaftLog(RaftLogBroker broker) : TransactionOffsetTests(broker, isV2: true), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class TransactionOffsetTestsV1OnKafka(KafkaBroker broker) : TransactionOffsetTests(broker, isV2: false);
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class TransactionOffsetTestsV2OnKafka(KafkaBroker broker) : TransactionOffsetTests(broker, isV2: true);

@@ -202,14 +202,14 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
     }
 }
 
-[Collection(RaftLogBroker.Collection)]
-public class TransactionTestsV1OnRaftLog(RaftLogBroker broker) : TransactionTests(broker, isV2: false);
+public class TransactionTestsV1OnRaftLog(RaftLogBroker broker) : TransactionTests(broker, isV2: false), IClassFixture<RaftLogBroker>;
 
-[Collection(RaftLogBroker.Collection)]
-public class TransactionTestsV2OnRaftLog(RaftLogBroker broker) : TransactionTests(broker, isV2: true);
+public class TransactionTestsV2OnRaftLog(RaftLogBroker broker) : TransactionTests(broker, isV2: true), IClassFixture<RaftLogBroker>;
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class TransactionTestsV1OnKafka(KafkaBroker broker) : TransactionTests(broker, isV2: false);
 
 [Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
 public class TransactionTestsV2OnKafka(KafkaBroker broker) : TransactionTests(broker, isV2: true);
