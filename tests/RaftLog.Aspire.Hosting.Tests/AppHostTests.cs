@@ -8,7 +8,8 @@ using RaftLog.Client;
 namespace RaftLog.Aspire.Hosting.Tests;
 
 /// <summary>App hosts that run as they do for a developer, without the dashboard.</summary>
-public sealed class AppHostTests : IDisposable
+[Slow(SlowBecause.Processes)]
+public sealed class AppHostTests : IClassFixture<Orchestrator>, IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-aspire");
 

@@ -1,7 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using RaftLog.Aspire.Hosting.Tests;
-
-[assembly: AssemblyFixture(typeof(Orchestrator))]
 
 namespace RaftLog.Aspire.Hosting.Tests;
 

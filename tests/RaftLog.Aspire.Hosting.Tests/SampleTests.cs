@@ -4,7 +4,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RaftLog.Aspire.Hosting.Tests;
 
 /// <summary>The app host of <c>clients/samples/aspire</c>, as it stands there.</summary>
-public sealed class SampleTests(Orchestrator orchestrator)
+[Slow(SlowBecause.Processes)]
+public sealed class SampleTests(Orchestrator orchestrator) : IClassFixture<Orchestrator>
 {
     [Fact]
     public async Task The_program_of_the_sample_finds_the_broker()

@@ -8,6 +8,7 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Broker.Tests;
 
 /// <summary>The executable as scripts run it: exit codes, streams and signals.</summary>
+[Slow(SlowBecause.Processes)]
 public sealed class BrokerProcessTests : IDisposable
 {
     /// <summary>Arguments of a broker that keeps nothing and takes any port.</summary>

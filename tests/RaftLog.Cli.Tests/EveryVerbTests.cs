@@ -31,6 +31,7 @@ public class EveryVerbTests(LiveCluster live)
 
     [Theory]
     [MemberData(nameof(Examples))]
+    [Slow(SlowBecause.Exhaustive)]
     public async Task The_example_runs_and_answers_people(string verb, string example)
     {
         var outcome = await RunAsync(verb, example);
@@ -49,6 +50,7 @@ public class EveryVerbTests(LiveCluster live)
 
     [Theory]
     [MemberData(nameof(VerbsWithFormats))]
+    [Slow(SlowBecause.Exhaustive)]
     public async Task Scripts_get_versioned_json(string verb)
     {
         var json = (await RunAsync(verb, All[verb].Examples[0], "-o", "json")).Json;

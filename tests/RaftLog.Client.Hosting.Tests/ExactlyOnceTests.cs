@@ -102,6 +102,7 @@ public sealed class ExactlyOnceTests
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task Nothing_is_lost_doubled_or_out_of_order_while_instances_come_and_go_and_brokers_crash()
     {
         const int Partitions = 4;

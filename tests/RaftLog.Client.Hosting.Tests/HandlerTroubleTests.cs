@@ -114,6 +114,7 @@ public sealed class HandlerTroubleTests
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task A_record_that_waits_for_another_attempt_does_not_keep_its_partition_from_others()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 2 } }, Cancel);
@@ -214,6 +215,7 @@ public sealed class HandlerTroubleTests
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task A_slow_handler_keeps_its_place_in_the_group()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);

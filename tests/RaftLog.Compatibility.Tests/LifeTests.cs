@@ -6,6 +6,7 @@ using Confluent.Kafka;
 namespace RaftLog.Compatibility.Tests;
 
 /// <summary>Brokers that stop, start again, and live side by side.</summary>
+[Slow(SlowBecause.RealTime)]
 public sealed class LifeTests
 {
     private const int Restarts = 3;

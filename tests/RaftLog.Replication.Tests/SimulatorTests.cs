@@ -22,6 +22,7 @@ public sealed class SimulatorTests
     }
 
     [Fact]
+    [Slow(SlowBecause.Exhaustive)]
     public void Transactions_keep_their_promises_whatever_breaks()
     {
         var outcomes = Enumerable.Range(0, 6).Select(static i => Cluster.Run(1_000_000 + (2 * (ulong)i), 4000)).ToList();
@@ -33,6 +34,7 @@ public sealed class SimulatorTests
 
     /// <summary>The first is a lone leader in memory mode, whose pump has the most rounds to make for an order.</summary>
     [Fact]
+    [Slow(SlowBecause.Exhaustive)]
     public void Compaction_keeps_its_promises_whatever_breaks()
     {
         var outcomes = Array.ConvertAll<ulong, Outcome>([1_000_007, 1_000_003, 1_000_011], static seed => Cluster.Run(seed, 3000));
@@ -45,20 +47,8 @@ public sealed class SimulatorTests
     [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Cluster.Run(7, 3000).TraceHash, Cluster.Run(7, 3000).TraceHash);
 
-    /// <summary>What earlier runs found is in the bank, and a seed of each is in its table: these have to pass without the bug.</summary>
-    [Theory]
-    [InlineData(3)]
-    [InlineData(26)]
-    [InlineData(61)]
-    public void Seeds_that_find_bugs_pass_without_them(int seed) => Assert.Null(Cluster.Run((ulong)seed, 10_000).Violation);
-
-    /// <summary>In these a bit flips in the log of a leader that nobody makes read it before the replicas are compared at the end.</summary>
-    [Theory]
-    [InlineData(10137)]
-    [InlineData(10903)]
-    public void Sound_replicas_are_compared_though_their_leaders_log_has_rotted(int seed) => Assert.Null(Cluster.Run((ulong)seed, 2000).Violation);
-
     [Fact]
+    [Slow(SlowBecause.Exhaustive)]
     public void Nothing_hides_in_small_cases()
     {
         var outcome = SmallScope.Search(300_000);

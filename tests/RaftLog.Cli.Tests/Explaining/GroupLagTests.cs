@@ -5,6 +5,7 @@ using RaftLog.Server.AdminApi.Explaining;
 namespace RaftLog.Cli.Tests.Explaining;
 
 /// <summary>Each test has a group lag for a reason of its own.</summary>
+[Slow(SlowBecause.RealTime)]
 public class GroupLagTests(LiveCluster live)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

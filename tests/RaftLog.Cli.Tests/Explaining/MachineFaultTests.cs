@@ -8,6 +8,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Cli.Tests.Explaining;
 
 /// <summary>Three brokers that reach each other over TLS on real sockets, each with a clock of its own.</summary>
+[Slow(SlowBecause.RealTime)]
 public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
 {
     private const string Question = "partition orders/0";

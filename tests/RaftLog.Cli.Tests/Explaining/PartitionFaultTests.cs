@@ -5,6 +5,7 @@ using RaftLog.Testing.Tests;
 namespace RaftLog.Cli.Tests.Explaining;
 
 /// <summary>Each test plants a fault in a cluster of its own. Where the answer has a command for the next step, that has to mend it.</summary>
+[Slow(SlowBecause.RealTime)]
 public class PartitionFaultTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -3,6 +3,7 @@ using RaftLog.Cli.Tests.Operating;
 namespace RaftLog.Cli.Tests.Explaining;
 
 /// <summary>Each test makes produces slow in a cluster of its own.</summary>
+[Slow(SlowBecause.RealTime)]
 public class SlowProduceTests
 {
     private static readonly TimeSpan Sync = TimeSpan.FromMilliseconds(100);

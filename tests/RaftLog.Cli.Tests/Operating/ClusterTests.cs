@@ -3,6 +3,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Cli.Tests.Operating;
 
+[Slow(SlowBecause.RealTime)]
 public class ClusterTests(LiveCluster live)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

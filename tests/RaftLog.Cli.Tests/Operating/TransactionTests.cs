@@ -29,6 +29,7 @@ public class TransactionTests(LiveCluster live)
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task A_copy_is_refused_while_an_open_transaction_hides_a_part_of_its_range()
     {
         var scene = await Scene.SetAsync(live, hasGroup: false);

@@ -32,6 +32,7 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
     [Theory]
     [InlineData("uniform")]
     [InlineData("range")]
+    [Slow(SlowBecause.RealTime)]
     public async Task Members_come_and_go_and_every_record_is_read(string assignor)
     {
         var topic = $"kip848-come-and-go-{assignor}";
@@ -39,6 +40,7 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task A_killed_members_partitions_go_to_the_others_after_its_session_timeout()
     {
         await Client.CreateTopicAsync(Bootstrap, "kip848-killed", Partitions);
@@ -175,6 +177,7 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
     [Theory]
     [InlineData(PartitionAssignmentStrategy.Range)]
     [InlineData(PartitionAssignmentStrategy.CooperativeSticky)]
+    [Slow(SlowBecause.RealTime)]
     public async Task A_group_changes_its_protocol_member_by_member_and_back(PartitionAssignmentStrategy strategy)
     {
         var topic = $"kip848-migrates-{strategy}";

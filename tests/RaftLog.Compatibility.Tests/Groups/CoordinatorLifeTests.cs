@@ -6,6 +6,7 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 namespace RaftLog.Compatibility.Tests.Groups;
 
 /// <summary>What coordinators keep over restarts, and what their topic holds.</summary>
+[Slow(SlowBecause.RealTime)]
 public sealed class CoordinatorLifeTests
 {
     private const int OffsetsPartitions = 4;

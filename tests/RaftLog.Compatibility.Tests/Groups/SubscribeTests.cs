@@ -27,6 +27,7 @@ public sealed class SubscribeTests(QuickGroupsBroker quick) : IClassFixture<Quic
 
     [Theory]
     [MemberData(nameof(Strategies))]
+    [Slow(SlowBecause.RealTime)]
     public async Task Members_come_and_go_and_every_record_is_read(PartitionAssignmentStrategy strategy)
     {
         var topic = $"come-and-go-{strategy}";
@@ -34,6 +35,7 @@ public sealed class SubscribeTests(QuickGroupsBroker quick) : IClassFixture<Quic
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task A_killed_members_partitions_go_to_the_others_after_its_session_timeout()
     {
         await Client.CreateTopicAsync(Bootstrap, "killed", Partitions);

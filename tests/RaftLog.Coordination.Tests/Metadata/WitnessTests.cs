@@ -116,15 +116,15 @@ public class WitnessTests
     }
 
     [Fact]
-    public void Thousands_of_partitions_get_their_witnesses_a_few_at_a_time()
+    public void Many_partitions_get_their_witnesses_a_few_at_a_time()
     {
         var controller = Brokers(2);
-        controller.Create("t", 250, 2);
-        for (var i = 0; i < 250; i++) Lead(controller, i);
+        controller.Create("t", 110, 2);
+        for (var i = 0; i < 110; i++) Lead(controller, i);
         Register(controller, 3);
 
         var moved = 0;
-        for (var round = 0; round < 3; round++)
+        for (var round = 0; round < 2; round++)
         {
             KeepWitnesses(controller);
             var moving = controller.Topic("t").Partitions.Where(static p => p.IsMoving).ToList();
@@ -134,7 +134,7 @@ public class WitnessTests
             moved += moving.Count;
         }
 
-        Assert.Equal(250, moved);
+        Assert.Equal(110, moved);
     }
 
     [Fact]

@@ -13,6 +13,7 @@ using RaftLog.Server.Tests.Handlers.Admin;
 namespace RaftLog.Server.Tests.AdminApi;
 
 /// <summary>Brokers that are gone, hang, or do not know the API.</summary>
+[Slow(SlowBecause.RealTime)]
 public sealed class LostBrokerTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Server.Tests.Clusters;
 
 /// <summary>Several brokers in one process find each other, or refuse to.</summary>
+[Slow(SlowBecause.RealTime)]
 public sealed class ClusterFormationTests
 {
     [Theory]

@@ -6,6 +6,7 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.Tests.Clusters;
 
 /// <summary>What a formed cluster does when brokers come, go, and ask for decisions.</summary>
+[Slow(SlowBecause.RealTime)]
 public sealed class ClusterMembershipTests
 {
     [Fact]

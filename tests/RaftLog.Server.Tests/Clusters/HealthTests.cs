@@ -13,6 +13,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Tests.Clusters;
 
 /// <summary>What brokers say of themselves while something is wrong: to operators, to Prometheus, and to scripts that restart them.</summary>
+[Slow(SlowBecause.RealTime)]
 public sealed class HealthTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Tests.Clusters;
 
+[Slow(SlowBecause.RealTime)]
 public sealed class LostLeadershipTests
 {
     /// <summary>Clients go at once to a leader that an answer names: one that names itself in vain has them ask without a pause.</summary>

@@ -5,6 +5,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Tests.Clusters;
 
 /// <summary>Partitions that leave a broker and come back to it, as when an operator takes a reassignment back.</summary>
+[Slow(SlowBecause.RealTime)]
 public sealed class RollbackTests
 {
     private const int Joined = 7;

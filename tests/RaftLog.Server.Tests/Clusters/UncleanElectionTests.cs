@@ -10,6 +10,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Tests.Clusters;
 
 /// <summary>ADR 0013, through whole brokers: a partition on brokers 1, 7 and 8 loses the last two, while the metadata on 1, 2 and 3 live on.</summary>
+[Slow(SlowBecause.RealTime)]
 public sealed class UncleanElectionTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);

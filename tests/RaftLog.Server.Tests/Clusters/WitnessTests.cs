@@ -7,6 +7,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Tests.Clusters;
 
 /// <summary>Two replicas and a witness: any one broker may be lost, and clients see two replicas.</summary>
+[Slow(SlowBecause.RealTime)]
 public sealed class WitnessTests
 {
     [Theory]

@@ -123,6 +123,7 @@ public class DamagedPlacesTests
 
     [Theory]
     [MemberData(nameof(Places))]
+    [Slow(SlowBecause.Exhaustive)]
     public void A_log_is_truncated_wherever_a_new_leader_says(Kind kind, int index, bool isIndexed)
     {
         if (IsAllLost(kind, index, isIndexed)) return;

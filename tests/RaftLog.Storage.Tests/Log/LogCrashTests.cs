@@ -54,6 +54,7 @@ public class LogCrashTests
     });
 
     [Fact]
+    [Slow(SlowBecause.Exhaustive)]
     public void Every_power_cut_during_a_truncation_over_segments_keeps_what_was_reported() => Explore(StatesPerPoint, static run =>
     {
         for (var i = 0; i < 4; i++)
@@ -151,6 +152,7 @@ public class LogCrashTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Slow(SlowBecause.Exhaustive)]
     public void Random_histories_survive_power_cuts(ulong seed) => Explore(12, run =>
     {
         var random = new DeterministicRandom(seed);

@@ -154,6 +154,7 @@ public class LogFaultTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
+    [Slow(SlowBecause.Exhaustive)]
     public void What_a_full_disk_interrupted_does_not_come_back_after_a_power_cut(int flushedEntriesDropped)
     {
         for (var roomBytes = 0; roomBytes < 4000; roomBytes += 31)

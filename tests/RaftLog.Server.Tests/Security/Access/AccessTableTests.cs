@@ -24,6 +24,7 @@ public sealed class AccessTableTests
     }
 
     [Fact]
+    [Slow(SlowBecause.Processes)]
     public async Task The_table_holds_for_Apache_Kafka()
     {
         var folder = Environment.GetEnvironmentVariable("RAFTLOG_KAFKA");
