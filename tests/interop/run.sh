@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# Every interop suite against one fresh broker.
-#   tests/interop/run.sh BROKER [RECORDS]
+# The interop suites against one fresh broker: all of them, or those named (the labels in run_suite).
+#   tests/interop/run.sh BROKER [RECORDS [SUITE...]]
 # BROKER is the executable (`dotnet publish broker -c Release -o DIR` makes DIR/raftlog-broker). RAFTLOG_KAFKA may name a folder with
 # Apache Kafka's jars in libs/; without it, and without kcat, python3-kafka or Node, those suites are skipped. With it, Kafka's own broker is asked what it refuses, too.
 set -u
-broker=${1:?usage: run.sh BROKER [RECORDS]}
+broker=${1:?usage: run.sh BROKER [RECORDS [SUITE...]]}
 records=${2:-10000}
+suites=("${@:3}")
+[ $# -gt 2 ] || suites=(kcat kafka-python kafkajs compaction exchange refusals kafka-tools transactions logins tokens permissions)
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 work=$(mktemp -d)
@@ -17,25 +19,28 @@ if ! await_broker "$pid" "$work/out" "$work/err"; then
   exit 1
 fi
 
-suites() {
-  bash "$here/kcat.sh" "127.0.0.1:$port" "$records"
-  /usr/bin/python3 "$here/kafka_python.py" "127.0.0.1:$port" "$records" || true
-  if [ -d "$here/kafkajs/node_modules/kafkajs" ]; then
-    (cd "$here/kafkajs" && node run.js "127.0.0.1:$port" "$records")
-  else
-    echo "skip kafkajs: not installed (npm install in tests/interop/kafkajs)"
-    echo "0 passed, 0 failed, 1 skipped"
-  fi
-  /usr/bin/python3 "$here/compaction.py" "127.0.0.1:$port" || true
-  dotnet run -c Release --project "$here/../RaftLog.Exchange" -- "127.0.0.1:$port" "$here"
-  bash "$here/refusals.sh" "127.0.0.1:$port" "${RAFTLOG_KAFKA:-}"
-  bash "$here/kafka_tools.sh" "127.0.0.1:$port" "${RAFTLOG_KAFKA:-}"
-  bash "$here/transactions.sh" "$broker"
-  bash "$here/logins.sh" "$broker" "${RAFTLOG_KAFKA:-}"
-  bash "$here/tokens.sh" "$broker" "${RAFTLOG_KAFKA:-}"
-  bash "$here/permissions.sh" "$broker" "${RAFTLOG_KAFKA:-}"
+run_suite() {
+  case $1 in
+    kcat) bash "$here/kcat.sh" "127.0.0.1:$port" "$records" ;;
+    kafka-python) /usr/bin/python3 "$here/kafka_python.py" "127.0.0.1:$port" "$records" ;;
+    kafkajs)
+      if [ -d "$here/kafkajs/node_modules/kafkajs" ]; then
+        (cd "$here/kafkajs" && node run.js "127.0.0.1:$port" "$records")
+      else
+        echo "skip kafkajs: not installed (npm install in tests/interop/kafkajs)"
+        echo "0 passed, 0 failed, 1 skipped"
+      fi
+      ;;
+    compaction) /usr/bin/python3 "$here/compaction.py" "127.0.0.1:$port" ;;
+    exchange) dotnet run -c Release --project "$here/../RaftLog.Exchange" -- "127.0.0.1:$port" "$here" ;;
+    refusals) bash "$here/refusals.sh" "127.0.0.1:$port" "${RAFTLOG_KAFKA:-}" ;;
+    kafka-tools) bash "$here/kafka_tools.sh" "127.0.0.1:$port" "${RAFTLOG_KAFKA:-}" ;;
+    transactions) bash "$here/transactions.sh" "$broker" ;;
+    logins | tokens | permissions) bash "$here/$1.sh" "$broker" "${RAFTLOG_KAFKA:-}" ;;
+    *) echo "FAIL $1: there is no such suite" ;;
+  esac
 }
 
-suites 2>&1 | tee "$work/suites"
+for suite in "${suites[@]}"; do run_suite "$suite"; done 2>&1 | tee "$work/suites"
 kill -0 "$pid" 2>/dev/null || printf 'FAIL the broker died: %s\n0 passed, 1 failed, 0 skipped\n' "$(tail -1 "$work/err")" | tee -a "$work/suites"
-add_up 11 "$work/suites"
+add_up "${#suites[@]}" "$work/suites"

@@ -1,0 +1,103 @@
+# Sourced by .ci/run: runs suites, adds up their counts and prints the summary.
+# A suite is any command whose last count has the form "N passed, N failed, N skipped".
+# shellcheck shell=bash
+passed=0 failed=0 skipped=0
+pattern=""
+
+# A suite that runs longer than this hangs, and fails. No suite is skipped or shortened for lack of time.
+suite_timeout=30m
+
+work=$(mktemp -d)
+trap 'kill $(jobs -p) 2>/dev/null; rm -rf "$work"' EXIT
+
+step_name="" step_start=0
+# step NAME: prints a heading, and records the duration of the previous step.
+step() {
+  [ -z "$step_name" ] || printf '%5d s  %s\n' $((SECONDS - step_start)) "$step_name" >>"$work/times"
+  step_name=$1 step_start=$SECONDS
+  printf '\n== %s (at %s s)\n' "$step_name" "$SECONDS"
+}
+
+selected_count=0
+selected() { grep -qE -- "$pattern" <<<"$1" && selected_count=$((selected_count + 1)); }
+
+# fail NAME REASON
+fail() {
+  failed=$((failed + 1))
+  echo "$1: $2" >>"$work/failures"
+}
+
+# skip NAME REASON: a prerequisite is missing.
+skip() {
+  skipped=$((skipped + 1))
+  echo "skip $1: $2" | tee -a "$work/skips"
+}
+
+# tally NAME EXIT_CODE OUTPUT_FILE: adds a suite's counts, and keeps its failures and skips for the summary.
+tally() {
+  local name=$1 code=$2 output=$3 p f s
+  grep -E -A 6 '^(FAIL|failed) ' "$output" | grep -vE '^(ok |--)| passed(,| \()|^$' | cut -c 1-400 | awk -v name="$name" '{ print name ": " $0 }' >>"$work/failures"
+  grep -E '^skip(ped)? ' "$output" | cut -c 1-200 >>"$work/skips"
+  read -r p f s < <(grep -E '^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$' "$output" | tail -1 | tr -dc '0-9 \n')
+  if [ "$code" -eq 124 ] || [ "$code" -eq 137 ]; then
+    fail "$name" "killed, or timed out after $suite_timeout"
+  elif [ -z "${p:-}" ]; then
+    fail "$name" "exit code $code without a count: $(grep -vE '^ +at |^ *--- End of |^$' "$output" | tail -1 | cut -c 1-400)"
+  else
+    passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
+    [ $((p + f + s)) -gt 0 ] || fail "$name" "ran no check"
+    if [ "$f" -eq 0 ] && { [ "$code" -ne 0 ] || grep -q '^FAIL ' "$output"; }; then fail "$name" "exit code $code or a FAIL line, although its count has no failure"; fi
+  fi
+}
+
+# logged COMMAND...: runs it with the timeout, shows its output and keeps it in $work/output.
+# A pipe would wait for every process that the command has left behind.
+logged() {
+  local pid
+  rm -f "$work/output" && touch "$work/output"
+  timeout -k 10 "$suite_timeout" "$@" >"$work/output" 2>&1 </dev/null &
+  pid=$!
+  tail -n +1 -s 0.2 -f --pid "$pid" "$work/output"
+  wait "$pid"
+}
+
+# suite NAME COMMAND...
+suite() {
+  local name=$1
+  shift
+  selected "$name" || return 0
+  step "$name"
+  logged "$@"
+  tally "$name" $? "$work/output"
+}
+
+background_names=() background_pids=()
+# background_suite NAME COMMAND...: a CPU-bound suite. It runs at the lowest priority beside the following suites, which mostly wait.
+background_suite() {
+  selected "$1" || return 0
+  timeout -k 10 "$suite_timeout" nice -n 19 "${@:2}" >"$work/background-${#background_pids[@]}" 2>&1 &
+  background_names+=("$1") background_pids+=("$!")
+}
+
+await_background_suites() {
+  local i code
+  for i in "${!background_pids[@]}"; do
+    step "${background_names[i]} (waiting for the background)"
+    wait "${background_pids[i]}"
+    code=$?
+    cat "$work/background-$i"
+    tally "${background_names[i]}" "$code" "$work/background-$i"
+  done
+  background_names=() background_pids=()
+}
+
+# finish [NOTE]: prints the summary and exits, with 0 if nothing failed.
+finish() {
+  step "durations"
+  sort -rn "$work/times"
+  printf '%5d s  in total\n' "$SECONDS"
+  [ ! -s "$work/skips" ] || { printf '\n== skipped\n' && cat "$work/skips"; }
+  [ ! -s "$work/failures" ] || { printf '\n== failures\n' && cat "$work/failures"; }
+  printf '\n%s%s passed, %s failed, %s skipped\n' "${1:+$1$'\n'}" "$passed" "$failed" "$skipped"
+  exit $((failed > 0))
+}
