@@ -3,6 +3,7 @@ using Confluent.Kafka;
 
 namespace RaftLog.ClientLoads;
 
+/// <summary>Confluent.Kafka, tuned for throughput as far as that keeps the guarantees that RaftLog.Client gives.</summary>
 internal sealed class ConfluentContender : IContender
 {
     private static readonly TimeSpan FlushMax = TimeSpan.FromSeconds(60);
@@ -23,6 +24,11 @@ internal sealed class ConfluentContender : IContender
             EnableIdempotence = true,
             LingerMs = options.Linger.TotalMilliseconds,
             BatchSize = LoadOptions.BatchBytes,
+            BatchNumMessages = 1_000_000,
+            QueueBufferingMaxMessages = 1_000_000,
+            QueueBufferingMaxKbytes = 64 << 10,
+            SocketNagleDisable = true,
+            DeliveryReportFields = "status",
         }).Build();
     }
 
@@ -63,7 +69,18 @@ internal sealed class ConfluentContender : IContender
 
     private void Read(Func<byte[], bool> take)
     {
-        var config = new ConsumerConfig { BootstrapServers = _options.Bootstrap, GroupId = "unused", EnableAutoCommit = false };
+        var config = new ConsumerConfig
+        {
+            BootstrapServers = _options.Bootstrap,
+            GroupId = "unused",
+            EnableAutoCommit = false,
+            EnableAutoOffsetStore = false,
+            SocketNagleDisable = true,
+            ConsumeResultFields = "none",
+
+            // By default librdkafka stops fetching for a second whenever its prefetch queue is full, and the queue drains long before that.
+            FetchQueueBackoffMs = 10,
+        };
         using var consumer = new ConsumerBuilder<Ignore, byte[]>(config).Build();
         consumer.Assign(Enumerable.Range(0, _options.Partitions).Select(p => new TopicPartitionOffset(_options.Topic, p, Offset.Beginning)));
         while (take(consumer.Consume(CancellationToken.None).Message.Value))

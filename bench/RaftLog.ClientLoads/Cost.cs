@@ -3,15 +3,18 @@ using System.Globalization;
 
 namespace RaftLog.ClientLoads;
 
-/// <summary>What this process spends between two moments.</summary>
-internal readonly struct Cost()
+/// <summary>The time, CPU time and allocations of this process. The difference of two readings is the cost of the work between them.</summary>
+internal readonly record struct Cost(TimeSpan Time, TimeSpan Cpu, long AllocatedBytes)
 {
-    private readonly long _start = Stopwatch.GetTimestamp();
-    private readonly TimeSpan _processor = Environment.CpuUsage.TotalTime;
-    private readonly long _allocated = GC.GetTotalAllocatedBytes(precise: true);
+    internal static Cost Now => new(Stopwatch.GetElapsedTime(0), Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes(precise: true));
 
-    /// <summary>Records, seconds, seconds of processor time, allocated bytes.</summary>
-    internal string Since(long records) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"{records} {Stopwatch.GetElapsedTime(_start).TotalSeconds:F3} {(Environment.CpuUsage.TotalTime - _processor).TotalSeconds:F3} {GC.GetTotalAllocatedBytes(precise: true) - _allocated}");
+    public static Cost operator +(Cost a, Cost b) => new(a.Time + b.Time, a.Cpu + b.Cpu, a.AllocatedBytes + b.AllocatedBytes);
+
+    public static Cost operator -(Cost a, Cost b) => new(a.Time - b.Time, a.Cpu - b.Cpu, a.AllocatedBytes - b.AllocatedBytes);
+
+    /// <summary>Formats the cost since this reading.</summary>
+    internal string Since(long records) => (Now - this).Format(records);
+
+    /// <summary>Records, seconds, CPU seconds, allocated bytes.</summary>
+    internal string Format(long records) => string.Create(CultureInfo.InvariantCulture, $"{records} {Time.TotalSeconds:F3} {Cpu.TotalSeconds:F3} {AllocatedBytes}");
 }

@@ -5,7 +5,8 @@ namespace RaftLog.ClientLoads;
 /// <summary>What to do, and the settings that both clients get.</summary>
 internal sealed record LoadOptions(string Bootstrap, string Topic, int Partitions, int RecordBytes, TimeSpan Duration, TimeSpan Linger)
 {
-    internal const int BatchBytes = 64 << 10;
+    /// <summary>librdkafka's default. It sends one batch in each request, so smaller batches would slow down only that client.</summary>
+    internal const int BatchBytes = 1_000_000;
 
     /// <summary>Part of the duration before anything is measured: code is compiled, connections are made.</summary>
     internal TimeSpan WarmUp => Duration * 0.6;

@@ -9,7 +9,7 @@ namespace RaftLog.ClientLoads;
 internal static class Loads
 {
     private const int RatePerSecond = 10_000;
-    private const int StoredBytes = 128 << 20;
+    private const int StoredBytes = 256 << 20;
     private const long MicrosecondsMax = 60_000_000;
 
     /// <summary>As many records as there is room for.</summary>
@@ -17,7 +17,7 @@ internal static class Loads
     {
         var value = NewValue(options);
         await WarmUpAsync(options, RunAsync);
-        var cost = new Cost();
+        var cost = Cost.Now;
         return cost.Since(await RunAsync(options.Duration));
 
         async Task<long> RunAsync(TimeSpan duration)
@@ -41,7 +41,7 @@ internal static class Loads
         var value = NewValue(options);
         await WarmUpAsync(options, duration => RunAsync(duration, new LongHistogram(MicrosecondsMax, 3)));
         var latencies = new LongHistogram(MicrosecondsMax, 3);
-        var cost = new Cost();
+        var cost = Cost.Now;
         return cost.Since(await RunAsync(options.Duration, latencies)) + Percentiles(latencies);
 
         async Task<long> RunAsync(TimeSpan duration, LongHistogram histogram)
@@ -59,23 +59,36 @@ internal static class Loads
         }
     }
 
-    /// <summary>Reads the same records from the start, again and again.</summary>
+    /// <summary>
+    /// Reads the same records from the start, again and again. Each pass is timed from its first record to its last, so that creating and
+    /// closing a consumer does not count.
+    /// </summary>
     internal static async Task<string> ConsumeAsync(IContender client, LoadOptions options)
     {
         var stored = StoredBytes / options.RecordBytes;
         var value = NewValue(options);
         for (var i = 0; i < stored; i++) await client.EnqueueAsync(value);
         await client.FlushAsync();
+        Cost start = default, total = default;
+        var records = 0L;
         await WarmUpAsync(options, RunAsync);
-        var cost = new Cost();
-        return cost.Since(await RunAsync(options.Duration));
+        await RunAsync(options.Duration);
+        return total.Format(records);
 
         async Task<long> RunAsync(TimeSpan duration)
         {
+            (records, total) = (0, default);
             var clock = Stopwatch.StartNew();
-            var records = 0L;
-            while (clock.Elapsed < duration) await client.ReadAsync(_ => ++records % stored != 0);
+            while (clock.Elapsed < duration) await client.ReadAsync(Take);
             return records;
+        }
+
+        bool Take(byte[] record)
+        {
+            if (records++ % stored == 0) start = Cost.Now;
+            if (records % stored != 0) return true;
+            total += Cost.Now - start;
+            return false;
         }
     }
 
@@ -90,7 +103,7 @@ internal static class Loads
         await WarmUpAsync(options, SendAsync);
         Volatile.Write(ref end, sent + CountIn(options.Duration));
         Volatile.Write(ref measuredFrom, sent);
-        var cost = new Cost();
+        var cost = Cost.Now;
         var measured = await SendAsync(options.Duration);
         await reading;
         return cost.Since(measured) + Percentiles(latencies);
