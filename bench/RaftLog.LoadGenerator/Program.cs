@@ -35,17 +35,16 @@ if (args is ["clients", var served, var loads, var runs, var lasting, .. var nam
 
 var options = new Dictionary<string, string>();
 for (var i = 0; i + 1 < args.Length; i += 2) options[args[i].TrimStart('-')] = args[i + 1];
-string[] known = ["raftlog", "kafka", "nats", "jraft", "only", "rounds", "seconds", "minutes", "dir", "out", "matrix", "ceilings", "warm", "perf"];
+string[] known = ["raftlog", "kafka", "nats", "jraft", "only", "rounds", "seconds", "dir", "out", "matrix", "ceilings", "warm", "perf"];
 if (args.Length == 0 || args.Length % 2 != 0 || options.Keys.FirstOrDefault(k => !known.Contains(k)) is not null)
 {
     Console.Error.WriteLine($$"""
         usage: bench/compare [--raftlog BROKER] [--kafka FOLDER] [--nats SCRIPT] [--jraft SCRIPT] [options]
           --only CASES     of {{string.Join(", ", AcceptanceTable.Cases(TimeSpan.Zero, TimeSpan.Zero).Select(static c => c.Key))}}; by default all
           --rounds N       default 5            --seconds S    of each measured part, default 5
-          --warm S         how long the same work warms a system up, default 4
-          --minutes M      no round begins that would end later; default 60
+          --warm S         of the same load before each measured part, default 2. A JVM is first loaded until its CPU per GB is stable
           --ceilings 0|1   also beside a prototype that does the least a log has to; by default with all cases
-          --matrix TEXT    everything else too, once: all (over an hour), or what has TEXT in its name, as "RaftLog x 3: 1 KiB, 100"
+          --matrix TEXT    everything else too, once: all (several hours), or what has TEXT in its name, as "RaftLog x 3: 1 KiB, 100"
           --perf FOLDER    a profile of each measured part (linux-perf; DOTNET_PerfMapEnabled=1 gives it names)
           --dir FOLDER     data of running systems   --out FOLDER   results: report.md, measurements.json, pictures
         A system without a path is left out. bench/README.md has more.
@@ -56,7 +55,7 @@ if (args.Length == 0 || args.Length % 2 != 0 || options.Keys.FirstOrDefault(k =>
 var work = Directory.CreateDirectory(options.GetValueOrDefault("dir", Path.Combine(Path.GetTempPath(), "raftlog-bench"))).FullName;
 var paths = new SystemPaths(options.GetValueOrDefault("raftlog"), options.GetValueOrDefault("kafka"), options.GetValueOrDefault("nats"), options.GetValueOrDefault("jraft"), work);
 var duration = TimeSpan.FromSeconds(Number("seconds", 5));
-var warmUp = TimeSpan.FromSeconds(Number("warm", 4));
+var warmUp = TimeSpan.FromSeconds(Number("warm", 2));
 var cases = AcceptanceTable.Cases(duration, warmUp);
 var only = options.TryGetValue("only", out var list) ? list.Split(',', StringSplitOptions.RemoveEmptyEntries) : null;
 if (only?.FirstOrDefault(key => cases.All(c => c.Key != key) && key != "none") is { } unknown)
@@ -69,9 +68,10 @@ if (only is not null) cases = [.. cases.Where(c => only.Contains(c.Key))];
 var ceilings = Number("ceilings", only is null ? 1 : 0) == 1 ? Ceiling.All(duration, warmUp) : [];
 var wanted = options.GetValueOrDefault("matrix", "none");
 var matrix = Matrix.Contenders(duration, warmUp).Where(c => wanted == "all" || c.ToString().Contains(wanted, StringComparison.Ordinal)).ToList();
-var results = new ResultFolder(options.GetValueOrDefault("out", Path.Combine(work, "results")));
-var everythingCounted = await new Comparison(paths, cases, ceilings, matrix, results).RunAsync(Number("rounds", 5), TimeSpan.FromMinutes(Number("minutes", 60)), options.GetValueOrDefault("perf"));
-return everythingCounted ? 0 : 1;
+var results = new ResultFolder(options.GetValueOrDefault("out", Path.Combine(work, "results")), cases, ceilings);
+await new Comparison(paths, results, options.GetValueOrDefault("perf")).RunAsync(Matchup.Plan(cases, ceilings, matrix, Number("rounds", 5)));
+Console.WriteLine($"\n{results.Write()}");
+return results.HasFailures ? 1 : 0;
 
 int Number(string name, int otherwise) => options.TryGetValue(name, out var text) ? Parse(text) : otherwise;
 

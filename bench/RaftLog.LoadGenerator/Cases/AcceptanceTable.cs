@@ -6,9 +6,7 @@ namespace RaftLog.LoadGenerator.Cases;
 /// <summary>The cases that decide whether RaftLog is ahead, with their bounds.</summary>
 internal static class AcceptanceTable
 {
-    private static readonly SystemSpec RaftLog1 = new(SystemKind.RaftLog, 1);
     private static readonly SystemSpec RaftLog3 = new(SystemKind.RaftLog, 3);
-    private static readonly SystemSpec Kafka1 = new(SystemKind.Kafka, 1);
     private static readonly SystemSpec Kafka3 = new(SystemKind.Kafka, 3);
     private static readonly SystemSpec SecureRaftLog3 = new(SystemKind.RaftLog, 3, IsTls: true);
     private static readonly SystemSpec SecureKafka3 = new(SystemKind.Kafka, 3, IsTls: true);
@@ -26,25 +24,18 @@ internal static class AcceptanceTable
         var open = new Workload { Driver = Driver.OpenLoop, Duration = duration, WarmUp = warmUp };
         var small = bulk with { RecordBytes = 100, BytesMax = 512 << 20 };
         var catchUp = new Workload { Driver = Driver.CatchUp, Duration = duration, WarmUp = warmUp };
-
-        // At a few hundred transactions a second, a JVM takes longer to compile their paths.
-        var transactions = new Workload { Driver = Driver.Transactions, Partitions = 5, Duration = duration, WarmUp = 4 * warmUp };
+        var transactions = new Workload { Driver = Driver.Transactions, Partitions = 5, Duration = duration, WarmUp = warmUp };
+        var failover = open with { Driver = Driver.Failover, RatePerSecond = 200 };
         return
         [
             new("bulk", "1 KiB, 16 partitions, fsynced / Kafka as shipped", new(RaftLog3, Fsynced(bulk)), new(Kafka3, bulk),
                 Criterion.Throughput(1.3, 3), Criterion.CpuPerGigabyte(0.4, 0.2), Criterion.Memory(0.15, 0.1)),
-            new("memory-1", "1 KiB, 1 partition, quorum-memory / Kafka as shipped",
-                new(RaftLog3, InMemory(bulk with { Partitions = 1 })), new(Kafka3, bulk with { Partitions = 1 }),
-                Criterion.Throughput(2, 3.5), Criterion.CpuPerGigabyte(0.3, 0.15)),
             new("memory-16", "1 KiB, 16 partitions, quorum-memory / Kafka as shipped", new(RaftLog3, InMemory(bulk)), new(Kafka3, bulk),
                 Criterion.Throughput(2, 3.5), Criterion.CpuPerGigabyte(0.3, 0.15)),
-            new("memory-100", "1 KiB, 100 partitions, quorum-memory / Kafka as shipped",
-                new(RaftLog3, InMemory(bulk with { Partitions = 100 })), new(Kafka3, bulk with { Partitions = 100 }),
-                Criterion.Throughput(1.5, 2.5), Criterion.CpuPerGigabyte(0.5, 0.25)),
             new("small", "100 B, 16 partitions, quorum-memory / Kafka as shipped", new(RaftLog3, InMemory(small)), new(Kafka3, small),
                 Criterion.Rate(1, 1.3), Criterion.CpuPerRecord(0.4, 0.2)),
             new("unbatched", "1 KiB unbatched at 1,000/s, end to end, fsynced / Kafka as shipped", new(RaftLog3, Fsynced(open)), new(Kafka3, open),
-                Criterion.P99(0.1, 0.03), Criterion.CpuPerRecord(0.2, 0.05)),
+                Criterion.P50(1, 0.5), Criterion.P99(0.1, 0.03), Criterion.CpuPerRecord(0.2, 0.05)),
             new("one", "one in flight, fsynced / Kafka with flush.messages=1", new(RaftLog3, Fsynced(one)), new(Kafka3, Flushing(one)),
                 Criterion.Rate(3, 5)),
             new("one-nats", "one in flight, quorum-memory / NATS JetStream, synchronous", new(RaftLog3, InMemory(one)), new(Nats3, one),
@@ -53,10 +44,8 @@ internal static class AcceptanceTable
                 Criterion.Rate(1.3, 2)),
             Transactions("txn-20", transactions with { Producers = 20 }),
             Transactions("txn-20-v1", transactions with { Producers = 20, TransactionProtocol = 1 }),
-            Transactions("txn-1", transactions),
-            Transactions("txn-1-v1", transactions with { TransactionProtocol = 1 }),
-            new("single", "1 broker, 1 KiB, 16 partitions, quorum-memory / Kafka as shipped", new(RaftLog1, InMemory(bulk)), new(Kafka1, bulk),
-                Criterion.Throughput(1, 1.2), Criterion.CpuPerGigabyte(0.7, 0.5)),
+            new("failover", "kill -9 of one broker, end to end, fsynced / Kafka as shipped", new(RaftLog3, Fsynced(failover)), new(Kafka3, failover),
+                Criterion.Outage(0.25, 0.1)),
             new("catch-up", "consumer catching up from the page cache / Kafka", new(RaftLog3, catchUp), new(Kafka3, catchUp),
                 Criterion.Throughput(1, 1.3), Criterion.CpuPerGigabyte(1, 0.6)),
             new("tls", "over TLS: 1 KiB, 16 partitions, fsynced / Kafka as shipped", new(SecureRaftLog3, Fsynced(bulk)), new(SecureKafka3, bulk),

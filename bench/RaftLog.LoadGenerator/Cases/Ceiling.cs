@@ -10,8 +10,7 @@ namespace RaftLog.LoadGenerator.Cases;
 /// <param name="Title">What both do.</param>
 /// <param name="Ours">The broker.</param>
 /// <param name="Prototype">The prototype in the same round.</param>
-/// <param name="EarlierGigabytesPerSecond">What another prototype reached on another day.</param>
-internal sealed record Ceiling(string Title, Contender Ours, Contender Prototype, double EarlierGigabytesPerSecond)
+internal sealed record Ceiling(string Title, Contender Ours, Contender Prototype)
 {
     internal const double Must = 0.5;
     internal const double Aim = 0.7;
@@ -21,9 +20,9 @@ internal sealed record Ceiling(string Title, Contender Ours, Contender Prototype
         var raw = new Workload { Driver = Driver.Raw, BatchBytes = 16 << 10, Duration = duration, WarmUp = warmUp };
         return
         [
-            new("1 broker, page cache", Ours(1, AcceptanceTable.InMemory(raw)), Prototype(SystemKind.Prototype, 1), 1.0),
-            new("3 brokers, page cache", Ours(3, AcceptanceTable.InMemory(raw)), Prototype(SystemKind.Prototype, 3), 0.25),
-            new("3 brokers, fdatasync", Ours(3, AcceptanceTable.Fsynced(raw)), Prototype(SystemKind.PrototypeSynced, 3), 0.14),
+            new("1 broker, page cache", Ours(1, AcceptanceTable.InMemory(raw)), Prototype(SystemKind.Prototype, 1)),
+            new("3 brokers, page cache", Ours(3, AcceptanceTable.InMemory(raw)), Prototype(SystemKind.Prototype, 3)),
+            new("3 brokers, fdatasync", Ours(3, AcceptanceTable.Fsynced(raw)), Prototype(SystemKind.PrototypeSynced, 3)),
         ];
 
         static Contender Ours(int brokers, Workload workload) => new(new SystemSpec(SystemKind.RaftLog, brokers), workload);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using RaftLog.LoadGenerator.Load;
 using RaftLog.LoadGenerator.Measuring;
@@ -8,91 +7,108 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Cases;
 
 /// <summary>
-/// Rounds over everything that is asked for. In a round each system is started once and does all its workloads; systems take turns, and every
-/// other round they do so in the opposite order. What has no bounds runs in the first round only.
+/// Runs matchups one after the other. A JVM rival is first warmed up with the matchup's own workload, and keeps running through all
+/// matchups that use it, because a restart would discard its compiled code.
 /// </summary>
-internal sealed class Comparison(SystemPaths paths, IReadOnlyList<AcceptanceCase> cases, IReadOnlyList<Ceiling> ceilings, IReadOnlyList<Contender> others, ResultFolder results)
+/// <param name="paths">The locations of the systems.</param>
+/// <param name="results">Receives every measurement, warm-up curve and failure.</param>
+/// <param name="profiles">The folder for a profile of each measured run; null for none.</param>
+internal sealed class Comparison(SystemPaths paths, ResultFolder results, string? profiles)
 {
-    /// <summary>A run that takes longer hangs; what it left behind ends with its system.</summary>
-    private static readonly TimeSpan RunMax = TimeSpan.FromMinutes(4);
+    /// <summary>A run that takes longer is considered hung.</summary>
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(4);
 
-    private readonly List<Measurement> _measurements = [];
-    private readonly List<string> _failures = [];
-    private string? _profiles;
+    private readonly Dictionary<SystemSpec, ServerCluster> _running = [];
 
-    /// <summary>Runs all rounds, or as many as can be expected to end within the time.</summary>
-    /// <param name="rounds">How many.</param>
-    /// <param name="timeMax">How long all of them may take.</param>
-    /// <param name="profiles">Where profiles go; null for none.</param>
-    /// <returns>Whether every run counted.</returns>
-    internal async Task<bool> RunAsync(int rounds, TimeSpan timeMax, string? profiles)
+    internal async Task RunAsync(IEnumerable<Matchup> matchups)
     {
-        _profiles = profiles;
-        var contenders = cases.SelectMany(static c => (Contender[])[c.Ours, c.Theirs]).Concat(ceilings.SelectMany(static c => (Contender[])[c.Ours, c.Prototype])).ToList();
-        var clock = Stopwatch.StartNew();
-        for (var round = 1; round <= rounds; round++)
+        foreach (var sameRival in matchups.Where(IsInstalled).GroupBy(static matchup => matchup.Rival.System))
         {
-            var began = clock.Elapsed;
-            var systems = contenders.Concat(round == 1 ? others : []).DistinctBy(static c => (c.System, c.Workload.Name)).GroupBy(static c => c.System).ToList();
-            if (round % 2 == 0) systems.Reverse();
-            foreach (var system in systems) await RunAsync(round, system.Key, [.. system.Select(static c => c.Workload)]);
-            var report = results.Write(cases, ceilings, _measurements, _failures);
-            var took = clock.Elapsed - began;
-            Say($"round {round} of {rounds} took {took.TotalMinutes:F1} minutes");
-            if (round < rounds && clock.Elapsed + took <= timeMax) continue;
-            Console.WriteLine($"\n{report}");
-            break;
+            // A failover restarts a broker, whose JVM is cold afterwards.
+            foreach (var matchup in sameRival.OrderBy(static matchup => matchup.Rival.Workload.Driver == Driver.Failover)) await TryRunAsync(matchup);
+            await StopAllAsync();
         }
-
-        return _failures.Count == 0;
     }
 
-    private static void Say(FormattableString line) => Console.WriteLine($"{DateTime.Now:HH:mm:ss} {line.ToString(CultureInfo.InvariantCulture)}");
+    private static void Log(FormattableString line) => Console.WriteLine($"{DateTime.Now:HH:mm:ss} {line.ToString(CultureInfo.InvariantCulture)}");
 
-    private async Task RunAsync(int round, SystemSpec system, IReadOnlyList<Workload> workloads)
+    private bool IsInstalled(Matchup matchup)
     {
-        if (!paths.Has(system.Kind, out var help))
+        foreach (var contender in matchup.Order(round: 1))
         {
-            if (round == 1) Say($"{system} is left out. {help}");
-            return;
+            if (paths.Has(contender.System.Kind, out var help)) continue;
+            Log($"Skipping {matchup.Rival}. {help}");
+            return false;
         }
 
-        var next = 0;
-        while (next < workloads.Count)
+        return true;
+    }
+
+    private async Task TryRunAsync(Matchup matchup)
+    {
+        try
         {
-            try
-            {
-                if (system.Kind is SystemKind.RaftLog or SystemKind.Kafka or SystemKind.Prototype or SystemKind.PrototypeSynced)
-                {
-                    await using var running = await paths.StartAsync(system);
-                    for (; next < workloads.Count; next++) Add(await LoadRun.RunAsync(running, system, workloads[next], round, paths.Work, _profiles).WaitAsync(RunMax));
-                }
-                else
-                {
-                    for (; next < workloads.Count; next++)
-                    {
-                        Add(system.Kind is SystemKind.Nats or SystemKind.NatsAlways
-                            ? await NatsBench.RunAsync(system, paths, workloads[next], round)
-                            : await LayerBench.RunAsync(system, paths, workloads[next], round));
-                    }
-                }
-            }
-#pragma warning disable CA1031 // The seam of a run: whatever ends one, a client's or a broker's doing, must not end the others.
-            catch (Exception e)
+            await RunAsync(matchup);
+        }
+#pragma warning disable CA1031 // A failure of any client or broker is reported, and must not cost the remaining matchups.
+        catch (Exception e)
 #pragma warning restore CA1031
+        {
+            results.AddFailure($"{matchup.Rival}: {e.Message}");
+            Log($"Failed: {matchup.Rival}: {e.Message}");
+            await StopAllAsync();
+        }
+
+        results.Write();
+    }
+
+    private async Task RunAsync(Matchup matchup)
+    {
+        var rival = await WarmUpAsync(matchup.Rival);
+        for (var round = 1; round <= matchup.Rounds; round++)
+        {
+            foreach (var contender in (matchup with { Rival = rival }).Order(round))
             {
-                // One run that failed must not cost the others of a night: it is told, and the system starts anew.
-                var failure = $"round {round}, {system}, {workloads[next].Name}: {e.Message}";
-                _failures.Add(failure);
-                Say($"{failure}");
-                next++;
+                var m = await MeasureAsync(contender, round).WaitAsync(RunTimeout + contender.Workload.Duration);
+                results.Add(m with { Matchup = matchup.Rival.ToString() });
+                Log($"round {round}, {contender}: {m.MegabytesPerSecond:F1} MB/s, {m.RecordsPerSecond:F0} records/s, p99 {m.Latency?.P99Ms:F2} ms, {m.CpuSecondsPerGigabyte:F2} CPU s/GB, peak {m.PeakBytes / 1e6:F0} MB, fdatasync {m.ControlMs:F2} ms");
             }
         }
     }
 
-    private void Add(Measurement measurement)
+    /// <summary>Returns the rival as it has to be measured to be warm.</summary>
+    private async Task<Contender> WarmUpAsync(Contender rival)
     {
-        _measurements.Add(measurement);
-        Say($"{measurement.Round}: {measurement.System}, {measurement.Family}, {measurement.Promise}: {measurement.MegabytesPerSecond:F1} MB/s, {measurement.RecordsPerSecond:F0}/s, p99 {measurement.Latency?.P99Ms:F2} ms, {measurement.CpuSecondsPerGigabyte:F2} CPU s/GB, {measurement.CpuMicrosecondsPerRecord:F2} CPU us/record, peak {measurement.PeakBytes / 1e6:F0} MB, control {measurement.ControlMs:F2} ms");
+        var (spec, workload) = rival;
+        if (spec.Kind is not (SystemKind.Kafka or SystemKind.SofaJRaft) || workload.Driver == Driver.Idle) return rival;
+
+        Log($"Warming up {rival}");
+        var curve = new WarmUpCurve(rival.ToString());
+        results.Add(curve);
+        if (spec.Kind == SystemKind.SofaJRaft) return rival with { Workload = await LayerBench.WarmUpAsync(curve, spec, paths, workload) };
+
+        var system = await GetOrStartAsync(spec);
+        await curve.RunUntilStableAsync(samplesCompared: 2, () => LoadRun.SampleAsync(system, workload).WaitAsync(RunTimeout));
+        return rival;
+    }
+
+    private async Task<Measurement> MeasureAsync(Contender contender, int round)
+    {
+        var (spec, workload) = contender;
+        return spec.Kind switch
+        {
+            SystemKind.Nats or SystemKind.NatsAlways => await NatsBench.RunAsync(spec, paths, workload, round),
+            SystemKind.RaftLayer or SystemKind.SofaJRaft => await LayerBench.RunAsync(spec, paths, workload, round),
+            _ when workload.Driver == Driver.Failover => await FailoverRun.RunAsync(await GetOrStartAsync(spec), spec, workload, round),
+            _ => await LoadRun.RunAsync(await GetOrStartAsync(spec), spec, workload, round, paths.Work, profiles),
+        };
+    }
+
+    private async Task<ServerCluster> GetOrStartAsync(SystemSpec spec) => _running.GetValueOrDefault(spec) ?? (_running[spec] = await paths.StartAsync(spec));
+
+    private async Task StopAllAsync()
+    {
+        foreach (var system in _running.Values) await system.DisposeAsync();
+        _running.Clear();
     }
 }

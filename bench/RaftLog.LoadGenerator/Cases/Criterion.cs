@@ -24,7 +24,11 @@ internal sealed record Criterion(string Name, Func<Measurement, double> Value, d
 
     internal static Criterion Memory(double must, double aim) => new("peak MB", static m => m.PeakBytes / 1e6, must, aim, IsMoreBetter: false);
 
-    internal static Criterion P99(double must, double aim) => new("p99", static m => m.Latency?.P99Ms ?? double.NaN, must, aim, IsMoreBetter: false);
+    internal static Criterion Outage(double must, double aim) => new("longest delay ms", static m => m.Latency?.MaxMs ?? double.NaN, must, aim, IsMoreBetter: false);
+
+    internal static Criterion P50(double must, double aim) => new("p50 ms", static m => m.Latency?.P50Ms ?? double.NaN, must, aim, IsMoreBetter: false);
+
+    internal static Criterion P99(double must, double aim) => new("p99 ms", static m => m.Latency?.P99Ms ?? double.NaN, must, aim, IsMoreBetter: false);
 
     internal string Verdict(double ratio)
     {

@@ -44,6 +44,7 @@ internal static class Matrix
         foreach (var batch in BatchSizes) yield return steady with { BatchBytes = batch };
         yield return steady with { BatchBytes = BatchSizes[0], Consumers = 5 };
         if (brokers == 1) yield break;
+        foreach (var protocol in (int[])[2, 1]) yield return client with { Driver = Driver.Transactions, Partitions = 5, TransactionProtocol = protocol };
         yield return client with { Driver = Driver.Idle, Partitions = 1000 };
         yield return client with { Driver = Driver.Raw, BatchBytes = 16 << 10, Partitions = 1000 };
     }

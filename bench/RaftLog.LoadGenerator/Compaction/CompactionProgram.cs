@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.LoadGenerator.Measuring;
 using RaftLog.LoadGenerator.Reporting;
 using RaftLog.LoadGenerator.Systems;
 using RaftLog.Records;
@@ -8,7 +9,7 @@ namespace RaftLog.LoadGenerator.Compaction;
 /// <summary>Our cleaner beside Kafka's: one broker each, the same records, and the time and processor time from a change of the policy to a compacted log.</summary>
 internal static class CompactionProgram
 {
-    /// <summary>So much of the load comes first, unmeasured, for both runtimes to compile their cleaners.</summary>
+    /// <summary>A warm-up run has this fraction of the records and keys.</summary>
     private const int WarmUpParts = 5;
 
     /// <returns>The exit code: 1 when ours is slower, or takes more processor time.</returns>
@@ -28,10 +29,10 @@ internal static class CompactionProgram
         }
 
         Console.WriteLine($"{records} records of {CompactionRun.RecordBytes} bytes over {keys} keys, compression {codecName}; MB and GB are of keys and values");
-        Console.WriteLine("| System | MB/s | CPU s/GB | peak MiB |");
-        Console.WriteLine("|---|---|---|---|");
+        var rows = new List<string> { "| System | MB/s | CPU s/GB | peak MiB |", "|---|---|---|---|" };
         var ours = await MeasureAsync(SystemKind.RaftLog);
         var theirs = await MeasureAsync(SystemKind.Kafka);
+        rows.ForEach(Console.WriteLine);
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture, $"RaftLog has {ours.Rate / theirs.Rate:F2} times Kafka's throughput (at least 1) and {ours.Cpu / theirs.Cpu:F2} times its CPU per GB (at most 1)"));
         return ours.Rate >= theirs.Rate && ours.Cpu <= theirs.Cpu ? 0 : 1;
@@ -39,12 +40,13 @@ internal static class CompactionProgram
         async Task<(double Rate, double Cpu)> MeasureAsync(SystemKind kind)
         {
             await using var system = await paths.StartAsync(new SystemSpec(kind, 1));
-            await new CompactionRun(system, records / WarmUpParts, keys / WarmUpParts, codec).MeasureAsync();
-            var runs = new List<(double Seconds, double CpuSeconds, long PeakBytes)>();
+            Console.WriteLine($"Warming up {system.Name}");
+            await new WarmUpCurve(system.Name).RunUntilStableAsync(
+                samplesCompared: 2, async () => (await new CompactionRun(system, records / WarmUpParts, keys / WarmUpParts, codec).MeasureAsync()).Sample);
+            var runs = new List<(WarmUpSample Sample, long PeakBytes)>();
             for (var i = 0; i < rounds; i++) runs.Add(await new CompactionRun(system, records, keys, codec).MeasureAsync());
-            var gigabytes = records * (CompactionRun.RecordBytes / 1e9);
-            var (rate, cpu) = (Spread.Of(runs.Select(run => gigabytes * 1000 / run.Seconds)), Spread.Of(runs.Select(run => run.CpuSeconds / gigabytes)));
-            Console.WriteLine($"| {system.Name} | {rate} | {cpu} | {runs.Max(static run => run.PeakBytes) >> 20} |");
+            var (rate, cpu) = (Spread.Of(runs.Select(static run => run.Sample.MegabytesPerSecond)), Spread.Of(runs.Select(static run => run.Sample.CpuSecondsPerGigabyte)));
+            rows.Add($"| {system.Name} | {rate} | {cpu} | {runs.Max(static run => run.PeakBytes) >> 20} |");
             return (rate.Median, cpu.Median);
         }
     }

@@ -29,7 +29,7 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
     private readonly long[] _latest = [.. Enumerable.Repeat(-1L, keys + 2)];
     private readonly long _firstTimestampMs = DateTimeOffset.UtcNow.AddHours(-3).ToUnixTimeMilliseconds();
 
-    internal async Task<(double Seconds, double CpuSeconds, long PeakBytes)> MeasureAsync()
+    internal async Task<(WarmUpSample Sample, long PeakBytes)> MeasureAsync()
     {
         using var topic = await Topic.CreateAsync(system.Bootstrap, new TopicOptions(1, new Dictionary<string, string> { ["segment.ms"] = "3600000" }));
         var partition = new KafkaPartition(topic.Name, 0);
@@ -37,9 +37,9 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
         await SetAsync(admin, ResourceType.Broker, "1", "log.cleaner.backoff.ms", "50");
         await FillAsync(topic);
         Native.SyncAll();
-        ProcessUsage.ForgetPeaks(system.ProcessIds);
 
-        var (before, clock) = (ProcessUsage.Read(system.ProcessIds), Stopwatch.StartNew());
+        var (probe, clock) = (new RunProbe(system), Stopwatch.StartNew());
+        await probe.BeginAsync();
         await SetAsync(admin, ResourceType.Topic, topic.Name, "cleanup.policy", "compact");
         while (!await IsCompactedAsync(admin, partition))
         {
@@ -47,9 +47,9 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
             await Task.Delay(LookInterval);
         }
 
-        var (seconds, after) = (clock.Elapsed.TotalSeconds, ProcessUsage.Read(system.ProcessIds));
+        await probe.EndAsync();
         Verify(partition);
-        return (seconds, after.CpuSeconds - before.CpuSeconds, after.PeakBytes);
+        return (probe.ToSample(records * (double)RecordBytes), probe.PeakBytes);
     }
 
     private static async Task SetAsync(IAdminClient admin, ResourceType type, string resource, string name, string value) => await admin.IncrementalAlterConfigsAsync(

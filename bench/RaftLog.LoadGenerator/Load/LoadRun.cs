@@ -17,13 +17,29 @@ internal static class LoadRun
     /// <summary>Deleted files are gone by then, in all systems.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1.2);
 
+    private static readonly TimeSpan ConnectTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SampleTime = TimeSpan.FromSeconds(8);
+
+    /// <summary>Runs one interval of a JVM's warm-up. Each interval has its own topic, so that the data stays within the page cache.</summary>
+    internal static async Task<WarmUpSample> SampleAsync(ISystemUnderTest system, Workload workload)
+    {
+        using var topic = await Topic.CreateAsync(system, workload);
+        await using var work = Create(workload, system, topic);
+        await work.DriveAsync(ConnectTime);
+        var probe = new RunProbe(system);
+        await probe.BeginAsync();
+        await work.DriveAsync(SampleTime);
+        await probe.EndAsync();
+        return probe.ToSample(work.Records * (double)workload.RecordBytes);
+    }
+
     internal static async Task<Measurement> RunAsync(ISystemUnderTest system, SystemSpec spec, Workload workload, int round, string controlDirectory, string? profiles)
     {
         var load = RunProbe.LoadAverage();
         var control = DiskControl.MedianMs(controlDirectory);
         var probe = new RunProbe(system);
         Measurement measurement;
-        using (var topic = system is PrototypeCluster ? null : await Topic.CreateAsync(system.Bootstrap, new TopicOptions(workload.Partitions, workload.Configs) { IsTls = system.Certificate is not null }))
+        using (var topic = system is PrototypeCluster ? null : await Topic.CreateAsync(system, workload))
         {
             await using var work = topic is null ? new PrototypeProduce(workload, system.Bootstrap) : Create(workload, system, topic);
             await work.DriveAsync(workload.WarmUp);
@@ -44,7 +60,7 @@ internal static class LoadRun
                 Records = work.Records,
                 Seconds = probe.Seconds,
                 RecordBytes = workload.RecordBytes,
-                CpuSeconds = probe.CpuSeconds,
+                CpuSeconds = probe.CpuSeconds - probe.JitSeconds,
                 PeakBytes = probe.PeakBytes,
                 PeakBytesMax = probe.PeakBytesMax,
                 Latency = LatencySummary.Of(work.Latencies.Histogram),
@@ -73,6 +89,7 @@ internal static class LoadRun
     {
         Driver.Client => new ClientProduce(workload, system, topic),
         Driver.OpenLoop => new OpenLoop(workload, system, topic),
+        Driver.Failover => new OpenLoop(workload, system, topic, workload.LingerMs),
         Driver.Raw => new RawProduce(workload, topic),
         Driver.OneInFlight => new RawProduce(workload with { Connections = 1, InFlight = 1, BatchBytes = 1 }, topic),
         Driver.Transactions => new TransactionLoad(workload, topic),

@@ -12,6 +12,9 @@ internal enum Driver
     /// <summary>Confluent.Kafka at a fixed rate, one record per request; a consumer measures from the intended send time.</summary>
     OpenLoop,
 
+    /// <summary>Like <see cref="OpenLoop"/>, with batching, while one broker is killed.</summary>
+    Failover,
+
     /// <summary>Batches made before the run, over plain sockets, as many as the system takes.</summary>
     Raw,
 
@@ -53,7 +56,7 @@ internal sealed record Workload
     /// <summary>How the tables call that durability.</summary>
     internal string Level { get; init; } = "as shipped";
 
-    /// <summary>Of <see cref="Driver.Client"/>.</summary>
+    /// <summary>Of <see cref="Driver.Client"/> and <see cref="Driver.Failover"/>.</summary>
     internal int LingerMs { get; init; } = 2;
 
     /// <summary>The largest batch.</summary>
@@ -97,6 +100,7 @@ internal sealed record Workload
             {
                 Driver.Client => $"{size}, {partitions}, linger {LingerMs}, batches up to {batch}",
                 Driver.OpenLoop => $"{size} unbatched at {RatePerSecond}/s, {partitions}, end to end",
+                Driver.Failover => $"{size} at {RatePerSecond}/s, {partitions}, end to end, kill -9 of one broker",
                 Driver.Raw => $"{size}, {partitions}, raw, batches of {batch}, {Connections} connections x {InFlight}",
                 Driver.OneInFlight => $"{size}, one in flight, raw",
                 Driver.Transactions =>

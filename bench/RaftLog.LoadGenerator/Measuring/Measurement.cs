@@ -10,6 +10,9 @@ internal sealed record Measurement
 
     public required SystemSpec System { get; init; }
 
+    /// <summary>The name of the rival whose rounds this run alternated with. Ratios pair only runs of one matchup.</summary>
+    public string Matchup { get; init; } = "";
+
     /// <summary>What was done; see <c>Workload.Family</c>.</summary>
     public required string Family { get; init; }
 
@@ -24,7 +27,7 @@ internal sealed record Measurement
     /// <summary>Of a record's value.</summary>
     public required int RecordBytes { get; init; }
 
-    /// <summary>User and system time of the system's processes in the measured part.</summary>
+    /// <summary>User and system time of the system's processes in the measured part, without JIT compilers: a long-running JVM has no such cost.</summary>
     public required double CpuSeconds { get; init; }
 
     /// <summary>Resident memory at its peak in the run, over all processes.</summary>

@@ -17,10 +17,7 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long PeakBytes, 
         long sum = 0, max = 0;
         foreach (var id in processIds)
         {
-            // The name, in parentheses, may hold spaces: fields are counted after it.
-            var stat = File.ReadAllText($"/proc/{id}/stat");
-            var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-            cpu += (Number(fields[11]) + Number(fields[12])) / ClockTicksPerSecond;
+            cpu += CpuSecondsOf(File.ReadAllText($"/proc/{id}/stat"));
             var line = File.ReadLines($"/proc/{id}/status").First(static l => l.StartsWith("VmHWM:", StringComparison.Ordinal));
             var peak = Number(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]) * 1024;
             sum += peak;
@@ -30,10 +27,36 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long PeakBytes, 
         return new ProcessUsage(cpu, sum, max);
     }
 
+    /// <summary>The CPU time so far of HotSpot's JIT compiler threads; 0 for processes that are not JVMs.</summary>
+    internal static double ReadJitSeconds(IReadOnlyList<int> processIds) => processIds
+        .SelectMany(static id => Directory.EnumerateDirectories($"/proc/{id}/task"))
+        .Select(ReadThreadStat)
+        .Where(static stat => stat.Contains(" CompilerThre", StringComparison.Ordinal))
+        .Sum(CpuSecondsOf);
+
     /// <summary>Makes the peaks those of what comes now.</summary>
     internal static void ForgetPeaks(IReadOnlyList<int> processIds)
     {
         foreach (var id in processIds) File.WriteAllText($"/proc/{id}/clear_refs", ResetPeak);
+    }
+
+    private static string ReadThreadStat(string folder)
+    {
+        try
+        {
+            return File.ReadAllText(Path.Combine(folder, "stat"));
+        }
+        catch (IOException)
+        {
+            return ""; // The thread has exited since it was listed.
+        }
+    }
+
+    private static double CpuSecondsOf(string stat)
+    {
+        // The name, in parentheses, may contain spaces, so fields are counted after it.
+        var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
+        return (Number(fields[11]) + Number(fields[12])) / ClockTicksPerSecond;
     }
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);

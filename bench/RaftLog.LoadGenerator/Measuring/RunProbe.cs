@@ -8,6 +8,7 @@ namespace RaftLog.LoadGenerator.Measuring;
 internal sealed class RunProbe(ISystemUnderTest system)
 {
     private ProcessUsage _usage;
+    private double _jitSeconds;
     private long _flushes;
     private BrokerCounters? _counters;
     private long _start;
@@ -15,6 +16,8 @@ internal sealed class RunProbe(ISystemUnderTest system)
     internal double Seconds { get; private set; }
 
     internal double CpuSeconds { get; private set; }
+
+    internal double JitSeconds { get; private set; }
 
     internal long PeakBytes { get; private set; }
 
@@ -27,11 +30,15 @@ internal sealed class RunProbe(ISystemUnderTest system)
     internal static double LoadAverage() =>
         double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture);
 
+    /// <summary>The probed interval, in which <paramref name="bytes"/> were processed.</summary>
+    internal WarmUpSample ToSample(double bytes) => new(Seconds, bytes, CpuSeconds, JitSeconds);
+
     internal async Task BeginAsync()
     {
         ProcessUsage.ForgetPeaks(system.ProcessIds);
         _counters = await system.ReadCountersAsync();
         _flushes = Measuring.DiskFlushes.Count();
+        _jitSeconds = ProcessUsage.ReadJitSeconds(system.ProcessIds);
         _usage = ProcessUsage.Read(system.ProcessIds);
         _start = Stopwatch.GetTimestamp();
     }
@@ -41,6 +48,7 @@ internal sealed class RunProbe(ISystemUnderTest system)
         Seconds = Stopwatch.GetElapsedTime(_start).TotalSeconds;
         var usage = ProcessUsage.Read(system.ProcessIds);
         CpuSeconds = usage.CpuSeconds - _usage.CpuSeconds;
+        JitSeconds = ProcessUsage.ReadJitSeconds(system.ProcessIds) - _jitSeconds;
         (PeakBytes, PeakBytesMax) = (usage.PeakBytes, usage.PeakBytesMax);
         DiskFlushes = Measuring.DiskFlushes.Count() - _flushes;
         Counters = _counters is { } before ? (await system.ReadCountersAsync())?.Since(before) : null;

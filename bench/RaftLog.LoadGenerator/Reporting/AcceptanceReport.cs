@@ -31,13 +31,13 @@ internal static class AcceptanceReport
 
     internal static void Write(StringBuilder text, IEnumerable<Ceiling> ceilings, IReadOnlyList<Measurement> measurements)
     {
-        text.Append("| ceiling, growing files, batches of 16 KiB | RaftLog GB/s | prototype GB/s | share | must | aim | an earlier prototype |\n|---|---|---|---|---|---|---|\n");
+        text.Append("| ceiling, growing files, batches of 16 KiB | RaftLog GB/s | prototype GB/s | share | must | aim |\n|---|---|---|---|---|---|\n");
         foreach (var ceiling in ceilings)
         {
             var pairs = Pairs(ceiling.Ours, ceiling.Prototype, measurements, out _);
             var (ours, theirs) = (Spread.Of(pairs.Select(static p => Gigabytes(p.Ours))), Spread.Of(pairs.Select(static p => Gigabytes(p.Theirs))));
             text.Append(CultureInfo.InvariantCulture,
-                $"| {ceiling.Title} | {ours} | {theirs} | **{Spread.Of(pairs.Select(static p => Gigabytes(p.Ours) / Gigabytes(p.Theirs)))}** | {Ceiling.Must} | {Ceiling.Aim} | {ceiling.EarlierGigabytesPerSecond} |\n");
+                $"| {ceiling.Title} | {ours} | {theirs} | **{Spread.Of(pairs.Select(static p => Gigabytes(p.Ours) / Gigabytes(p.Theirs)))}** | {Ceiling.Must} | {Ceiling.Aim} |\n");
         }
 
         static double Gigabytes(Measurement measurement) => measurement.MegabytesPerSecond / 1000;
@@ -45,8 +45,9 @@ internal static class AcceptanceReport
 
     private static List<(Measurement Ours, Measurement Theirs)> Pairs(Contender ours, Contender other, IReadOnlyList<Measurement> measurements, out int discarded)
     {
-        var theirs = measurements.Where(other.Made).ToDictionary(static m => m.Round);
-        var all = measurements.Where(m => ours.Made(m) && theirs.ContainsKey(m.Round)).Select(m => (Ours: m, Theirs: theirs[m.Round])).ToList();
+        var matchup = measurements.Where(m => m.Matchup == other.ToString()).ToList();
+        var theirs = matchup.Where(other.Made).ToDictionary(static m => m.Round);
+        var all = matchup.Where(m => ours.Made(m) && theirs.ContainsKey(m.Round)).Select(m => (Ours: m, Theirs: theirs[m.Round])).ToList();
         var good = all.Where(static p => Math.Max(p.Ours.ControlMs, p.Theirs.ControlMs) <= DiskControl.GoodMsMax).ToList();
         if (good.Count < RoundsMin) good = all;
         discarded = all.Count - good.Count;

@@ -13,6 +13,7 @@ internal static class MeasurementTable
         ("p50 ms", static m => m.Latency?.P50Ms ?? double.NaN),
         ("p99 ms", static m => m.Latency?.P99Ms ?? double.NaN),
         ("p99.9 ms", static m => m.Latency is { P999Ms: > 0 } latency ? latency.P999Ms : double.NaN),
+        ("max ms", static m => m.Latency is { MaxMs: > 0 } latency ? latency.MaxMs : double.NaN),
         ("CPU s/GB", static m => m.CpuSecondsPerGigabyte),
         ("CPU us/record", static m => m.CpuMicrosecondsPerRecord),
         ("peak MB, all", static m => m.PeakBytes > 0 ? m.PeakBytes / 1e6 : double.NaN),

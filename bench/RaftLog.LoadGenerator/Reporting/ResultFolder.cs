@@ -6,8 +6,8 @@ using RaftLog.LoadGenerator.Measuring;
 
 namespace RaftLog.LoadGenerator.Reporting;
 
-/// <summary>Writes what there is so far: after each round, so that a run that is cut short is not lost.</summary>
-internal sealed class ResultFolder(string path)
+/// <summary>Collects the results of a comparison, and writes them after each matchup, so that an interrupted run keeps them.</summary>
+internal sealed class ResultFolder(string path, IReadOnlyList<AcceptanceCase> cases, IReadOnlyList<Ceiling> ceilings)
 {
     private static readonly JsonSerializerOptions Json = new()
     {
@@ -16,19 +16,32 @@ internal sealed class ResultFolder(string path)
         Converters = { new JsonStringEnumConverter() },
     };
 
+    private readonly List<Measurement> _measurements = [];
+    private readonly List<WarmUpCurve> _curves = [];
+    private readonly List<string> _failures = [];
+
+    internal bool HasFailures => _failures.Count > 0;
+
+    internal void Add(Measurement measurement) => _measurements.Add(measurement);
+
+    internal void Add(WarmUpCurve curve) => _curves.Add(curve);
+
+    internal void AddFailure(string failure) => _failures.Add(failure);
+
     /// <returns>The tables, as Markdown.</returns>
-    internal string Write(IReadOnlyList<AcceptanceCase> cases, IReadOnlyList<Ceiling> ceilings, IReadOnlyList<Measurement> measurements, IReadOnlyList<string> failures)
+    internal string Write()
     {
         Directory.CreateDirectory(path);
-        File.WriteAllText(Path.Combine(path, "measurements.json"), JsonSerializer.Serialize(measurements, Json) + "\n");
+        File.WriteAllText(Path.Combine(path, "measurements.json"), JsonSerializer.Serialize(_measurements, Json) + "\n");
         var text = new StringBuilder();
-        if (cases.Count > 0) AcceptanceReport.Write(text, cases, measurements);
-        if (ceilings.Count > 0) AcceptanceReport.Write(text.Append('\n'), ceilings, measurements);
-        foreach (var failure in failures) text.Append($"\nFailed: {failure}\n");
-        MeasurementTable.Write(text, measurements);
+        if (cases.Count > 0) AcceptanceReport.Write(text, cases, _measurements);
+        if (ceilings.Count > 0) AcceptanceReport.Write(text.Append('\n'), ceilings, _measurements);
+        foreach (var failure in _failures) text.Append($"\nFailed: {failure}\n");
+        WarmUpTable.Write(text, _curves);
+        MeasurementTable.Write(text, _measurements);
         var report = text.ToString();
         File.WriteAllText(Path.Combine(path, "report.md"), report);
-        foreach (var workload in measurements.Where(static m => m.Latency is { Percentiles.Count: > 0 }).GroupBy(static m => m.Family))
+        foreach (var workload in _measurements.Where(static m => m.Latency is { Percentiles.Count: > 0 }).GroupBy(static m => m.Family))
             File.WriteAllText(Path.Combine(path, $"latency-{FileName(workload.Key)}.svg"), LatencyPicture.Draw(workload.Key, [.. workload]));
         return report;
     }

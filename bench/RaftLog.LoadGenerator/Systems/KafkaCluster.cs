@@ -13,10 +13,10 @@ internal sealed class KafkaCluster : ServerCluster
     private const string ServerOptions =
         "-Xms1g -Xmx1g -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -Djava.awt.headless=true";
 
-    private KafkaCluster(SystemSpec spec, string directory, IEnumerable<int> ports)
-        : base(spec, directory, ports)
-    {
-    }
+    private readonly int[] _clientPorts;
+
+    private KafkaCluster(SystemSpec spec, string directory, int[] ports)
+        : base(spec, directory, ports) => _clientPorts = ports;
 
     internal static async Task<KafkaCluster> StartAsync(string kafka, SystemSpec spec, string workDirectory)
     {
@@ -34,7 +34,6 @@ internal sealed class KafkaCluster : ServerCluster
         await Task.WhenAll(formats);
         for (var i = 1; i <= brokers; i++)
             Processes.Add(ServerProcess.Start("java", Java(kafka, ServerOptions, "kafka.Kafka", Path.Combine(Folder, $"{i}.properties"))));
-        for (var i = 0; i < brokers; i++) await WaitAsync(Processes[i], clients[i]);
     }
 
     private string Configure(int id, int brokers, int clientPort, int controllerPort, int peerPort, string voters)
@@ -66,8 +65,9 @@ internal sealed class KafkaCluster : ServerCluster
     private static List<string> Java(string kafka, string options, string main, params string[] arguments) =>
         [.. options.Split(' '), "-cp", Path.Combine(kafka, "libs", "*"), main, .. arguments];
 
-    private static async Task WaitAsync(ServerProcess process, int port)
+    protected override async Task WaitUntilReadyAsync(int broker)
     {
+        var (process, port) = (Processes[broker], _clientPorts[broker]);
         var until = DateTime.UtcNow + StartMax;
         while (DateTime.UtcNow < until)
         {

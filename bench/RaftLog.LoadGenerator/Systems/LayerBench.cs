@@ -10,6 +10,24 @@ namespace RaftLog.LoadGenerator.Systems;
 internal static partial class LayerBench
 {
     private static readonly TimeSpan SlackMax = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan FirstWarmUpRun = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// Finds a run length at which the JVM's cold start no longer matters. The script starts a new JVM for each run and prints one average, so
+    /// the length is doubled until the CPU time per GB is stable. The cold start's remaining share is then as large as the last improvement.
+    /// </summary>
+    /// <returns>The workload with that length.</returns>
+    internal static async Task<Workload> WarmUpAsync(WarmUpCurve curve, SystemSpec spec, SystemPaths paths, Workload workload)
+    {
+        workload = workload with { Duration = FirstWarmUpRun / 2 };
+        await curve.RunUntilStableAsync(samplesCompared: 1, async () =>
+        {
+            workload = workload with { Duration = workload.Duration * 2 };
+            var run = await RunAsync(spec, paths, workload, round: 0);
+            return new WarmUpSample(run.Seconds, run.Bytes, run.CpuSeconds, JitSeconds: null);
+        });
+        return workload;
+    }
 
     internal static async Task<Measurement> RunAsync(SystemSpec spec, SystemPaths paths, Workload workload, int round)
     {

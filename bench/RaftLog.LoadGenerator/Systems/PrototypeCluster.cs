@@ -21,7 +21,9 @@ internal sealed class PrototypeCluster : ServerCluster
         return cluster;
     }
 
-    private async Task StartAsync(IReadOnlyList<int> ports, bool syncs)
+    protected override Task WaitUntilReadyAsync(int broker) => Processes[broker].WaitUntilReadyAsync(StartMax);
+
+    private Task StartAsync(IReadOnlyList<int> ports, bool syncs)
     {
         foreach (var port in ports)
         {
@@ -30,6 +32,6 @@ internal sealed class PrototypeCluster : ServerCluster
             Processes.Add(ServerProcess.Start(Environment.ProcessPath!, arguments, PrototypeBroker.ReadyLine));
         }
 
-        foreach (var process in Processes) await process.WaitUntilReadyAsync(StartMax);
+        return Task.CompletedTask;
     }
 }

@@ -10,7 +10,7 @@ internal sealed class RaftLogCluster : ServerCluster
     private static readonly TimeSpan StartMax = TimeSpan.FromSeconds(60);
     private static readonly HttpClient Http = new();
 
-    private readonly List<Uri> _metrics = [];
+    private readonly Dictionary<int, Uri> _metrics = [];
 
     private RaftLogCluster(SystemSpec spec, string directory, IEnumerable<int> ports)
         : base(spec, directory, ports)
@@ -29,7 +29,7 @@ internal sealed class RaftLogCluster : ServerCluster
     public override async Task<BrokerCounters?> ReadCountersAsync()
     {
         var series = new List<string>();
-        foreach (var address in _metrics) series.AddRange((await Http.GetStringAsync(address)).Split('\n'));
+        foreach (var address in _metrics.Values) series.AddRange((await Http.GetStringAsync(address)).Split('\n'));
         return new BrokerCounters(
             Total(SyncsTotal), Total("dotnet_collection_count_total{generation=\"2\"}"), Total("dotnet_gc_heap_total_allocated_bytes_total"));
 
@@ -38,12 +38,17 @@ internal sealed class RaftLogCluster : ServerCluster
 
     internal async Task<long> ReadSyncsAsync(int broker) => Total((await Http.GetStringAsync(_metrics[broker])).Split('\n'), SyncsTotal);
 
-    internal Task KillAsync(int broker) => Processes[broker].KillAsync();
+    protected override async Task WaitUntilReadyAsync(int broker)
+    {
+        var ready = await Processes[broker].WaitUntilReadyAsync(StartMax);
+        var admin = ready.Split(' ').First(static w => w.StartsWith("admin=", StringComparison.Ordinal))["admin=".Length..];
+        _metrics[broker] = new Uri(new Uri(admin), "/metrics");
+    }
 
     private static long Total(IEnumerable<string> series, string name) =>
         (long)series.Where(s => s.StartsWith(name + " ", StringComparison.Ordinal)).Sum(s => double.Parse(s.AsSpan(name.Length), CultureInfo.InvariantCulture));
 
-    private async Task StartAsync(string executable, List<int> kafka, List<int> peers)
+    private Task StartAsync(string executable, List<int> kafka, List<int> peers)
     {
         var brokers = kafka.Count;
         var seeds = string.Join(',', peers.Select(static (p, i) => $"{i + 1}@127.0.0.1:{p}"));
@@ -55,11 +60,6 @@ internal sealed class RaftLogCluster : ServerCluster
             Processes.Add(ServerProcess.Start(executable, settings.SelectMany(static s => (string[])["--set", s]), "RaftLog is ready"));
         }
 
-        foreach (var process in Processes)
-        {
-            var ready = await process.WaitUntilReadyAsync(StartMax);
-            var admin = ready.Split(' ').First(static w => w.StartsWith("admin=", StringComparison.Ordinal))["admin=".Length..];
-            _metrics.Add(new Uri(new Uri(admin), "/metrics"));
-        }
+        return Task.CompletedTask;
     }
 }

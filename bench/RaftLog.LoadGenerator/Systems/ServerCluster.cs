@@ -19,6 +19,15 @@ internal abstract class ServerCluster(SystemSpec spec, string directory, IEnumer
 
     public virtual Task<BrokerCounters?> ReadCountersAsync() => Task.FromResult<BrokerCounters?>(null);
 
+    internal Task KillAsync(int broker) => Processes[broker].KillAsync();
+
+    /// <summary>Starts a killed broker again, with its data.</summary>
+    internal async Task RestartAsync(int broker)
+    {
+        await using (var killed = Processes[broker]) Processes[broker] = killed.StartAgain();
+        await WaitUntilReadyAsync(broker);
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var process in Processes) await process.DisposeAsync();
@@ -28,12 +37,15 @@ internal abstract class ServerCluster(SystemSpec spec, string directory, IEnumer
     protected static string NewFolder(string workDirectory, string name) =>
         Directory.CreateDirectory(Path.Combine(workDirectory, $"{name}-{Guid.NewGuid():N}")).FullName;
 
-    /// <summary>Starts the servers; when one does not get ready, all of them end.</summary>
+    protected abstract Task WaitUntilReadyAsync(int broker);
+
+    /// <summary>Starts the servers and waits for each; if one does not become ready, all of them are stopped.</summary>
     protected async Task BeginAsync(Func<Task> start)
     {
         try
         {
             await start();
+            for (var i = 0; i < Processes.Count; i++) await WaitUntilReadyAsync(i);
         }
         catch
         {

@@ -32,6 +32,9 @@ internal sealed class ServerProcess : IAsyncDisposable
     internal static ServerProcess Start(string fileName, IEnumerable<string> arguments, string? readyPrefix = null) =>
         new(new ProcessStartInfo(fileName, arguments), readyPrefix);
 
+    /// <summary>Starts a new process with the same command line.</summary>
+    internal ServerProcess StartAgain() => Start(_process.StartInfo.FileName, _process.StartInfo.ArgumentList, _readyPrefix);
+
     /// <summary>The line that said so.</summary>
     internal async Task<string> WaitUntilReadyAsync(TimeSpan timeout)
     {

@@ -29,7 +29,7 @@ internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats,
     }
 
     /// <summary>Starts a system that the load generator drives over sockets.</summary>
-    internal async Task<ISystemUnderTest> StartAsync(SystemSpec spec) => spec.Kind switch
+    internal async Task<ServerCluster> StartAsync(SystemSpec spec) => spec.Kind switch
     {
         SystemKind.RaftLog => await RaftLogCluster.StartAsync(RaftLog!, spec.Brokers, Work, spec.IsTls),
         SystemKind.Kafka => await KafkaCluster.StartAsync(Kafka!, spec, Work),

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using RaftLog.LoadGenerator.Load;
+using RaftLog.LoadGenerator.Systems;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -45,14 +47,24 @@ internal sealed class Topic : IDisposable
             clock.Restart();
         }
 
-        while (!topic.Look())
+        await topic.WaitUntilInSyncAsync();
+        topic.ReadyAfter = clock.Elapsed;
+        return topic;
+    }
+
+    /// <summary>Creates the topic for a workload.</summary>
+    internal static Task<Topic> CreateAsync(ISystemUnderTest system, Workload workload) =>
+        CreateAsync(system.Bootstrap, new TopicOptions(workload.Partitions, workload.Configs) { IsTls = system.Certificate is not null });
+
+    /// <summary>Waits until every partition has a leader and all its replicas are in the ISR.</summary>
+    internal async Task WaitUntilInSyncAsync()
+    {
+        var clock = Stopwatch.StartNew();
+        while (!Look())
         {
             if (clock.Elapsed > ReadyMax) throw new TimeoutException("The topic's replicas did not come in sync.");
             await Task.Delay(LookInterval);
         }
-
-        topic.ReadyAfter = clock.Elapsed;
-        return topic;
     }
 
     /// <summary>Learns anew who leads, unless somebody else just did.</summary>
