@@ -18,13 +18,13 @@ internal sealed record FaultCounts
     /// <summary>All of them, without the rolling restart that each run has.</summary>
     internal int Total => Kills + Pauses + Partitions + Moves + WholeKills + PowerCuts;
 
-    /// <summary>What every change has to pass.</summary>
+    /// <summary>The full tier's run.</summary>
     internal static FaultCounts Short { get; } = new() { Kills = 10, Pauses = 3, Partitions = 5, Moves = 2, WholeKills = 2, PowerCuts = 2 };
 
     /// <summary>The long run of docs/testing-chaos.md; takes about 40 minutes.</summary>
     internal static FaultCounts Long { get; } = new() { Kills = 200, Pauses = 80, Partitions = 80, Moves = 20, WholeKills = 30, PowerCuts = 30 };
 
-    /// <summary>For other numbers of replicas than three, and for trying out the suite itself.</summary>
+    /// <summary>The gate's run, and the full tier's with one or two replicas.</summary>
     internal static FaultCounts Brief { get; } = new() { Kills = 3, Pauses = 1, Partitions = 2, Moves = 1, WholeKills = 1, PowerCuts = 1 };
 
     /// <summary>Zombies and partitions only: what clients see of leaders that do not know yet.</summary>
