@@ -18,6 +18,8 @@ internal sealed class ElectionRules(ReplicaState state)
         state.Role != RaftRole.Leader && !state.IsWitness && state.Willingness != Willingness.Unwilling
         && state.Installing is null && state.MayStand && state.Membership.MayStand(state.Self);
 
+    private VoterState OwnState => state.IsSuspect ? VoterState.Suspect : VoterState.Clean;
+
     public void Tick()
     {
         if (state.Role == RaftRole.Leader || state.Now < state.ElectionDeadline) return;
@@ -84,7 +86,7 @@ internal sealed class ElectionRules(ReplicaState state)
         var expected = message.Kind == RaftMessageKind.PreVoteResponse ? RaftRole.PreCandidate : RaftRole.Candidate;
         var campaign = expected == RaftRole.PreCandidate ? state.Term.Next() : state.Term;
         if (state.Role != expected || message.CampaignTerm != campaign) return;
-        _tally.Record(voter, !message.Rejected, message.Suspect);
+        _tally.Record(voter, StateOf(message));
         Decide();
     }
 
@@ -92,7 +94,7 @@ internal sealed class ElectionRules(ReplicaState state)
     public void OnHardStateDurable()
     {
         if (state.Role != RaftRole.Candidate || !state.IsTermDurable || state.Durable.Vote != state.Self.Node) return;
-        _tally.Record(state.Self, granted: true, state.IsSuspect);
+        _tally.Record(state.Self, OwnState);
         Decide();
     }
 
@@ -100,7 +102,7 @@ internal sealed class ElectionRules(ReplicaState state)
     {
         state.BecomePreCandidate();
         _tally.Clear();
-        _tally.Record(state.Self, granted: true, state.IsSuspect);
+        _tally.Record(state.Self, OwnState);
         RequestVotes(RaftMessageKind.PreVoteRequest, state.Term.Next());
         Decide();
     }
@@ -114,14 +116,14 @@ internal sealed class ElectionRules(ReplicaState state)
 
     private void Decide()
     {
-        var outcome = _tally.Outcome(state.Membership.Current);
-        if (outcome == VoteOutcome.Lost)
+        if (_tally.IsLost(state.Membership.Current))
         {
             state.BecomeFollower(state.Term, new Member(NodeId.None, Guid.Empty));
             return;
         }
 
-        if (outcome == VoteOutcome.Open) return;
+        var result = _tally.Evaluate(state.Membership.Current);
+        if (result == QuorumResult.None) return;
         if (state.Role == RaftRole.PreCandidate)
         {
             StartVote();
@@ -129,7 +131,7 @@ internal sealed class ElectionRules(ReplicaState state)
         else if (state.IsTermDurable && state.Durable.Vote == state.Self.Node)
         {
             state.BecomeLeader();
-            state.ElectedBySuspects = outcome == VoteOutcome.WonBySuspects;
+            state.ElectedBySuspects = result == QuorumResult.BestRemaining;
         }
     }
 
@@ -151,9 +153,18 @@ internal sealed class ElectionRules(ReplicaState state)
 
     /// <summary>
     /// A witness cannot give anybody the entries that it knows of and the candidate lacks. It agrees with a doubt, as a suspect does: its vote counts only
-    /// when all are heard and agree, and then no copy has them.
+    /// when all are heard and agree, and then no copy has them. A refilling replica cannot campaign with a better log, so it leaves the
+    /// comparison to the candidate.
     /// </summary>
-    private bool MayLead(in RaftMessage request) => state.IsWitness || IsUpToDate(request);
+    private bool MayLead(in RaftMessage request) => state.IsWitness || state.IsRefilling || IsUpToDate(request);
+
+    private VoterState StateOf(in RaftMessage response)
+    {
+        if (!response.Rejected) return !response.Suspect ? VoterState.Clean : response.Urgent ? VoterState.Suspect : VoterState.Outdated;
+        if (!response.Urgent) return VoterState.Unavailable;
+        var isAhead = (response.LastTerm.Value, response.LastIndex.Value).CompareTo((state.Log.LastTerm.Value, state.Log.LastIndex.Value)) > 0;
+        return isAhead ? VoterState.RefillingAhead : VoterState.Refilling;
+    }
 
     /// <summary>Raft §5.4.1: the candidate's last entry has a later term, or the same and is not before ours.</summary>
     private bool IsUpToDate(in RaftMessage request) =>
@@ -164,7 +175,10 @@ internal sealed class ElectionRules(ReplicaState state)
         state.Send(state.Reply(request, kind) with
         {
             CampaignTerm = request.CampaignTerm,
-            Rejected = !granted,
+
+            // A candidate of 0.1.0 would count a refilling voter as a suspect, which is unsafe. It takes this form for a rejection (ADR 0028).
+            Rejected = !granted || state.IsRefilling,
+            Urgent = granted && (state.IsRefilling || (state.IsSuspect && !state.HasMissedConfiguration)),
             Suspect = state.IsSuspect || (granted && !IsUpToDate(request)),
             LastIndex = state.Log.LastIndex,
             LastTerm = state.Log.LastTerm,

@@ -77,11 +77,13 @@ internal sealed class ReplicaState
     /// <summary>True when this replica may have lost entries it acknowledged.</summary>
     public bool IsSuspect { get; private set; }
 
-    /// <summary>True while its log is filled again, and may be older than any configuration that still counts: no election asks it.</summary>
+    /// <summary>True while its log is filled again, and may be older than any configuration that still counts: it does not campaign.</summary>
     public bool IsRefilling { get; private set; }
 
+    public bool HasMissedConfiguration => _missedConfiguration is not null;
+
     /// <summary>False while the configuration in force here may be one that the group has left behind.</summary>
-    public bool MayStand => !IsRefilling && _missedConfiguration is null;
+    public bool MayStand => !IsRefilling && !HasMissedConfiguration;
 
     /// <summary>Names this suspicion, so that only an answer to it can lift it; 0 when there is none.</summary>
     public long SuspectNonce { get; private set; }
@@ -255,12 +257,14 @@ internal sealed class ReplicaState
     /// <summary>
     /// A suspect that is filled up passes configurations of long ago. Under one of those it could win alone, or with others that have forgotten as much.
     /// The group has gone on from a configuration when a leader that does not vote in it has committed it: a leader that it removes is none from there on.
+    /// A witness keeps no configurations and never campaigns, so this does not apply to it.
     /// </summary>
     /// <param name="configuration">In force here, or about to be.</param>
     /// <param name="index">Where it is in the log.</param>
     /// <param name="commitIndex">Up to where the leader says that all is committed.</param>
     public void JudgeAge(RaftConfiguration configuration, LogIndex index, LogIndex commitIndex)
     {
+        if (IsWitness) return;
         if (IsSuspect && Role == RaftRole.Follower && !Leader.Node.IsNone && commitIndex >= index && !configuration.IsVoter(Leader)) IsRefilling = true;
     }
 
@@ -270,7 +274,7 @@ internal sealed class ReplicaState
     public void LiftSuspicion() => (IsSuspect, IsRefilling, _missedConfiguration, SuspectNonce) = (false, false, null, 0);
 
     /// <summary>False for a candidate that may not know all who vote, as far as this replica can tell.</summary>
-    public bool MayVoteFor(in RaftMessage candidate) => !IsRefilling && !(candidate.LastIndex < _missedConfiguration);
+    public bool MayVoteFor(in RaftMessage candidate) => !(candidate.LastIndex < _missedConfiguration);
 
     /// <summary>A leader holds all that was ever committed (Raft §5.4.3): with an own-term commit and its log acknowledged as a whole it is clean.</summary>
     public void ReconsiderOwnSuspicion()

@@ -40,8 +40,8 @@ public sealed record RestoredState
     public bool IsSuspect { get; init; }
 
     /// <summary>
-    /// True when a leader has to fill this replica's log before any election may ask it: the log was lost or set aside, or was being filled at the last stop. Until
-    /// that is done it is suspect, and it neither stands nor votes in any election: the configuration in force here may be one that its group left long ago.
+    /// True when a leader has to refill this replica's log: the log was lost or set aside, or was being refilled at the last stop. Until then the replica is
+    /// suspect and does not campaign, because its configuration may be one that the group left long ago. <see cref="ElectionQuorum"/> says when its vote counts.
     /// </summary>
     public bool IsRefilling { get; init; }
 

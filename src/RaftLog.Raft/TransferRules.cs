@@ -43,7 +43,7 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
             return;
         }
 
-        if (peer.Match < state.Log.LastIndex) return;
+        if (peer.Match < state.Log.LastIndex || !CanElectSuccessor()) return;
         _isTold = true;
         _releasedTerm = state.Term;
         state.Send(state.To(target, RaftMessageKind.TimeoutNow) with { Sequence = leader.Clock.NextSequence() });
@@ -63,4 +63,19 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
         _target = null;
         leader.IsHandingOver = false;
     }
+
+    /// <summary>
+    /// The target's campaign deposes this leader whether it succeeds or not, and only a leader can clear suspects. So a voter counts as clean
+    /// only once it has responded as clean, not as soon as this leader has decided that it is. A leader that cannot commit serves nothing, and
+    /// loses nothing by trying.
+    /// </summary>
+    private bool CanElectSuccessor() => !state.HasCommittedOwnTerm || ElectionQuorum.Evaluate(state.Membership.Current, StateOf) == QuorumResult.Complete;
+
+    private VoterState StateOf(Member voter) => leader.Peers.Find(voter) switch
+    {
+        { IsSelf: true } => state.IsSuspect ? VoterState.Suspect : VoterState.Clean,
+        null or { IsLost: true } or { AckedSequence: 0 } => VoterState.Unavailable,
+        { SaysItIsSuspect: true } or { HasLostTail: true } => VoterState.Refilling, // the worse of the two states that this may mean
+        _ => VoterState.Clean,
+    };
 }

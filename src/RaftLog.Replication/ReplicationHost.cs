@@ -270,7 +270,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <summary>
     /// Closes a partition and moves its folder to the trash, because the group's leader reported a committed configuration without this replica.
     /// The replica is not forgotten: what it voted and acknowledged still counts among those that have not heard of its leaving. Should it come
-    /// back, it neither stands nor votes until a leader has filled it. Blocks.
+    /// back, it is refilling until a leader has filled it. Blocks.
     /// </summary>
     /// <param name="id">The partition.</param>
     /// <param name="reportedIn">The term of the leader that reported.</param>

@@ -119,7 +119,7 @@ public class SuspectTests
     }
 
     [Fact]
-    public void A_replica_whose_lost_log_is_filled_again_neither_stands_nor_votes_until_it_is_full()
+    public void A_refilling_replica_does_not_campaign()
     {
         // Its log, while it is filled, brings back configurations of long ago: here one in which it is the only voter.
         var cluster = new TestCluster(1).Elect(1);
@@ -175,25 +175,109 @@ public class SuspectTests
     }
 
     [Fact]
-    public void A_refilled_replica_is_not_even_asked_among_suspects()
+    public void One_clean_one_suspect_and_one_refilling_voter_elect_a_leader()
     {
-        var cluster = Restarted(suspects: [1, 2, 3], down: [3]);
-        cluster[3].IsRefillingOnRestart = true;
-        cluster.Restart(3);
+        var cluster = Restarted(suspects: [2], down: [3]);
+        RestartEmpty(cluster, 3);
+
         cluster.Tick(120);
+
+        Assert.True(cluster.Leader?.Node.ElectedBySuspects);
+        Assert.Equal(["a", "b"], cluster[3].AppliedTexts());
+        Assert.All(cluster.Replicas, replica => Assert.False(replica.Node.IsSuspect));
+    }
+
+    [Fact]
+    public void One_of_two_voters_leads_without_loss_when_the_other_lost_its_log()
+    {
+        var cluster = new TestCluster(2).Elect(1);
+        cluster.Propose(1, "a", "b");
+        cluster.Settle();
+        cluster.Crash(1);
+        RestartEmpty(cluster, 1);
+
+        cluster.Tick(120);
+
+        Assert.Equal((true, false), (cluster[2].Node.IsLeader, cluster[2].Node.ElectedBySuspects));
+        Assert.Equal(["a", "b"], cluster[1].AppliedTexts());
+        Assert.False(cluster[1].Node.IsRefilling);
+    }
+
+    [Fact]
+    public void A_refilling_majority_does_not_elect_a_replica_that_missed_a_membership_change()
+    {
+        var cluster = new TestCluster(voters: 3, strangers: 2).Elect(2);
+        cluster.Isolate(1);
+        cluster[2].Node.ProposeConfiguration(new() { AddVoters = [TestCluster.MemberOf(4), TestCluster.MemberOf(5)] }, appendTimeMs: 0);
+        cluster.Tick(8);
+        Assert.Equal("voters(1,2,3,4,5)", cluster[4].Node.Configuration.ToString());
+        foreach (var id in (int[])[2, 3, 4, 5]) cluster.Crash(id);
+        cluster.Network.Clear();
+        RestartEmpty(cluster, 2);
+        RestartEmpty(cluster, 3);
+
+        cluster.Heal();
+        cluster.Tick(120);
+
         Assert.Null(cluster.Leader);
+    }
 
-        // A clean majority needs no word of it, fills it, and then it is as good as any other.
-        foreach (var id in (int[])[1, 2])
-        {
-            cluster.Crash(id);
-            cluster[id].IsSuspectOnRestart = false;
-            cluster.Restart(id);
-        }
+    [Fact]
+    public void A_restored_voter_that_missed_a_membership_change_does_not_vouch_beside_a_refilling_one()
+    {
+        // The candidate's log reaches the index of the change, as the uncommitted tail of a deposed leader may.
+        var cluster = Restarted(suspects: [2], down: [2, 3]);
+        cluster[2].MissedConfigurationOnRestart = new LogIndex(2);
+        cluster.Restart(2);
+        RestartEmpty(cluster, 3);
 
         cluster.Tick(120);
-        Assert.NotNull(cluster.Leader);
-        Assert.False(cluster[3].Node.IsRefilling);
+
+        Assert.Null(cluster.Leader);
+    }
+
+    [Fact]
+    public void A_refilling_vote_is_a_rejection_to_a_candidate_that_ignores_the_urgent_bit()
+    {
+        var cluster = Restarted(suspects: [], down: [3]);
+        RestartEmpty(cluster, 3);
+        cluster.ForgetLeader(3);
+
+        cluster.Give(TestCluster.Compose(RaftMessageKind.PreVoteRequest, from: 1, to: 3, term: 1) with { CampaignTerm = new Term(2) });
+
+        Assert.True(cluster.TakeLast(RaftMessageKind.PreVoteResponse, from: 3, to: 1) is { Rejected: true, Urgent: true });
+    }
+
+    [Fact]
+    public void A_leader_keeps_its_leadership_while_no_successor_can_be_elected()
+    {
+        var cluster = new TestCluster(3).Elect(1);
+        cluster.Crash(3);
+        cluster.Crash(2);
+        cluster[2].IsSuspectOnRestart = true;
+        cluster.Restart(2);
+        cluster[2].AutoFlush = false;
+        cluster.Propose(1, "a");
+        cluster.Tick(30);
+        Assert.True(cluster[2].Node.IsSuspect);
+
+        Assert.Equal(ProposeResult.Accepted, cluster[1].Node.TransferLeadership(new NodeId(2)));
+        cluster.Tick(60);
+
+        Assert.Equal((true, new Term(1)), (cluster[1].Node.IsLeader, cluster[1].Node.Term));
+    }
+
+    [Fact]
+    public void A_suspect_witness_does_not_become_refilling_under_a_leader_that_was_no_first_voter()
+    {
+        var cluster = new TestCluster(voters: 3, strangers: 1, hasWitness: true).Elect(1);
+        cluster.Crash(3);
+        cluster[3].IsSuspectOnRestart = true;
+        cluster.Restart(3);
+
+        cluster.Give(TestCluster.Compose(RaftMessageKind.Heartbeat, from: 4, to: 3, term: 2) with { ToReplica = cluster[3].Node.ReplicaUuid, Sequence = 1 });
+
+        Assert.Equal((new NodeId(4), true, false), (cluster[3].Node.LeaderId, cluster[3].Node.IsSuspect, cluster[3].Node.IsRefilling));
     }
 
     [Fact]
@@ -227,6 +311,13 @@ public class SuspectTests
         cluster.Append(2, 3, term: 3, prev: (2, 1), commit: 2);
         cluster.Settle();
         Assert.Throws<InvariantBrokenException>(() => cluster.Append(2, 3, term: 3, prev: (2, 1), commit: 2, 3));
+    }
+
+    private static void RestartEmpty(TestCluster cluster, int id)
+    {
+        cluster[id].Log.LoseFrom(new LogIndex(1));
+        cluster[id].IsRefillingOnRestart = true;
+        cluster.Restart(id);
     }
 
     private static TestCluster Restarted(int[] suspects, int[] down)

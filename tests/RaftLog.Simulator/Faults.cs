@@ -219,7 +219,8 @@ internal sealed class Faults(World world, Swarm swarm, Network network, IReadOnl
     /// <summary>A folder goes while the node is down. Only one that the journal durably lists: before that, it was never promised anything.</summary>
     private bool LoseLog(Node node, int group)
     {
-        if (!node.IsUp || !lost.MayLose(node, group) || !node.HasDirectory(group) || !node.IsLogOnRecord(group)) return false;
+        var isRefilled = swarm.LosesLogsOfPairs && !node.IsDamageExpected[group];
+        if (!node.IsUp || !lost.MayLose(node, group, isRefilled) || !node.HasDirectory(group) || !node.IsLogOnRecord(group)) return false;
         var directory = node.DirectoryOf(group);
         goDown(node, false);
         lost.Lose(node, group);

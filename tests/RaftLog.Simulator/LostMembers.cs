@@ -53,18 +53,27 @@ internal sealed class LostMembers(IReadOnlyList<Node> nodes, Node? witness, int 
     internal bool IsWitnessAlone(int group) =>
         witness is not null && _lost.Any(lost => lost.Group == group && !lost.Member.IsWitness) && !HasCopyOfAll(group, except: null);
 
-    internal bool MayLose(Node node, int group)
+    /// <param name="node">The node that is to lose its replica.</param>
+    /// <param name="group">The group.</param>
+    /// <param name="isRefilled">True when a leader will refill the replica under its old identity, which a group of two voters survives too.</param>
+    internal bool MayLose(Node node, int group, bool isRefilled = false)
     {
         // While a witness counts, one copy alone may have the newest entries (ADR 0012).
         if (witness is not null && node != witness && !HasCopyOfAll(group, except: node)) return false;
         foreach (var each in nodes)
         {
             var inForce = each.IsUp ? InForce(each.Partitions[group].Replica.Node) : _lastSeen.GetValueOrDefault((each.Id, group));
-            if (inForce is null && !Survives(group, firstVoters, node.Member)) return false;
-            if (inForce is not null && !inForce.All(c => Survives(group, c.Voters, node.Member) && Survives(group, c.OutgoingVoters, node.Member))) return false;
+            if (inForce is null && !Survives(firstVoters)) return false;
+            if (inForce is not null && !inForce.All(c => Survives(c.Voters) && Survives(c.OutgoingVoters))) return false;
         }
 
         return true;
+
+        bool Survives(IReadOnlyList<Member> voters)
+        {
+            var lost = voters.Count(voter => voter == node.Member || IsLost(group, voter));
+            return lost <= (voters.Count - 1) / 2 || (isRefilled && voters.Count == 2 && !voters.Any(voter => IsLost(group, voter)));
+        }
     }
 
     /// <summary>True when the voters are one or two, none of which is lost, and the other one durably holds everything up to an index.</summary>
@@ -117,10 +126,4 @@ internal sealed class LostMembers(IReadOnlyList<Node> nodes, Node? witness, int 
 
     private bool IsVoter(Node node, int group) =>
         node.IsUp ? node.Replicas[group].Node.IsVoter : _lastSeen.GetValueOrDefault((node.Id, group))?[0].IsVoter(node.Member) ?? false;
-
-    private bool Survives(int group, IReadOnlyList<Member> voters, Member next)
-    {
-        var lost = voters.Count(voter => voter == next || IsLost(group, voter));
-        return voters.Count == 0 || lost == 0 || lost <= (voters.Count - 1) / 2;
-    }
 }

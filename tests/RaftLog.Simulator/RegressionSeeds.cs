@@ -10,5 +10,8 @@ internal static class RegressionSeeds
 
         // A bit flips in the leader's log, and nothing reads it before the replicas are compared at the end.
         (10137, 2000), (10903, 2000),
+
+        // A joint configuration needs the vote of a refilling replica.
+        (1848843629000111, 20_000),
     ];
 }

@@ -15,6 +15,7 @@ internal sealed class Swarm
         int[] sizes = [1, 2, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7];
         Nodes = sizes[random.Next(sizes.Length)];
         IsWide = seed >= FirstWideSeed;
+        LosesLogsOfPairs = IsWide && seed % 8 < 4;
         Groups = 1 + random.Next(3);
         InitialVoters = random.Chance(0.7) ? Nodes : 1 + random.Next(Nodes);
         MemoryGroups = [.. Enumerable.Range(0, Groups).Select(_ => random.Chance(0.25))];
@@ -51,6 +52,9 @@ internal sealed class Swarm
 
     /// <summary>True from <see cref="FirstWideSeed"/> on.</summary>
     internal bool IsWide { get; }
+
+    /// <summary>One of two voters may lose its log. Only some seeds have this fault, because it changes the course of the seeds that tests name.</summary>
+    internal bool LosesLogsOfPairs { get; }
 
     internal int Nodes { get; }
 

@@ -75,7 +75,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         var isRefilled = false;
         var damagedLog = new DamagedLog(RaftConfiguration.Create(voters), Reported, new Member(environment.Directory.NodeId, replica.ReplicaUuid));
 
-        // No election asks one that is being filled, so its leader may as well begin anew. A witness has no records, but a copy may need its vote to lead: what
+        // No election relies on the log of a refilling replica, so its leader may as well begin anew. A witness has no records, but a copy may need its vote to lead: what
         // the disk may give back later is waited for.
         var isWaitedFor = !IsWitness || recovered.Log.Damage is { Kind: DamageKind.UnreadableEnd };
         var beginsAnew = foundDamage is not null || !isWaitedFor || (replica.Flags & ReplicaFlags.Refilling) != 0;

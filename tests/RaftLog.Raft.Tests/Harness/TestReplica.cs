@@ -44,6 +44,8 @@ internal sealed class TestReplica
 
     public bool IsRefillingOnRestart { get; set; }
 
+    public LogIndex? MissedConfigurationOnRestart { get; set; }
+
     public LogIndex Applied { get; private set; }
 
     public List<ReadState> Reads { get; } = [];
@@ -240,6 +242,7 @@ internal sealed class TestReplica
             CommitIndex = Log.Boundary,
             IsSuspect = IsSuspectOnRestart,
             IsRefilling = IsRefillingOnRestart,
+            MissedConfiguration = MissedConfigurationOnRestart,
             Snapshot = Snapshot,
         };
         return new RaftNode(_options, restored, Log, new SeededRandom(_seed));

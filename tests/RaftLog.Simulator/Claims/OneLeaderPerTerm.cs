@@ -37,20 +37,23 @@ internal sealed class OneGrantPerTerm
 
     private bool HasMajority(RaftGroupId group, Member leader, RaftNode core, IReadOnlyList<Member> voters)
     {
-        var granted = 0;
+        var (granted, clean) = (0, 0);
         foreach (var voter in voters)
         {
             var key = (group, voter, core.Term);
             var isGranted = voter == leader || (_grants.TryGetValue(key, out var candidate) && candidate == leader);
-            if (isGranted && (core.ElectedBySuspects || !_suspects.Contains(key))) granted++;
+            if (isGranted) granted++;
+            if (isGranted && !_suspects.Contains(key)) clean++;
         }
 
-        return voters.Count == 0 || granted >= (core.ElectedBySuspects ? voters.Count : (voters.Count / 2) + 1);
+        var isUnanimous = granted == voters.Count;
+        return core.ElectedBySuspects ? isUnanimous : 2 * clean > voters.Count || (isUnanimous && 2 * clean == voters.Count);
     }
 
     internal void Sent(RaftGroupId group, in RaftMessage message)
     {
-        if (message.Kind is not (RaftMessageKind.VoteRequest or RaftMessageKind.VoteResponse) || message.Rejected) return;
+        // A rejection with the urgent bit is a refilling voter's grant.
+        if (message.Kind is not (RaftMessageKind.VoteRequest or RaftMessageKind.VoteResponse) || message is { Rejected: true, Urgent: false }) return;
         var voter = new Member(message.From, message.FromReplica);
         var candidate = message.Kind == RaftMessageKind.VoteRequest ? voter : new Member(message.To, message.ToReplica);
         var key = (group, voter, message.CampaignTerm);

@@ -1,0 +1,63 @@
+namespace RaftLog.Raft;
+
+/// <summary>
+/// Decides whether voters in given states elect a leader. Elections count votes with it. Leadership transfers, membership changes and
+/// unclean elections use it to predict an election. ADR 0028 has the safety argument.
+/// </summary>
+public static class ElectionQuorum
+{
+    /// <summary>Evaluates a configuration. During a joint phase both voter sets must elect the candidate (Raft §6).</summary>
+    /// <param name="configuration">The configuration in force at the candidate.</param>
+    /// <param name="stateOf">The state of each voter, the candidate included.</param>
+    public static QuorumResult Evaluate(RaftConfiguration configuration, Func<Member, VoterState> stateOf)
+    {
+        ArgumentNullException.ThrowIfNull(configuration);
+        ArgumentNullException.ThrowIfNull(stateOf);
+        var incoming = Count(configuration.Voters, stateOf);
+        var outgoing = configuration.IsJoint ? Count(configuration.OutgoingVoters, stateOf) : incoming;
+        if (incoming.IsComplete && outgoing.IsComplete) return QuorumResult.Complete;
+        if (!incoming.IsUnanimous || !outgoing.IsUnanimous) return QuorumResult.None;
+        if (incoming.Refilling + outgoing.Refilling == 0) return QuorumResult.BestRemaining;
+        return incoming.CanSpareRefilling && outgoing.CanSpareRefilling ? QuorumResult.BestRemaining : QuorumResult.None;
+    }
+
+    private static Votes Count(IReadOnlyList<Member> voters, Func<Member, VoterState> stateOf)
+    {
+        var votes = new Votes { Voters = voters.Count };
+        foreach (var voter in voters)
+        {
+            var state = stateOf(voter);
+            if (state != VoterState.Unavailable) votes.Granted++;
+            if (state == VoterState.Clean) votes.Clean++;
+            if (state == VoterState.Suspect && !voter.IsWitness) votes.SuspectCopies++;
+            if (state is VoterState.Refilling or VoterState.RefillingAhead) votes.Refilling++;
+            if (state == VoterState.RefillingAhead && !voter.IsWitness) votes.IsRefillingCopyAhead = true;
+        }
+
+        return votes;
+    }
+
+    /// <summary>The votes of one voter set.</summary>
+    private struct Votes
+    {
+        public int Voters;
+        public int Granted;
+        public int Clean;
+        public int SuspectCopies;
+        public int Refilling;
+        public bool IsRefillingCopyAhead;
+
+        public readonly bool IsUnanimous => Granted == Voters;
+
+        /// <summary>Half of an even set is no majority, but it has a member in every majority that committed an entry.</summary>
+        public readonly bool IsComplete => Clean >= Quorum.MajorityOf(Voters) || (IsUnanimous && OverlapsEveryMajority(Clean));
+
+        /// <summary>
+        /// True when every majority has a voter that compared its log with the candidate's. Otherwise a majority that forgot a membership
+        /// change could elect a candidate whose configuration the group has left.
+        /// </summary>
+        public readonly bool CanSpareRefilling => !IsRefillingCopyAhead && OverlapsEveryMajority(Clean + SuspectCopies);
+
+        private readonly bool OverlapsEveryMajority(int count) => count + Quorum.MajorityOf(Voters) > Voters;
+    }
+}

@@ -1,0 +1,14 @@
+namespace RaftLog.Raft;
+
+/// <summary>Whether a set of votes elects a leader, and what is known about that leader's log (ADR 0028).</summary>
+public enum QuorumResult
+{
+    /// <summary>The votes elect no leader.</summary>
+    None,
+
+    /// <summary>They elect a leader that has every committed entry.</summary>
+    Complete,
+
+    /// <summary>They elect the best log that is left. It lacks a committed entry only if every voter has lost that entry.</summary>
+    BestRemaining,
+}
