@@ -238,6 +238,16 @@ internal sealed class LeaderRules
         return peer.Ackable >= _state.Log.LastIndex || (!peer.IsBehind && _state.Now - peer.CaughtUpAt <= _state.Options.InSyncTicks);
     }
 
+    public PeerProgress Describe(Progress peer)
+    {
+        var ackable = peer.IsSelf ? _state.Log.AckableIndex : peer.Ackable;
+        var lagTicks = peer.IsSelf ? 0 : (int)Math.Min(_state.Now - peer.CaughtUpAt, int.MaxValue);
+        return new PeerProgress(
+            peer.Member, peer.IsVoter, peer.IsSelf ? _state.Log.LastIndex : peer.Match, ackable, IsActive(peer), IsInSync(peer),
+            peer.State == ProgressState.Snapshot, peer.HasLostTail, lagTicks, peer.SaysItIsSuspect)
+        { IsHeldBack = IsOutOfBudget(peer), IsUnreachable = peer.IsLost };
+    }
+
     public void Validate()
     {
         foreach (var peer in Peers.All) peer.Validate(_state.Log.LastIndex);

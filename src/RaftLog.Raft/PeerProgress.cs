@@ -29,6 +29,15 @@ public readonly record struct PeerProgress(
     /// <summary>True for a learner while the leader has used up <see cref="RaftNode.LearnerBytesPerTick"/>.</summary>
     public bool IsHeldBack { get; init; }
 
+    /// <summary>
+    /// True when its broker is gone, or it has not responded for an election timeout. Unlike the absence of <see cref="IsActive"/>, this is not
+    /// the case just because the leader was elected or woke a moment ago.
+    /// </summary>
+    public bool IsUnreachable { get; init; }
+
+    /// <summary>True when a new configuration may depend on this member: it responds, is not suspect, and is in sync if it votes.</summary>
+    public bool IsHealthy => IsActive && !IsSuspect && (IsInSync || !IsVoter);
+
     /// <summary>True for a witness (ADR 0012): it votes, and is no copy of the log.</summary>
     public bool IsWitness => Member.IsWitness;
 

@@ -58,6 +58,16 @@ public sealed record RaftConfigurationChange
         return KeepsIdentities(current, target) ? target : null;
     }
 
+    /// <summary>
+    /// True when the change is legal, and the voters that it leads to can elect a leader and commit. A leader accepts a change without this check;
+    /// if the new voters have no quorum, it steps down and the change can be neither completed nor cancelled.
+    /// </summary>
+    /// <param name="current">The configuration in force.</param>
+    /// <param name="isHealthy">See <see cref="PeerProgress.IsHealthy"/>.</param>
+    public bool KeepsQuorum(RaftConfiguration current, Func<Member, bool> isHealthy) =>
+        TargetFrom(current) is { } target
+        && (target.HasSameVoters(current) || ElectionQuorum.Evaluate(target, voter => isHealthy(voter) ? VoterState.Clean : VoterState.Unavailable) == QuorumResult.Complete);
+
     private static bool KeepsIdentities(RaftConfiguration current, RaftConfiguration target)
     {
         foreach (var member in target.AllMembers())

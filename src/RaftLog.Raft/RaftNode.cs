@@ -425,7 +425,7 @@ public sealed class RaftNode
     {
         progress = default;
         if (!IsLeader || _leader.Peers.Find(node) is not { } peer) return false;
-        progress = Describe(peer);
+        progress = _leader.Describe(peer);
         return true;
     }
 
@@ -434,7 +434,7 @@ public sealed class RaftNode
     {
         if (!IsLeader) return 0;
         var peers = _leader.Peers.All;
-        for (var i = 0; i < peers.Length && i < destination.Length; i++) destination[i] = Describe(peers[i]);
+        for (var i = 0; i < peers.Length && i < destination.Length; i++) destination[i] = _leader.Describe(peers[i]);
         return peers.Length;
     }
 
@@ -477,16 +477,6 @@ public sealed class RaftNode
     }
 
     private void Enter() => Invariant.Check(!_isReadyOut);
-
-    private PeerProgress Describe(Progress peer)
-    {
-        var ackable = peer.IsSelf ? AckableIndex : peer.Ackable;
-        var lagTicks = peer.IsSelf ? 0 : (int)Math.Min(_state.Now - peer.CaughtUpAt, int.MaxValue);
-        return new PeerProgress(
-            peer.Member, peer.IsVoter, peer.IsSelf ? LastIndex : peer.Match, ackable, _leader.IsActive(peer), _leader.IsInSync(peer),
-            peer.State == ProgressState.Snapshot, peer.HasLostTail, lagTicks, peer.SaysItIsSuspect)
-        { IsHeldBack = _leader.IsOutOfBudget(peer) };
-    }
 
     private bool IsForThisReplica(in RaftMessage message) =>
         message.To == SelfId && message.From != SelfId && !message.From.IsNone

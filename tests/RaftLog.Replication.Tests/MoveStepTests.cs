@@ -97,11 +97,21 @@ public sealed class MoveStepTests
     {
         var configuration = RaftConfiguration.Create([Member(1), Member(2), Witness(3)]);
 
-        var raised = MoveStep.Next(configuration, [Member(1), Member(2), Member(3)], Member(1), _ => true, isHeard: m => m.Node.Value != 2);
-        var replaced = MoveStep.Next(configuration, [Member(1), Member(3)], Member(1), _ => true, isHeard: m => m.Node.Value != 2);
+        var raised = MoveStep.Next(configuration, [Member(1), Member(2), Member(3)], Member(1), _ => true, m => m.Node.Value != 2, isUnreachable: m => m.Node.Value == 2);
+        var replaced = MoveStep.Next(configuration, [Member(1), Member(3)], Member(1), _ => true, m => m.Node.Value != 2, isUnreachable: m => m.Node.Value == 2);
 
         Assert.Equal(MoveStepKind.CatchUp, raised.Kind);
         Assert.Equal(RaftConfiguration.Create([Member(1)]), replaced.Change!.TargetFrom(configuration));
+    }
+
+    [Fact]
+    public void A_live_copy_that_is_not_healthy_yet_is_waited_for_and_not_removed_early()
+    {
+        var configuration = RaftConfiguration.Create([Member(1), Member(2), Witness(3)]);
+
+        var step = MoveStep.Next(configuration, [Member(1), Member(3)], Member(1), _ => true, isHealthy: m => m.Node.Value != 2);
+
+        Assert.Equal(MoveStepKind.CatchUp, step.Kind);
     }
 
     /// <summary>The configurations on the way to a target, which the first voter leads all the time; learners after a plus.</summary>

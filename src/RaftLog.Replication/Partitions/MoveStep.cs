@@ -20,9 +20,18 @@ internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationCha
     /// <param name="target">The voters wanted; null to stop, which takes the learners out again.</param>
     /// <param name="self">The leader.</param>
     /// <param name="isCaughtUp">Whether a learner keeps up.</param>
-    /// <param name="isHeard">Whether a member answers; null when all do.</param>
+    /// <param name="isHealthy">Whether the new voters may depend on a member; null for all. A step that would leave them without a quorum waits.</param>
+    /// <param name="isUnreachable">Whether a member is known to be down; null for none.</param>
     internal static MoveStep Next(
-        RaftConfiguration current, IReadOnlyList<Member>? target, Member self, Func<Member, bool> isCaughtUp, Func<Member, bool>? isHeard = null)
+        RaftConfiguration current, IReadOnlyList<Member>? target, Member self, Func<Member, bool> isCaughtUp, Func<Member, bool>? isHealthy = null,
+        Func<Member, bool>? isUnreachable = null)
+    {
+        bool IsHealthy(Member member) => member == self || isHealthy?.Invoke(member) != false;
+        var step = Plan(current, target, self, isCaughtUp, isUnreachable ?? (static _ => false));
+        return step.Change?.KeepsQuorum(current, IsHealthy) == false ? new(MoveStepKind.CatchUp) : step;
+    }
+
+    private static MoveStep Plan(RaftConfiguration current, IReadOnlyList<Member>? target, Member self, Func<Member, bool> isCaughtUp, Func<Member, bool> isUnreachable)
     {
         if (target is null)
             return current.Learners.Count == 0 ? new(MoveStepKind.Done) : Propose(remove: [.. current.Learners.Select(m => m.Node)]);
@@ -34,7 +43,7 @@ internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationCha
             .Where(m => target.Any(t => t.Node == m.Node && t != m && !IsDemotion(m, t)) || (current.Learners.Contains(m) && !target.Contains(m)))
             .Where(m => m != self)
             .ToList();
-        if (wrong.Count > 0 && current.Voters.Any(v => !wrong.Contains(v))) return Remove(current, target, self, wrong, isHeard);
+        if (wrong.Count > 0 && current.Voters.Any(v => !wrong.Contains(v))) return Remove(current, target, wrong, isUnreachable);
         var newcomers = target.Where(t => current.Find(t.Node) is null).ToList();
         if (newcomers.Count > 0) return Propose(addLearners: newcomers);
 
@@ -65,23 +74,15 @@ internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationCha
     }
 
     /// <summary>
-    /// Takes members out. The voters that stay must be able to decide without them: where too many of those are silent, the silent ones that are to leave
-    /// anyway go along, and otherwise the step waits. With two copies and a witness that is so as soon as one copy is lost.
+    /// Removes members. If the remaining voters would have no quorum, unreachable voters that are to leave anyway are removed too. With two copies and a
+    /// witness that is the case as soon as one copy is lost.
     /// </summary>
-    private static MoveStep Remove(
-        RaftConfiguration current, IReadOnlyList<Member> target, Member self, List<Member> leaving, Func<Member, bool>? isHeard)
+    private static MoveStep Remove(RaftConfiguration current, IReadOnlyList<Member> target, List<Member> leaving, Func<Member, bool> isUnreachable)
     {
-        if (CanDecide()) return Propose(remove: [.. leaving.Select(m => m.Node)]);
-        leaving.AddRange(current.Voters.Where(v => !leaving.Contains(v) && !target.Contains(v) && !IsThere(v)));
-        return CanDecide() ? Propose(remove: [.. leaving.Select(m => m.Node)]) : new(MoveStepKind.CatchUp);
-
-        bool IsThere(Member voter) => voter == self || isHeard?.Invoke(voter) != false;
-
-        bool CanDecide()
-        {
-            var staying = current.Voters.Where(v => !leaving.Contains(v)).ToList();
-            return staying.Count(IsThere) > staying.Count / 2;
-        }
+        var change = new RaftConfigurationChange { Remove = [.. leaving.Select(m => m.Node)] };
+        return change.KeepsQuorum(current, voter => !isUnreachable(voter))
+            ? new(MoveStepKind.Change, change)
+            : Propose(remove: [.. leaving.Union(current.Voters.Where(v => !target.Contains(v) && isUnreachable(v))).Select(m => m.Node)]);
     }
 
     private static bool IsDemotion(Member present, Member wanted) => wanted.IsWitness && !present.IsWitness;

@@ -47,12 +47,12 @@ internal sealed class PartitionMove(RaftReplica replica, ReplicationServices ser
 
         // A change under way ends by itself, under this leader or the next.
         if (!_node.HasCommittedOwnTerm || _node.Configuration.IsJoint || _node.ConfigurationIndex > _node.CommitIndex) return new MoveStep(MoveStepKind.CatchUp);
-        return MoveStep.Next(_node.Configuration, _target, new Member(_node.SelfId, _node.ReplicaUuid), IsCaughtUp, IsHeard);
+        return MoveStep.Next(_node.Configuration, _target, new Member(_node.SelfId, _node.ReplicaUuid), IsCaughtUp, IsHealthy, IsUnreachable);
     }
 
     /// <summary>
     /// It holds what was the end less than an election timeout ago: promoting it holds up nothing (thesis §4.2.1). One that was here before and
-    /// came back empty must know, too, that it is full again: as long as it does not, it refuses its vote.
+    /// came back empty must know, too, that it is full again: until then, its vote makes no majority.
     /// </summary>
     private bool IsCaughtUp(Member member) =>
         _node.TryGetProgress(member.Node, out var progress)
@@ -62,7 +62,9 @@ internal sealed class PartitionMove(RaftReplica replica, ReplicationServices ser
         && !progress.IsSuspect
         && (progress.AckableIndex >= _node.LastIndex || progress.LagTicks < replica.Settings.Raft.ElectionTimeoutTicks);
 
-    private bool IsHeard(Member member) => _node.TryGetProgress(member.Node, out var progress) && progress.Member == member && progress.IsActive;
+    private bool IsHealthy(Member member) => _node.TryGetProgress(member.Node, out var progress) && progress.Member == member && progress.IsHealthy;
+
+    private bool IsUnreachable(Member member) => _node.TryGetProgress(member.Node, out var progress) && progress.IsUnreachable;
 
     private void SetUnderWay(bool isUnderWay)
     {

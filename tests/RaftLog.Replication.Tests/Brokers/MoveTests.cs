@@ -47,6 +47,28 @@ public sealed class MoveTests
         Assert.Equal(2, cluster.Leader()!.Partition().Status.LeaderEpoch.Value);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_reassignment_waits_while_the_new_replicas_have_no_majority_and_can_be_cancelled(bool isCancelled)
+    {
+        using var cluster = Ready(nodes: 3);
+        Fill(cluster, 5);
+        cluster[2].Kill(isNoticed: true);
+        cluster.Run(1000);
+
+        SetTarget(cluster, 1, 2);
+        cluster.Run(3000);
+
+        Assert.Equal([1, 2, 3], Voters(cluster));
+        Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        if (isCancelled) cluster[1].Partition().SetTarget(null);
+        cluster[2].Start();
+        cluster.Run(5000);
+        Assert.Equal(isCancelled ? [1, 2, 3] : [1, 2], Voters(cluster));
+        Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+    }
+
     [Fact]
     public void All_replicas_can_be_replaced_at_once()
     {

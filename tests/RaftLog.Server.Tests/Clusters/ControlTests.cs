@@ -150,6 +150,18 @@ public sealed class ControlTests
     }
 
     [Fact]
+    public void A_voter_stays_while_the_others_have_no_majority_and_new_brokers_still_join()
+    {
+        var current = RaftConfiguration.Create([Member(1), Member(2), Member(3)]);
+        var down = Progress(3, isInSync: false) with { IsActive = false };
+
+        Assert.Null(Next(current, Image([1, 2, 3], voters: [1, 3]), down));
+        Assert.Equal([Member(4)], Next(current, Image([1, 3, 4], voters: [1, 3]), down)!.AddLearners);
+        Assert.Equal([new NodeId(2)], Next(current, Image([1, 2, 3], voters: [1, 3]))!.Remove);
+        Assert.Equal([new NodeId(3)], Next(current, Image([1, 2, 3], voters: [2]), down)!.Remove);
+    }
+
+    [Fact]
     public void Nothing_is_changed_while_a_change_is_under_way() =>
         Assert.Null(Next(RaftConfiguration.Create([Member(1), Member(2)], outgoing: [Member(1)]), Image([1, 2, 3], voters: [1, 2, 3])));
 
@@ -252,8 +264,9 @@ public sealed class ControlTests
         return sessions;
     }
 
-    private static RaftConfigurationChange? Next(RaftConfiguration current, MetadataImage image, params PeerProgress[] members) =>
-        MetadataMembership.NextChange(current, image, members, new NodeId(1));
+    /// <summary>Voters that are not among <paramref name="members"/> are healthy.</summary>
+    private static RaftConfigurationChange? Next(RaftConfiguration current, MetadataImage image, params PeerProgress[] members) => MetadataMembership.NextChange(
+        current, image, [.. members.UnionBy(current.Voters.Select(static voter => Progress(voter.Node.Value, isInSync: true)), static m => m.Member)], new NodeId(1));
 
     private static PeerProgress Progress(int node, bool isInSync) => new(
         Member(node), IsVoter: false, new LogIndex(5), new LogIndex(5), IsActive: true, isInSync, IsReceivingSnapshot: false, LostAcknowledgedTail: false, LagTicks: 0);

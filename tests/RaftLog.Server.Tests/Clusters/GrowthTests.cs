@@ -52,6 +52,22 @@ public sealed class GrowthTests
     }
 
     [Fact]
+    public async Task Removing_a_live_voter_is_rejected_while_another_is_down()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.StopAsync(3);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(static broker => broker.Member.Metadata.Image.Brokers[3].IsFenced));
+        using var client = await RawClient.ConnectAsync(cluster[await cluster.ControllerAsync()].KafkaEndpoints[0]);
+
+        var removed = await client.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+            new RemoveRaftVoterRequest { VoterId = 2, VoterDirectoryId = cluster[2].Node.Identity.NodeUuid }, 0);
+
+        Assert.Equal(ErrorCode.InvalidRequest, removed.ErrorCode);
+        Assert.EndsWith("Start or remove these voters first: 3.", removed.ErrorMessage, StringComparison.Ordinal);
+        await cluster.CreateAsync("orders", 1, 2);
+    }
+
+    [Fact]
     public async Task A_seed_that_does_not_come_leaves_the_vote_where_it_depends_on_nobody()
     {
         await using var cluster = new TestCluster(seeds: 3);

@@ -41,9 +41,22 @@ internal sealed class MetadataVoters(HandlerServices services)
                 $"Cannot remove voter {node} with directory id {directoryId.ToKafkaString()} because it is not in the set of voters.");
         }
 
-        return voters.Count == 1
-            ? Refuse(ErrorCode.InvalidRequest, $"Cannot remove voter {node} because it is the only voter.")
-            : machine.DecideSetMetadataVoters(voters.Remove(node.Value));
+        if (voters.Count == 1) return Refuse(ErrorCode.InvalidRequest, $"Cannot remove voter {node} because it is the only voter.");
+
+        // The controller would not carry out such a change. Rejecting it tells the operator why.
+        var current = services.Quorum.Status.Configuration;
+        var change = new RaftConfigurationChange { Remove = [node] };
+        if (change.TargetFrom(current) is { } target && !change.KeepsQuorum(current, IsUnfenced))
+        {
+            var down = string.Join(", ", target.Voters.Where(voter => !IsUnfenced(voter)).Select(static voter => voter.Node));
+            return Refuse(
+                ErrorCode.InvalidRequest,
+                $"Cannot remove voter {node} because the remaining voters would have no majority. Start or remove these voters first: {down}.");
+        }
+
+        return machine.DecideSetMetadataVoters(voters.Remove(node.Value));
+
+        bool IsUnfenced(Member voter) => machine.Image.IsInUse(new ReplicaIdentity(voter.Node, voter.ReplicaUuid));
     }
 
     /// <summary>Says why a request is for another cluster; null when it is for this one, or does not say.</summary>

@@ -19,39 +19,28 @@ internal static class MetadataMembership
         RaftConfiguration current, MetadataImage image, IReadOnlyList<PeerProgress> members, NodeId self)
     {
         if (current.IsJoint) return null;
-        return RemoveReplaced(current, image, self)
-            ?? RemoveUnregistered(current, image, self)
-            ?? AddUnlisted(current, image)
-            ?? Promote(current, image, members)
-            ?? Demote(current, image, self);
+        RaftConfigurationChange?[] due =
+        [
+            .. RemoveReplaced(current, image, self), .. RemoveUnregistered(current, image, self), AddUnlisted(current, image),
+            Promote(current, image, members), .. Demote(current, image, self),
+        ];
+
+        // A change that would cost the quorum waits, and must not hold up the later ones: they may bring the voters that it waits for.
+        return Array.Find(due, change => change?.KeepsQuorum(current, voter => members.Any(m => m.Member == voter && m.IsHealthy)) == true);
     }
 
     /// <summary>
     /// A broker that is registered with another data directory than the one that is a member: the old one will not come back. It goes first, by
     /// a change of its own, so that no acknowledgement passes from the old to the new.
     /// </summary>
-    private static RaftConfigurationChange? RemoveReplaced(RaftConfiguration current, MetadataImage image, NodeId self)
-    {
-        foreach (var member in current.AllMembers())
-        {
-            if (member.Node == self) continue;
-            if (image.TryGetBroker(member.Node, out var broker) && broker.NodeUuid != member.ReplicaUuid) return Without(current, member.Node);
-        }
-
-        return null;
-    }
+    private static IEnumerable<RaftConfigurationChange> RemoveReplaced(RaftConfiguration current, MetadataImage image, NodeId self) => current.AllMembers()
+        .Where(member => member.Node != self && image.TryGetBroker(member.Node, out var broker) && broker.NodeUuid != member.ReplicaUuid)
+        .Select(Without);
 
     /// <summary>A broker that was unregistered; a voter that never registered may still be on its way.</summary>
-    private static RaftConfigurationChange? RemoveUnregistered(RaftConfiguration current, MetadataImage image, NodeId self)
-    {
-        foreach (var member in current.AllMembers())
-        {
-            if (member.Node == self || image.TryGetBroker(member.Node, out _) || image.MetadataVoters.Contains(member.Node.Value)) continue;
-            return Without(current, member.Node);
-        }
-
-        return null;
-    }
+    private static IEnumerable<RaftConfigurationChange> RemoveUnregistered(RaftConfiguration current, MetadataImage image, NodeId self) => current.AllMembers()
+        .Where(member => member.Node != self && !image.TryGetBroker(member.Node, out _) && !image.MetadataVoters.Contains(member.Node.Value))
+        .Select(Without);
 
     private static RaftConfigurationChange? AddUnlisted(RaftConfiguration current, MetadataImage image)
     {
@@ -74,18 +63,10 @@ internal static class MetadataMembership
     }
 
     /// <summary>A voter that should not vote becomes a learner, once an intended voter votes.</summary>
-    private static RaftConfigurationChange? Demote(RaftConfiguration current, MetadataImage image, NodeId self)
-    {
-        if (image.MetadataVoters.IsEmpty || !current.Voters.Any(v => image.MetadataVoters.Contains(v.Node.Value) && v.Node != self)) return null;
-        foreach (var voter in current.Voters)
-        {
-            if (image.MetadataVoters.Contains(voter.Node.Value)) continue;
-            return new RaftConfigurationChange { Remove = [voter.Node], AddLearners = [voter] };
-        }
+    private static IEnumerable<RaftConfigurationChange> Demote(RaftConfiguration current, MetadataImage image, NodeId self) =>
+        current.Voters.Any(voter => image.MetadataVoters.Contains(voter.Node.Value) && voter.Node != self)
+            ? current.Voters.Where(voter => !image.MetadataVoters.Contains(voter.Node.Value)).Select(static voter => Without(voter) with { AddLearners = [voter] })
+            : [];
 
-        return null;
-    }
-
-    private static RaftConfigurationChange? Without(RaftConfiguration current, NodeId node) =>
-        current.Voters.Count == 1 && current.Voters[0].Node == node ? null : new RaftConfigurationChange { Remove = [node] };
+    private static RaftConfigurationChange Without(Member member) => new() { Remove = [member.Node] };
 }
