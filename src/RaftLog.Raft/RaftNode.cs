@@ -102,6 +102,9 @@ public sealed class RaftNode
     /// <summary>True while its log, which was lost, is filled again; the driver keeps this across restarts too.</summary>
     public bool IsRefilling => _state.IsRefilling;
 
+    /// <summary>True while <see cref="RestoredState.MissedConfiguration"/> keeps this replica from campaigning.</summary>
+    public bool HasMissedConfiguration => _state.HasMissedConfiguration;
+
     /// <summary>
     /// True for a leader that only won because every voter was heard and no clean majority exists: acknowledged entries may be missing, and
     /// the operator is told (ADR 0006).

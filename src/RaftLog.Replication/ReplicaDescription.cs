@@ -23,6 +23,9 @@ public sealed record ReplicaDescription(Member Self)
     /// <summary>True while its log, which was lost, is filled again.</summary>
     public bool IsRefilling { get; init; }
 
+    /// <summary>True when its log lacks a membership change that the cluster's metadata has, so that it does not campaign.</summary>
+    public bool HasMissedConfiguration { get; init; }
+
     /// <summary>The highest term it has heard of.</summary>
     public Term Term { get; init; }
 
@@ -48,6 +51,7 @@ public sealed record ReplicaDescription(Member Self)
             IsDamaged = replica.Health >= Partitions.PartitionHealth.Failed,
             IsSuspect = node.IsSuspect,
             IsRefilling = node.IsRefilling,
+            HasMissedConfiguration = node.HasMissedConfiguration,
             Term = node.Term,
             LastTerm = replica.Store.LastTerm,
             LastIndex = replica.Store.LastIndex,

@@ -18,7 +18,7 @@ public class ProjectGraphTests
         ["Protocol"] = ["Records", "Primitives", "Protocol.Generator"],
         ["PeerProtocol"] = ["Raft", "Net", "Records", "Primitives"],
         ["Replication"] = ["Raft", "Storage", "PeerProtocol", "Records", "Primitives"],
-        ["Coordination"] = ["Protocol", "Records", "Primitives", "Protocol.Generator"],
+        ["Coordination"] = ["Raft", "Protocol", "Records", "Primitives", "Protocol.Generator"],
         ["Client"] = ["Protocol", "Records", "Primitives"],
         ["Client.Hosting"] = ["Client"],
         ["Broker.Hosting"] = ["Client", "Server"],

@@ -23,6 +23,9 @@ public sealed record ReplicaLog(RaftGroupId Group, ReplicaIdentity Replica)
     /// <summary>True while its log, which was lost, is being filled again: it holds the beginning of what its leader had.</summary>
     public bool IsRefilling { get; init; }
 
+    /// <summary>True when its log lacks a membership change that the metadata has, so that it does not campaign.</summary>
+    public bool HasMissedConfiguration { get; init; }
+
     /// <summary>The highest term it has heard of.</summary>
     public Term Term { get; init; }
 

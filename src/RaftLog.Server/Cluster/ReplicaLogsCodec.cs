@@ -44,7 +44,8 @@ internal static class ReplicaLogsCodec
         writer.WriteInt32(log.Group.Partition);
         writer.WriteUuid(log.Replica.NodeUuid);
         writer.WriteInt8((sbyte)(
-            (log.IsLeader ? 1 : 0) | (log.IsDamaged ? 2 : 0) | (log.IsSuspect ? 4 : 0) | (log.IsRefilling ? 8 : 0) | (log.IsClosed ? 16 : 0)));
+            (log.IsLeader ? 1 : 0) | (log.IsDamaged ? 2 : 0) | (log.IsSuspect ? 4 : 0) | (log.IsRefilling ? 8 : 0) | (log.IsClosed ? 16 : 0)
+            | (log.HasMissedConfiguration ? 32 : 0)));
         writer.WriteInt32(log.Term.Value);
         writer.WriteInt32(log.LastTerm.Value);
         writer.WriteInt64(log.LastIndex.Value);
@@ -72,6 +73,7 @@ internal static class ReplicaLogsCodec
                 IsSuspect = (flags & 4) != 0,
                 IsRefilling = (flags & 8) != 0,
                 IsClosed = (flags & 16) != 0,
+                HasMissedConfiguration = (flags & 32) != 0,
                 Term = new Term(reader.ReadInt32()),
                 LastTerm = new Term(reader.ReadInt32()),
                 LastIndex = new LogIndex(reader.ReadInt64()),

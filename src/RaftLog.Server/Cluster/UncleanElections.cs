@@ -134,6 +134,7 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
         IsDamaged = found.IsDamaged,
         IsSuspect = found.IsSuspect,
         IsRefilling = found.IsRefilling,
+        HasMissedConfiguration = found.HasMissedConfiguration,
         IsClosed = found.IsClosed,
         Term = found.Term,
         LastTerm = found.LastTerm,

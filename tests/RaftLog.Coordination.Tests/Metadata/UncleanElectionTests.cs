@@ -111,6 +111,15 @@ public class UncleanElectionTests
     }
 
     [Fact]
+    public void A_replica_that_missed_a_membership_change_cannot_campaign_and_so_needs_the_unclean_election()
+    {
+        var restored = Log(5) with { IsSuspect = true, Voters = [_controller.Identity(5)] };
+
+        AssertRefused("A majority of its voters is there", restored);
+        Assert.Equal(ErrorCode.None, Elect(restored with { HasMissedConfiguration = true }).Error);
+    }
+
+    [Fact]
     public void Both_sets_of_voters_of_a_joint_phase_count()
     {
         var joint = Enumerable.Range(1, 3).Select(id => Log(id) with
