@@ -6,7 +6,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
     private readonly Lock _gate = new();
     private readonly Dictionary<BrokerAddress, Task<BrokerConnection>> _connections = [];
 
-    /// <summary>Brokers whose port has taken a connection that is still being opened.</summary>
+    /// <summary>Brokers that accepted the latest connection attempt. An entry outlives a failed attempt, because a caller's timeout may fire at the same moment.</summary>
     private readonly HashSet<BrokerAddress> _accepted = [];
     private readonly CancellationTokenSource _end = new();
     private bool _isDisposed;
@@ -64,14 +64,8 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
 
     private async Task<BrokerConnection> OpenAsync(BrokerAddress address, CancellationToken ct)
     {
-        try
-        {
-            return await BrokerConnection.OpenAsync(address, services, () => Note(isAccepted: true), ct).ConfigureAwait(false);
-        }
-        finally
-        {
-            Note(isAccepted: false);
-        }
+        Note(isAccepted: false);
+        return await BrokerConnection.OpenAsync(address, services, () => Note(isAccepted: true), ct).ConfigureAwait(false);
 
         void Note(bool isAccepted)
         {
