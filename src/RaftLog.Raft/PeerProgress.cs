@@ -14,12 +14,12 @@ namespace RaftLog.Raft;
 /// election; one under suspicion is not. A witness, which is sent little, only has to answer. An estimate; never decides a commit.
 /// </param>
 /// <param name="IsReceivingSnapshot">Its next entry is gone; a snapshot is under way to it.</param>
-/// <param name="LostAcknowledgedTail">It lost entries it had acknowledged to this leader, and is being refilled without a vote.</param>
+/// <param name="LostAcknowledgedTail">It lost entries it had acknowledged to this leader, and is suspect until it is refilled.</param>
 /// <param name="LagTicks">
 /// It acknowledges what the leader's log ended with that many ticks ago; <see cref="int.MaxValue"/> when no such time is known.
 /// </param>
 /// <param name="IsSuspect">
-/// By its own account it may lack what it once acknowledged. It may have been refilled by now, but until it has been told so it may refuse its vote,
+/// By its own account it may lack what it once acknowledged. It may have been refilled by now, but until it has been told so its vote makes no majority,
 /// so nobody should come to depend on it.
 /// </param>
 public readonly record struct PeerProgress(

@@ -35,7 +35,7 @@ public sealed record RestoredState
 
     /// <summary>
     /// True when this replica may have lost entries it acknowledged (memory durability and a new boot, a disk that lied, a damaged log):
-    /// it does not vote until a leader has refilled it.
+    /// until a leader has refilled it, its vote counts only in a unanimous election.
     /// </summary>
     public bool IsSuspect { get; init; }
 

@@ -82,7 +82,7 @@ internal sealed class HardStateWriter
 
     /// <summary>
     /// A replica says durably that it is refilling, before it writes what it must not stand with. When it is full again it says that durably before it
-    /// tells anybody: it may be made a voter on the strength of that, together with others like it, and after a crash they would be no quorum.
+    /// reports it to its leader: it may be made a voter on the strength of that, together with others like it, and after a crash they would be no quorum.
     /// </summary>
     internal void PersistChangedTrust()
     {

@@ -20,7 +20,7 @@ public enum ReplicaFlags : byte
 
     /// <summary>
     /// Its log is being filled again, because it was lost, set aside, or went back in time: what it holds may be older than any configuration that still
-    /// counts, so that it neither stands nor votes, not even among suspects.
+    /// counts, so it does not campaign, and its vote counts only in a unanimous election (ADR 0028).
     /// </summary>
     Refilling = 8,
 }
