@@ -4,7 +4,8 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Cases;
 
 /// <summary>
-/// The compared cases with their bounds. A "must" lies a little beyond the worst round against a warm rival, so missing it means a regression.
+/// The compared cases with their bounds. For the cases in docs/performance.md, a "must" lies beyond the worst round against a warm Kafka, so
+/// missing it means a regression. The bounds of the TLS and SOFAJRaft cases are not based on warm runs.
 /// </summary>
 internal static class AcceptanceTable
 {
