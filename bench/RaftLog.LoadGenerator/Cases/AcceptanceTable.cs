@@ -4,8 +4,7 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Cases;
 
 /// <summary>
-/// The compared cases with their bounds. For the cases in docs/performance.md, a "must" lies beyond the worst round against a warm Kafka, so
-/// missing it means a regression. The bounds of the TLS and SOFAJRaft cases are not based on warm runs.
+/// The compared cases with their bounds. A "must" lies beyond the worst round against a warm rival, so missing it means a regression.
 /// </summary>
 internal static class AcceptanceTable
 {
@@ -52,9 +51,9 @@ internal static class AcceptanceTable
             new("catch-up", "consumer catching up from the page cache / Kafka", new(RaftLog3, catchUp), new(Kafka3, catchUp),
                 Criterion.Throughput(0.9, 1.3), Criterion.CpuPerGigabyte(1.8, 1)),
             new("tls", "over TLS: 1 KiB, 16 partitions, fsynced / Kafka as shipped", new(SecureRaftLog3, Fsynced(bulk)), new(SecureKafka3, bulk),
-                Criterion.Throughput(1.5, 3), Criterion.CpuPerGigabyte(0.5, 0.25)),
+                Criterion.Throughput(0.8, 1.5), Criterion.CpuPerGigabyte(0.9, 0.5)),
             new("tls-catch-up", "over TLS: consumer catching up from the page cache / Kafka", new(SecureRaftLog3, catchUp), new(SecureKafka3, catchUp),
-                Criterion.Throughput(1.5, 2), Criterion.CpuPerGigabyte(1, 0.6)),
+                Criterion.Throughput(1.1, 2), Criterion.CpuPerGigabyte(0.9, 0.5)),
             new("tls-cost", "1 KiB, 16 partitions, fsynced: over TLS / without", new(SecureRaftLog3, Fsynced(bulk)), new(RaftLog3, Fsynced(bulk)),
                 Criterion.Throughput(0.5, 0.8), Criterion.CpuPerGigabyte(2, 1.3)),
             Raft("raft-128", 128, duration),
@@ -79,7 +78,7 @@ internal static class AcceptanceTable
     {
         var workload = new Workload { Driver = Driver.Entries, RecordBytes = bytes, Partitions = 1, InFlight = 1024, Level = "synced", Duration = duration };
         return new(key, $"Raft layer, 3 replicas, synced, {bytes} B, 1,024 outstanding / SOFAJRaft", new(RaftLayer3, workload), new(SofaJRaft3, workload),
-            Criterion.Rate(1, 2), Criterion.CpuPerRecord(1, 0.4));
+            Criterion.Rate(1.5, 3), Criterion.CpuPerRecord(0.6, 0.25));
     }
 
     private static Dictionary<string, string> Config(string key, string value) => new() { [key] = value };
