@@ -43,7 +43,7 @@ internal static class CompactionProgram
             Console.WriteLine($"Warming up {system.Name}");
             await new WarmUpCurve(system.Name).RunUntilStableAsync(
                 samplesCompared: 2, async () => (await new CompactionRun(system, records / WarmUpParts, keys / WarmUpParts, codec).MeasureAsync()).Sample);
-            var runs = new List<(WarmUpSample Sample, long PeakBytes)>();
+            var runs = new List<(CpuSample Sample, long PeakBytes)>();
             for (var i = 0; i < rounds; i++) runs.Add(await new CompactionRun(system, records, keys, codec).MeasureAsync());
             var (rate, cpu) = (Spread.Of(runs.Select(static run => run.Sample.MegabytesPerSecond)), Spread.Of(runs.Select(static run => run.Sample.CpuSecondsPerGigabyte)));
             rows.Add($"| {system.Name} | {rate} | {cpu} | {runs.Max(static run => run.PeakBytes) >> 20} |");

@@ -29,7 +29,7 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
     private readonly long[] _latest = [.. Enumerable.Repeat(-1L, keys + 2)];
     private readonly long _firstTimestampMs = DateTimeOffset.UtcNow.AddHours(-3).ToUnixTimeMilliseconds();
 
-    internal async Task<(WarmUpSample Sample, long PeakBytes)> MeasureAsync()
+    internal async Task<(CpuSample Sample, long PeakBytes)> MeasureAsync()
     {
         using var topic = await Topic.CreateAsync(system.Bootstrap, new TopicOptions(1, new Dictionary<string, string> { ["segment.ms"] = "3600000" }));
         var partition = new KafkaPartition(topic.Name, 0);

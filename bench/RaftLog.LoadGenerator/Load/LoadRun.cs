@@ -21,7 +21,7 @@ internal static class LoadRun
     private static readonly TimeSpan SampleTime = TimeSpan.FromSeconds(8);
 
     /// <summary>Runs one interval of a JVM's warm-up. Each interval has its own topic, so that the data stays within the page cache.</summary>
-    internal static async Task<WarmUpSample> SampleAsync(ISystemUnderTest system, Workload workload)
+    internal static async Task<CpuSample> SampleAsync(ISystemUnderTest system, Workload workload)
     {
         using var topic = await Topic.CreateAsync(system, workload);
         await using var work = Create(workload, system, topic);

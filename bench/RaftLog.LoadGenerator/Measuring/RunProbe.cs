@@ -31,7 +31,7 @@ internal sealed class RunProbe(ISystemUnderTest system)
         double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture);
 
     /// <summary>The probed interval, in which <paramref name="bytes"/> were processed.</summary>
-    internal WarmUpSample ToSample(double bytes) => new(Seconds, bytes, CpuSeconds, JitSeconds);
+    internal CpuSample ToSample(double bytes) => new(Seconds, bytes, CpuSeconds, JitSeconds);
 
     internal async Task BeginAsync()
     {

@@ -20,15 +20,15 @@ internal sealed class WarmUpCurve(string name)
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(15);
 
-    private readonly List<(TimeSpan Elapsed, WarmUpSample Sample)> _points = [];
+    private readonly List<(TimeSpan Elapsed, CpuSample Sample)> _points = [];
 
     internal string Name => name;
 
-    internal IReadOnlyList<(TimeSpan Elapsed, WarmUpSample Sample)> Points => _points;
+    internal IReadOnlyList<(TimeSpan Elapsed, CpuSample Sample)> Points => _points;
 
     /// <summary>Takes and prints samples until the last <paramref name="samplesCompared"/> are no cheaper than as many before them.</summary>
     /// <exception cref="TimeoutException">The curve is still falling. A figure measured now would be unfair, so there is none.</exception>
-    internal async Task RunUntilStableAsync(int samplesCompared, Func<Task<WarmUpSample>> sampleAsync)
+    internal async Task RunUntilStableAsync(int samplesCompared, Func<Task<CpuSample>> sampleAsync)
     {
         var clock = Stopwatch.StartNew();
         while (!IsStable(samplesCompared))
@@ -44,7 +44,7 @@ internal sealed class WarmUpCurve(string name)
     {
         if (_points.Count < 2 * count) return false;
         var samples = _points.TakeLast(2 * count).Select(static point => point.Sample).ToList();
-        var (earlier, latest) = (WarmUpSample.Sum(samples[..count]), WarmUpSample.Sum(samples[count..]));
+        var (earlier, latest) = (CpuSample.Sum(samples[..count]), CpuSample.Sum(samples[count..]));
         return latest.CpuSecondsPerGigabyte >= (1 - ImprovementMax) * earlier.CpuSecondsPerGigabyte && latest.JitShare is null or <= JitShareMax;
     }
 }

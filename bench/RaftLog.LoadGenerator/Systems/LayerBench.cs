@@ -24,7 +24,7 @@ internal static partial class LayerBench
         {
             workload = workload with { Duration = workload.Duration * 2 };
             var run = await RunAsync(spec, paths, workload, round: 0);
-            return new WarmUpSample(run.Seconds, run.Bytes, run.CpuSeconds, JitSeconds: null);
+            return new CpuSample(run.Seconds, run.Bytes, run.CpuSeconds, JitSeconds: null);
         });
         return workload;
     }

@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace RaftLog.LoadGenerator.Measuring;
 
-/// <summary>One interval of a JVM's warm-up.</summary>
+/// <summary>The work and the CPU time of one interval of a run.</summary>
 /// <param name="Seconds">The length of the interval.</param>
 /// <param name="Bytes">The bytes of record values that were processed.</param>
 /// <param name="CpuSeconds">The CPU time of all processes of the system.</param>
 /// <param name="JitSeconds">The part of that CPU time that JIT compiler threads used; null if the processes cannot be inspected.</param>
-internal sealed record WarmUpSample(double Seconds, double Bytes, double CpuSeconds, double? JitSeconds)
+internal sealed record CpuSample(double Seconds, double Bytes, double CpuSeconds, double? JitSeconds)
 {
     public double MegabytesPerSecond => Bytes / Seconds / 1e6;
 
@@ -16,8 +16,8 @@ internal sealed record WarmUpSample(double Seconds, double Bytes, double CpuSeco
     public double? JitShare => JitSeconds / CpuSeconds;
 
     /// <summary>The intervals as one.</summary>
-    internal static WarmUpSample Sum(IEnumerable<WarmUpSample> samples) =>
-        samples.Aggregate(static (a, b) => new WarmUpSample(a.Seconds + b.Seconds, a.Bytes + b.Bytes, a.CpuSeconds + b.CpuSeconds, a.JitSeconds + b.JitSeconds));
+    internal static CpuSample Sum(IEnumerable<CpuSample> samples) =>
+        samples.Aggregate(static (a, b) => new CpuSample(a.Seconds + b.Seconds, a.Bytes + b.Bytes, a.CpuSeconds + b.CpuSeconds, a.JitSeconds + b.JitSeconds));
 
     /// <inheritdoc/>
     public override string ToString() => string.Create(
