@@ -76,7 +76,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
         var end = ReadEntries(path, file, header, length, isLast);
         _before = end is { } place ? (place, header.Rewrite is not null) : null;
         if (_isStopped || end is not { } reached) return;
-        if (header.Rewrite is { } mark && mark.NextIndex != reached.Index) Lacks(path, reached, mark.NextIndex - 1);
+        if (header.Rewrite is { } mark && mark.Bytes == length && mark.NextIndex != reached.Index) Lacks(path, reached, mark.NextIndex - 1);
         else if (isLast && Indexed(header) >= reached.Index && Indexed(header) > Promised) Lacks(path, reached, Indexed(header));
     }
 

@@ -25,6 +25,9 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     /// <returns>False to stop before it.</returns>
     private delegate bool Visit(SegmentReader reader, LogDamage? damage);
 
+    /// <summary>True to read the intact entries of a log that is refused as a whole.</summary>
+    public bool ReadsRefusedLog { get; init; }
+
     /// <summary>See <see cref="PartitionLog.Read"/>.</summary>
     public LogReadStatus ReadBatches(Offset from, Offset endExclusive, int bytesMax, bool atLeastOne, BatchLease into)
     {
@@ -138,7 +141,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     }
 
     /// <summary>See <see cref="LogRewriter.Scan"/>; for one thread at a time.</summary>
-    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner)
+    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner, Func<LogDamage, bool>? skips = null)
     {
         var (next, bytes, hasStopped) = (from, 0L, false);
         while (true)
@@ -148,7 +151,13 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             var finished = TryWalk(
                 view, segment => resumes ? _scanned.Row : _lookup.Floor(segment, next), LogState.FindSegment(view.Segments, next), ScanReadBytes, (reader, damage) =>
             {
-                if (damage?.NextIndex > next && damage.Index < end) throw new LogCorruptException(damage);
+                if (damage?.NextIndex > next && damage.Index < end)
+                {
+                    hasStopped = !(skips ?? throw new LogCorruptException(damage))(damage);
+                    if (!hasStopped) next = damage.NextIndex;
+                    return !hasStopped;
+                }
+
                 if (damage is not null) return damage.Index < end;
                 if (reader.Header.LastIndex < next) return true;
                 if (reader.Header.Index >= end) return false;
@@ -218,7 +227,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     {
         lock (state.Gate)
         {
-            if (state.Damage is { } damage) throw new LogCorruptException(damage);
+            if (!ReadsRefusedLog && state.Damage is { } damage) throw new LogCorruptException(damage);
             return new View(
                 state.Segments, Array.ConvertAll(state.Segments, segment => segment.MaxTimestampMs),
                 state.FirstIndex, state.FirstOffset, state.DiskEnd, state.Rewrites);

@@ -546,7 +546,7 @@ internal sealed class LogRecovery(
                 _unreadEnd = LogIndex.Max(_unreadEnd, content.LastIndex + 1);
                 if (Tolerance != DamageTolerance.None) continue;
                 throw new LogCorruptException(new LogDamage(
-                    DamageKind.BadEntry, files.Directory, position, header.Index, "a configuration entry no longer reads back"));
+                    DamageKind.BadEntry, files.LogPath(segment), position, segment.FirstIndex, "a configuration entry no longer reads back"));
             }
 
             _configurations.Add(new ConfigurationEntry(header.Index, payload));
@@ -562,7 +562,7 @@ internal sealed class LogRecovery(
         if (promise.SyncedIndex < _segments[0].FirstIndex - 1) return;
         var term = promise.SyncedIndex == _segments[0].FirstIndex - 1 ? _segments[0].PreviousTerm : _epochs.TermAt(promise.SyncedIndex);
         var isSamePlace = _content.LastIndex == promise.SyncedIndex && _segments[^1].FirstIndex == promise.SegmentFirstIndex;
-        var isSame = !isSamePlace || _content.Chain == promise.Chain;
+        var isSame = !isSamePlace || _content.Chain == promise.Chain || _segments[^1].IsRewritten; // a repair starts a new chain
 
         // Of an entry that is passed over the term may not be known.
         var isSameTerm = term == promise.Term || _passedOver.Exists(damage => damage.Index <= promise.SyncedIndex && promise.SyncedIndex < damage.NextIndex);

@@ -16,13 +16,15 @@ public sealed class LogRewrite : IDisposable
     private readonly LogIndex _end;
     private readonly EntryFilter _filter;
     private readonly long _mergeSpanMs;
+    private readonly Action<LogDamage>? _segmentSkipped;
+    private readonly List<Segment> _corrupt = [];
     private SegmentMerge? _merge;
     private long _grantedBytes;
     private RewriteStatus _status;
 
-    internal LogRewrite(LogRewriter log, LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs)
+    internal LogRewrite(LogRewriter log, LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs, Action<LogDamage>? segmentSkipped)
     {
-        (_log, DoneEnd, _end, _mergeSpanMs) = (log, from, end, mergeSpanMs);
+        (_log, DoneEnd, _end, _mergeSpanMs, _segmentSkipped) = (log, from, end, mergeSpanMs, segmentSkipped);
         _filter = (in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement) =>
         {
             replacement = default;
@@ -40,7 +42,7 @@ public sealed class LogRewrite : IDisposable
     public LogIndex DoneEnd { get; private set; }
 
     /// <summary>Reads about <paramref name="bytesMax"/> bytes, at least one entry, and finishes at most one segment. After an exception the pass is over.</summary>
-    /// <exception cref="LogCorruptException">An entry does not read back as written. Its segment stays as it is.</exception>
+    /// <exception cref="LogCorruptException">An entry is corrupt, and the pass does not skip corrupt segments.</exception>
     /// <exception cref="StorageFailedException">The disk refused. That alone does not fail the log.</exception>
     public RewriteStatus Step(long bytesMax)
     {
@@ -56,6 +58,14 @@ public sealed class LogRewrite : IDisposable
             {
                 // The files went while they were read.
                 return _status;
+            }
+            catch (LogCorruptException e) when (_segmentSkipped is not null && _merge is not null && e.Damage.Kind != DamageKind.UnsupportedFormat)
+            {
+                // The draft holds a part of the corrupt segment, so the next step begins it again.
+                _corrupt.Add(_merge.Sources[^1]);
+                EndMerge();
+                _segmentSkipped(e.Damage);
+                return _status = RewriteStatus.More;
             }
             catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
             {
@@ -88,6 +98,7 @@ public sealed class LogRewrite : IDisposable
         if (_merge is null)
         {
             if (_log.FindClosed(DoneEnd) is not var (first, second) || first.FirstIndex >= _end) return RewriteStatus.Overtaken;
+            if (_corrupt.Contains(first)) return ContinueAt(second);
             if (_log.OwesSwap) return RewriteStatus.NoRoom;
             _grantedBytes = GrantBytes;
             _merge = _log.NewMerge();
@@ -100,7 +111,7 @@ public sealed class LogRewrite : IDisposable
         {
             if (!MayGrow(_merge.Draft)) return RewriteStatus.NoRoom;
             if (TakeEntry(_merge)) continue;
-            if (_merge.Next.FirstIndex >= _end || !_merge.HasRoomForNext(_mergeSpanMs)) return Finish(_merge);
+            if (_merge.Next.FirstIndex >= _end || _corrupt.Contains(_merge.Next) || !_merge.HasRoomForNext(_mergeSpanMs)) return Finish(_merge);
             if (_log.FindClosed(_merge.Next.FirstIndex) is not var (source, next) || source != _merge.Next) return RewriteStatus.Overtaken;
             _merge.Open(source, next);
         }
@@ -134,8 +145,13 @@ public sealed class LogRewrite : IDisposable
             if (_log.Swap(merge) is not RewriteStatus.Done and var status) return status;
         }
 
-        DoneEnd = LogIndex.Min(merge.Next.FirstIndex, _end);
         EndMerge();
+        return ContinueAt(merge.Next);
+    }
+
+    private RewriteStatus ContinueAt(Segment next)
+    {
+        DoneEnd = LogIndex.Min(next.FirstIndex, _end);
         return DoneEnd < _end ? RewriteStatus.More : RewriteStatus.Done;
     }
 

@@ -47,12 +47,17 @@ public sealed class LogRewriter
     }
 
     /// <summary>Visits written entries from <paramref name="from"/> on, until about <paramref name="bytesMax"/> bytes were read. Skips what was trimmed.</summary>
+    /// <param name="from">The first index.</param>
+    /// <param name="end">The exclusive end.</param>
+    /// <param name="bytesMax">A soft limit.</param>
+    /// <param name="scanner">Visits an entry; returns false to stop before it.</param>
+    /// <param name="skips">Visits a corrupt range in the same way. If null, corruption throws.</param>
     /// <returns>Where to go on; at least <paramref name="end"/> (exclusive) when there is no more, or the log is closed.</returns>
     /// <exception cref="LogCorruptException">An entry does not read back as written.</exception>
     /// <exception cref="StorageFailedException">The disk refused the read.</exception>
-    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner)
+    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner, Func<LogDamage, bool>? skips = null)
     {
-        lock (StepGate) return _isOver || from >= end ? end : _reader.Scan(from, end, bytesMax, scanner);
+        lock (StepGate) return _isOver || from >= end ? end : _reader.Scan(from, end, bytesMax, scanner, skips);
     }
 
     /// <summary>Begins a pass over the segments that hold a range of entries, and ends the pass before it.</summary>
@@ -60,13 +65,16 @@ public sealed class LogRewriter
     /// <param name="end">The exclusive end of those; at most <see cref="RewritableEnd"/>. Other entries of the same segments stay.</param>
     /// <param name="filter">Judges batches and commands. Configurations stay; no-ops become gaps.</param>
     /// <param name="mergeSpanMs">Neighbours are merged only while their records span at most so much time.</param>
-    public LogRewrite Begin(LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs = long.MaxValue)
+    /// <param name="segmentSkipped">
+    /// Reports a corrupt segment, which the pass leaves unchanged. The filter may then see some earlier entries again. If null, corruption throws.
+    /// </param>
+    public LogRewrite Begin(LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs = long.MaxValue, Action<LogDamage>? segmentSkipped = null)
     {
         lock (StepGate)
         {
             _pass?.Dispose();
             lock (_state.Gate) _resetsAtBegin = _state.Resets;
-            return _pass = new LogRewrite(this, from, end, filter, mergeSpanMs);
+            return _pass = new LogRewrite(this, from, end, filter, mergeSpanMs, segmentSkipped);
         }
     }
 
@@ -96,6 +104,12 @@ public sealed class LogRewriter
         }
     }
 
+    /// <summary>Ends the pass in progress, if there is one.</summary>
+    internal void EndPass()
+    {
+        lock (StepGate) _pass?.Dispose();
+    }
+
     internal SegmentMerge NewMerge() => new(_files, _log.Group, _log.Options, _services.Pool);
 
     /// <summary>True when the broker would still take produces with so many bytes more on its disk.</summary>
@@ -110,7 +124,7 @@ public sealed class LogRewriter
     {
         lock (_state.Gate)
         {
-            if (_isOver || !_state.IsSound || _state.Resets != _resetsAtBegin) return null;
+            if (_isOver || _log.Repairer.IsRepairing || !_state.IsSound || _state.Resets != _resetsAtBegin) return null;
             var at = LogState.FindSegment(_state.Segments, index);
             return _state.Segments.AsSpan(at) is [var source, { IsOnDisk: true } next, ..] ? (source, next) : null;
         }
@@ -123,7 +137,7 @@ public sealed class LogRewriter
     }
 
     /// <summary>Puts a sealed draft in the place of its sources.</summary>
-    internal RewriteStatus Swap(SegmentMerge merge)
+    internal RewriteStatus Swap(ISegmentReplacement merge)
     {
         lock (_flushGate)
         {

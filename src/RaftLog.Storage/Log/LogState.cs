@@ -117,7 +117,7 @@ internal sealed class LogState
     }
 
     /// <summary>Where the sources of a merge are (with the gate held); -1 when one of them has gone, or is no longer closed.</summary>
-    public int PositionOf(SegmentMerge merge)
+    public int PositionOf(ISegmentReplacement merge)
     {
         var at = Array.IndexOf(Segments, merge.Sources[0]);
         return IsSound && at >= 0 && Array.IndexOf(Segments, merge.Next, at) == at + merge.Sources.Count ? at : -1;

@@ -82,7 +82,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     }
 
     /// <summary>Puts a sealed draft in the place of its sources; false when these have gone. Never throws: failures go to the observer.</summary>
-    public bool TrySwap(SegmentMerge merge)
+    public bool TrySwap(ISegmentReplacement merge)
     {
         try
         {

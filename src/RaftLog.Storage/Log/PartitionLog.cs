@@ -47,6 +47,7 @@ public sealed partial class PartitionLog : IFlushable
         _tailOwner = new TailCacheBudget.Owner(this);
         _stateFiles = new StateFiles(files, group);
         Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _flushGate, services);
+        Repairer = new LogRepairer(this, _state, files, _options, services.Pool);
         if (found.Damage is not null) _state.Synced = checkpoint; // nothing else may say that the log has lost its end
         if (found.Damage is not null || found.Content is not { } content) return;
         store.Restore(found.Segments, content, found.Active!); // recovered with the content
@@ -72,6 +73,9 @@ public sealed partial class PartitionLog : IFlushable
 
     /// <summary>Reads and replaces closed segments, for compaction.</summary>
     public LogRewriter Rewriter { get; }
+
+    /// <summary>Finds and replaces corrupt ranges.</summary>
+    public LogRepairer Repairer { get; }
 
     /// <summary>The log's folder.</summary>
     public string Directory => _files.Directory;
@@ -455,6 +459,7 @@ public sealed partial class PartitionLog : IFlushable
     public LogCheckpoint? Close()
     {
         Rewriter.End();
+        Repairer.End();
         lock (_flushGate) return (!_state.IsClosed && FinishAndClose()) || _state.Damage is not null ? TakeCheckpoint() : null;
     }
 
@@ -465,6 +470,7 @@ public sealed partial class PartitionLog : IFlushable
     public void Discard()
     {
         Rewriter.End();
+        Repairer.End();
         lock (_flushGate)
         {
             if (_state.IsClosed) return;

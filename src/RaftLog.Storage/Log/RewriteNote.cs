@@ -4,7 +4,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>A small file that compaction keeps beside a log: a CRC-32C (little-endian), then the note.</summary>
+/// <summary>A small file beside a log: a CRC-32C (little-endian), then the note.</summary>
 internal sealed class RewriteNote(string name, bool isDurable)
 {
     private const int CrcBytes = 4;
@@ -14,6 +14,9 @@ internal sealed class RewriteNote(string name, bool isDurable)
 
     /// <summary>How far the logs were compacted that this one was copied from.</summary>
     public static RewriteNote Origin { get; } = new("origin", isDurable: true);
+
+    /// <summary>See <see cref="StateRepair.ReadSkipped"/>.</summary>
+    public static RewriteNote SkippedInReplay { get; } = new("skipped", isDurable: true);
 
     public bool TryWrite(SegmentFiles files, ReadOnlySpan<byte> note)
     {

@@ -21,7 +21,7 @@ internal sealed class Segment
     /// <summary>True when the file's header does not read back: then only the index file, or the first entry, says what the entries are chained to.</summary>
     public bool HasLostHeader { get; init; }
 
-    /// <summary>True when compaction has written it in the place of others.</summary>
+    /// <summary>True if compaction or a repair has written it in the place of others.</summary>
     public bool IsRewritten { get; init; }
 
     /// <summary>True once its file is durable, and so all of the segment before it.</summary>

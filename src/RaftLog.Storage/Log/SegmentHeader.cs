@@ -58,7 +58,7 @@ internal sealed record SegmentHeader
     /// <summary>True when the file's own header does not read back: then this one says nothing of the segment before.</summary>
     public bool IsMadeUp { get; init; }
 
-    /// <summary>Null unless compaction has written the segment.</summary>
+    /// <summary>Null unless compaction or a repair has written the segment.</summary>
     public RewriteMark? Rewrite { get; init; }
 
     /// <summary>What the first entry's CRC is seeded with: binds it to the group, the place and the history.</summary>

@@ -4,7 +4,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>Reads closed segments, one neighbour after the other, and writes what stays of them into one draft. Not thread-safe.</summary>
-internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOptions options, PayloadPool pool) : IDisposable
+internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOptions options, PayloadPool pool) : ISegmentReplacement, IDisposable
 {
     /// <summary>The log is not written while their files are deleted.</summary>
     private const int SourcesMax = 128;
@@ -21,10 +21,8 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
     private SegmentDraft? _draft;
     private Segment? _next;
 
-    /// <summary>The segments that the draft stands for, oldest first.</summary>
     public IReadOnlyList<Segment> Sources => _sources;
 
-    /// <summary>The segment behind them.</summary>
     public Segment Next => _next!; // set with the first source
 
     public SegmentDraft Draft => _draft!; // likewise

@@ -259,7 +259,7 @@ internal sealed class SegmentStore(
     /// Turns the log to a sealed draft, before any old file goes: a reader that misses one then knows why. <see cref="FinishSwap"/> comes next.
     /// </summary>
     /// <returns>False when the log no longer holds what the draft was made of.</returns>
-    public bool TryBeginSwap(SegmentMerge merge)
+    public bool TryBeginSwap(ISegmentReplacement merge)
     {
         var (segment, sources) = (merge.Draft.Segment, merge.Sources);
         Invariant.Check(_swapped is null);

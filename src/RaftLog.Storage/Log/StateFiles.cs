@@ -35,6 +35,12 @@ internal sealed class StateFiles(SegmentFiles files, RaftGroupId group)
         }
     }
 
+    /// <summary>Deletes both files. The caller syncs the folder.</summary>
+    public void Delete()
+    {
+        foreach (var name in Names) files.Disk.DeleteFile($"{files.Directory}/{name}");
+    }
+
     /// <summary>The newest state that <paramref name="fits"/>; null when there is none.</summary>
     public LogSnapshot? ReadNewest(Func<LogSnapshot, bool> fits)
     {

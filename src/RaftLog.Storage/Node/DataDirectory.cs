@@ -204,6 +204,20 @@ public sealed class DataDirectory : IDisposable
         lock (_trashGate) MoveInto(QuarantineDirectory, [directory]);
     }
 
+    /// <summary>The folders that <see cref="Quarantine"/> has made of a replica's folder; none after an I/O error. Any thread.</summary>
+    public IReadOnlyList<string> ListQuarantined(string directory)
+    {
+        try
+        {
+            var prefix = DiskPath.NameOf(directory) + ".";
+            return [.. Disk.ListDirectories(QuarantineDirectory).Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(static name => DiskPath.Combine(QuarantineDirectory, name))];
+        }
+        catch (DiskException)
+        {
+            return [];
+        }
+    }
+
     /// <summary>
     /// Deletes what is in the trash; blocks for as long as that takes, so it is a job for the I/O workers. While one of them is at it, others
     /// return at once and leave theirs to it; <see cref="MoveToTrash"/> waits for none of it.

@@ -1,0 +1,163 @@
+using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Storage.Log;
+
+/// <summary>
+/// Finds the corrupt ranges of a log and replaces their segments (docs/log-format.md, Rewritten segments). It also works on a log that was closed with
+/// <see cref="CloseLog"/>. Calls block unless stated otherwise.
+/// </summary>
+public sealed class LogRepairer
+{
+    private readonly PartitionLog _log;
+    private readonly LogState _state;
+    private readonly SegmentFiles _files;
+    private readonly PayloadPool _pool;
+    private volatile SegmentRepair? _repair;
+    private volatile bool _isOver;
+
+    internal LogRepairer(PartitionLog log, LogState state, SegmentFiles files, LiveOptions options, PayloadPool pool)
+    {
+        (_log, _state, _files, _pool) = (log, state, files, pool);
+        Reader = new LogReader(state, files, options, pool) { ReadsRefusedLog = true };
+        States = new StateRepair(log, files);
+    }
+
+    /// <summary>True from <see cref="Begin"/> to the end of that repair. Compaction waits meanwhile. Never blocks.</summary>
+    public bool IsRepairing => _repair is not null;
+
+    /// <summary>False once the log is closed, unless it was closed for a repair. Never blocks.</summary>
+    public bool IsAvailable => !_isOver;
+
+    /// <summary>The stored states, which a repair may outdate.</summary>
+    public StateRepair States { get; }
+
+    internal LogReader Reader { get; }
+
+    /// <summary>Shared with compaction, because both write the same draft file.</summary>
+    internal Lock Gate => _log.Rewriter.StepGate;
+
+    /// <summary>Reads about <paramref name="bytesMax"/> bytes starting at <paramref name="from"/>, and adds the corrupt ranges that it meets.</summary>
+    /// <returns>The index at which to continue; at least <paramref name="end"/> when there is no more.</returns>
+    /// <exception cref="StorageFailedException">A segment cannot be opened.</exception>
+    /// <exception cref="LogCorruptException">An entry has a later format.</exception>
+    public LogIndex FindCorruption(LogIndex from, LogIndex end, long bytesMax, ICollection<LogDamage> ranges)
+    {
+        lock (Gate)
+        {
+            return _isOver ? end : Reader.Scan(from, end, bytesMax, static (in _, _) => true, range =>
+            {
+                ranges.Add(range);
+                return true;
+            });
+        }
+    }
+
+    /// <summary>Begins to repair the segment that holds <paramref name="index"/>, and ends a compaction pass in progress.</summary>
+    /// <returns>Null if the segment is gone or still active, or if its copy would reach the disk reserve.</returns>
+    /// <exception cref="StorageFailedException">An I/O error.</exception>
+    public SegmentRepair? Begin(LogIndex index)
+    {
+        lock (Gate)
+        {
+            _repair?.End();
+            Segment? previous, next;
+            Segment source;
+            SparseRow? end;
+            lock (_state.Gate)
+            {
+                var (segments, at) = (_state.Segments, LogState.FindSegment(_state.Segments, index));
+                (previous, source, next) = (segments.ElementAtOrDefault(at - 1), segments[at], segments.ElementAtOrDefault(at + 1));
+                end = _state.EndOf(source);
+            }
+
+            if (index < source.FirstIndex || end is null || !Holds(source, next) || _files.IsSwapping) return null;
+            try
+            {
+                if (!_log.Rewriter.HasRoomFor(source.WrittenBytes)) return null;
+                _log.Rewriter.EndPass();
+                var draft = new SegmentDraft(_files, source, ReadHeader(source) ?? RebuildHeader(source, previous), _log.Options.IndexIntervalBytes);
+                return _repair = new SegmentRepair(this, source, next, end.Value, draft);
+            }
+            catch (DiskException e)
+            {
+                throw new StorageFailedException(e.Path, "a segment cannot be repaired", e);
+            }
+        }
+    }
+
+    /// <summary>As <see cref="PartitionLog.Discard"/>, but repairs stay possible until the log is closed or discarded again.</summary>
+    public void CloseLog(LogDamage damage)
+    {
+        _log.Discard();
+        _log.MarkDamaged(damage);
+        _isOver = false;
+    }
+
+    /// <summary>Ends a repair in progress, and allows no other: the folder may soon belong to another log.</summary>
+    internal void End()
+    {
+        lock (Gate)
+        {
+            _isOver = true;
+            _repair?.End();
+            if (_state.IsClosed) _files.Dispose();
+        }
+    }
+
+    internal void Ended(SegmentRepair repair)
+    {
+        if (_repair == repair) _repair = null;
+    }
+
+    /// <summary>True while the segment is part of the log, and nothing can be appended to it.</summary>
+    internal bool Holds(Segment source, Segment? next)
+    {
+        lock (_state.Gate)
+        {
+            var at = Array.IndexOf(_state.Segments, source);
+            if (_isOver || at < 0 || _state.Segments.ElementAtOrDefault(at + 1) != next) return false;
+            return _state.IsClosed ? source.IsOnDisk : _state.IsSound && next is { IsOnDisk: true };
+        }
+    }
+
+    internal RewriteStatus Swap(ISegmentReplacement replacement)
+    {
+        if (!_state.IsClosed) return _log.Rewriter.Swap(replacement);
+
+        // The log in memory describes the old file from here on, so it has to be opened again.
+        _isOver = true;
+        _files.Dispose();
+        replacement.Draft.HandOver().Dispose();
+        SegmentSwap.CarryOut(_files, replacement.Draft.Segment.FirstIndex, replacement.Draft.Content.LastIndex + 1);
+        return RewriteStatus.Done;
+    }
+
+    private SegmentHeader? ReadHeader(Segment segment)
+    {
+        using var file = _files.Acquire(segment);
+        return SegmentHeader.TryRead(file.File, _log.Group, out _, out _);
+    }
+
+    private SegmentHeader RebuildHeader(Segment segment, Segment? previous) => new()
+    {
+        Group = _log.Group,
+        FirstIndex = segment.FirstIndex,
+        BaseOffset = segment.BaseOffset,
+        PreviousTerm = segment.PreviousTerm,
+        PreviousChain = previous is null ? 0 : LastChainOf(previous, segment),
+        CreatedTimeMs = segment.CreatedTimeMs,
+        PreviousBytes = previous?.WrittenBytes ?? 0,
+        PreviousMaxTimestampMs = previous?.MaxTimestampMs ?? -1,
+        PreviousLastAppendMs = previous?.LastAppendTimeMs ?? -1,
+        PreviousLastUntimedMs = previous?.LastUntimedMs ?? -1,
+        IsWithoutSnapshot = previous is not null && !segment.HasSnapshot,
+    };
+
+    private uint LastChainOf(Segment segment, Segment next)
+    {
+        if (SegmentScan.LoadHints(_files, segment) is { } hints && hints.Bytes == segment.WrittenBytes) return hints.Chain;
+        using var file = _files.Acquire(segment);
+        return SegmentScan.LoadWhole(_files, _pool, _log.Options, segment, file.File, next.Start with { Position = segment.WrittenBytes }, _log.Epochs).Chain;
+    }
+}
