@@ -50,4 +50,10 @@ public enum RaftMessageKind : byte
 
     /// <summary>The answer to a <see cref="CleanedRequest"/>.</summary>
     CleanedResponse = 15,
+
+    /// <summary>A replica asks any other for entries that are corrupt in its log. Between drivers: the core never sees it.</summary>
+    RepairRequest = 16,
+
+    /// <summary>The response to a <see cref="RepairRequest"/>.</summary>
+    RepairResponse = 17,
 }

@@ -67,6 +67,15 @@ internal static partial class Log
     [LoggerMessage(2020, LogLevel.Error, "{Replica} does not read back everywhere on this broker: {Reason}. {Consequence}")]
     internal static partial void ReplicaDamagedInUse(ILogger logger, string replica, string reason, string consequence);
 
+    [LoggerMessage(2110, LogLevel.Information, "Corrupt segment repaired for {Replica}: {Path}")]
+    internal static partial void SegmentRepaired(ILogger logger, string replica, string path);
+
+    [LoggerMessage(2111, LogLevel.Warning, "Corrupt segment not repaired for {Replica}: {Path}: {Reason}")]
+    internal static partial void RepairPostponed(ILogger logger, string replica, string path, string reason);
+
+    [LoggerMessage(2112, LogLevel.Warning, "Discarding corrupt entries of {Replica} at an operator's request: {Range}")]
+    internal static partial void DiscardingCorruptRange(ILogger logger, string replica, string range);
+
     [LoggerMessage(2016, LogLevel.Error, "{Count} deleted replicas, {Directory} among them, could not be thrown away and still take room on the disk; the broker tries again every second")]
     internal static partial void DeletionFailed(ILogger logger, long count, string directory, Exception exception);
 

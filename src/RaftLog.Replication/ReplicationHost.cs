@@ -65,6 +65,8 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             Observer = environment.Observer,
             Refill = RefillSoon,
             ReopenLater = ReopenLater,
+            ReopenNow = replica => Reopen(replica, damage: null),
+            Directory = environment.Directory,
             CatchUpBytesPerTick = environment.Options.PerTick(environment.Options.CatchUpBytesPerSecond),
             Journal = environment.Journal,
             Transport = environment.Transport,

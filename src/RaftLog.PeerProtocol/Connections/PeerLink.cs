@@ -58,7 +58,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             case RaftMessageKind.AppendEntries:
                 SendAppend(group, message, source);
                 break;
-            case RaftMessageKind.InstallSnapshot:
+            case RaftMessageKind.InstallSnapshot or RaftMessageKind.RepairResponse:
                 if (Bulk.ForRaft is not { } bulk) CountDropped(1);
                 else if (!bulk.Sender.TrySendData(group, message)) OnDropped();
                 break;

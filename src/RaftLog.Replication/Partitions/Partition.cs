@@ -240,6 +240,12 @@ public sealed class Partition : IReplicaListener
     /// <summary>The members' progress as the leader knows it, itself included; empty when this replica does not lead.</summary>
     public Task<IReadOnlyList<PeerProgress>> DescribeReplicasAsync() => Replica.Members.DescribeAsync();
 
+    /// <summary>The corrupt ranges that this replica has met since it was opened, by offset. Also asks the other replicas for them again.</summary>
+    public Task<IReadOnlyList<CorruptRange>> DescribeCorruptionAsync() => Replica.Repair.DescribeAsync();
+
+    /// <summary>Replaces lost ranges, named by their offsets, by gaps. Rewrites their segments. Followers with the same corruption copy the gaps.</summary>
+    public Task<DiscardOutcome> DiscardCorruptAsync(IReadOnlyList<CorruptRange> ranges) => Replica.Repair.DiscardAsync(ranges);
+
     /// <summary>How this replica does, as of a moment on the pump.</summary>
     public Task<ReplicaInspection> InspectAsync() => ReplicaInspection.TakeAsync(Replica, _services);
 

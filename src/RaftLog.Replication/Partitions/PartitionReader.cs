@@ -53,8 +53,8 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             batches.Dispose();
             partition.Replica.DamageFound(e.Damage);
 
-            // Where others have it, one of them is about to lead, and the client finds it when it tries again.
-            var isLost = partition.Replica.Care.IsOnlyCopy && e.Damage.HidesRecords;
+            // If another replica has the records, a retry of the client finds them repaired, or finds a new leader.
+            var isLost = (partition.Replica.Care.IsOnlyCopy || partition.Replica.Repair.IsLost(e.Damage)) && e.Damage.HidesRecords;
             return new PartitionRead(isLost ? ReadStatus.Damaged : ReadStatus.StorageError, status, null) { EndOfDamage = e.Damage.EndOffset };
         }
     }
@@ -71,7 +71,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         return null;
     }
 
-    /// <summary>Answers as the damage behind the range does. To meet it has the replica filled again, where others have the records.</summary>
+    /// <summary>Answers as the damage behind the range does. Meeting the corruption starts its repair.</summary>
     private PartitionRead Refuse(UndecidedRange range)
     {
         var read = ReadFromDisk(range.EndOffset, 1, atLeastOne: true, onlyStable: false);

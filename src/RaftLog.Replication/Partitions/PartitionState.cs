@@ -47,6 +47,9 @@ internal sealed class PartitionState : IReplicatedState
     /// <inheritdoc/>
     public Offset CompactionEnd => Compaction.OrderedEnd;
 
+    /// <inheritdoc/>
+    public Offset DeletedEnd => LogStartOffset;
+
     /// <summary>The first readable offset by committed trims; the log itself may start later or earlier.</summary>
     internal Offset LogStartOffset { get; private set; }
 
@@ -89,6 +92,9 @@ internal sealed class PartitionState : IReplicatedState
 
     /// <inheritdoc/>
     public void RecordsAreLeftOut(Offset from) => Transactions.PassOver(from);
+
+    /// <inheritdoc/>
+    public bool HasLeftOutRecords(Offset from) => Array.Exists(Transactions.Undecided, range => range.EndOffset == from);
 
     /// <inheritdoc/>
     public void Committed(LogIndex index)

@@ -1,14 +1,15 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Repair;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// What becomes of a replica whose log does not read back everywhere. It stays in use: it votes, it serves and acknowledges what is whole, and it leads
-/// while nobody else can. When another replica leads, and the others are a majority without this one that has all it has (<see cref="Abstention"/>), its log is
-/// set aside and filled again. For the pump only, unless a member says otherwise.
+/// Decides what happens to a replica with a corrupt log. The replica stays in use, and <see cref="RangeRepair"/> replaces corrupt segments. Any other
+/// corruption needs a refill: the log is quarantined once another replica leads and a majority without this one has every entry (<see cref="Abstention"/>).
+/// For the pump only, unless a member says otherwise.
 /// </summary>
 internal sealed class DamageCare
 {
@@ -22,6 +23,7 @@ internal sealed class DamageCare
     private readonly IReadOnlyList<LogDamage> _passedOver;
     private readonly ReportedMembers? _reported;
     private readonly PartitionLog? _failed;
+    private readonly bool _mayLackConfiguration;
     private readonly HashSet<(string Path, long Position)> _told = [];
     private volatile LogDamage? _damage;
     private volatile bool _isOnlyCopy;
@@ -34,14 +36,18 @@ internal sealed class DamageCare
     internal DamageCare(RaftReplica replica, ReplicationServices services, RecoveredReplica recovered)
     {
         (_replica, _services, _passedOver, AwaitsLeader) = (replica, services, recovered.PassedOver, recovered.AwaitsLeader);
-        (_reported, _failed) = (recovered.Reported, recovered.Failed);
-        _damage = _passedOver.Count > 0 ? _passedOver[0] : null;
+        (_reported, _failed, _mayLackConfiguration) = (recovered.Reported, recovered.Failed, recovered.MayLackConfiguration);
+        _damage = _passedOver.Count > 0 ? _passedOver[0] : null; // until Started has sorted them
         _isAlive = services.Watch.IsAlive;
         _abstention = new Abstention(replica, services.Random);
     }
 
     /// <summary>The first place that is known not to read back; null when there is none. Any thread.</summary>
-    internal LogDamage? Damage => _damage;
+    internal LogDamage? Damage => _damage ?? (AwaitsLeader ? null : _replica.Repair.Damage);
+
+    /// <summary>True while the replica is closed because of a corrupt segment that can be repaired.</summary>
+    internal bool IsClosedForRepair => AwaitsLeader && _replica.Health == PartitionHealth.Damaged && !_isLeaderHeard && _replica.Store.Repairer.IsAvailable
+        && _replica.Store.Damage is { } damage && RangeRepair.Handles(damage);
 
     /// <summary>True when nobody else has what does not read back here. Any thread.</summary>
     internal bool IsOnlyCopy => _isOnlyCopy;
@@ -78,19 +84,32 @@ internal sealed class DamageCare
     internal void Started()
     {
         foreach (var damage in _passedOver) Found(damage);
+        _damage = _passedOver.FirstOrDefault(damage => !IsRepairable(damage));
     }
+
+    /// <summary>The replica starts, and <see cref="IsClosedForRepair"/>.</summary>
+    internal void StartedClosed() => _replica.Repair.Add(_replica.Store.Damage!);
 
     /// <summary>A place does not read back.</summary>
     internal void Found(LogDamage damage)
     {
         _replica.CheckOnPump();
         FollowMembers();
-        _damage ??= damage;
         if (_told.Count < PlacesToldMax && _told.Add((damage.Path, damage.Position)))
             Log.ReplicaDamagedInUse(_services.Logger, _replica.Name, damage.ToString(), DescribeFuture(damage));
+        if (IsRepairable(damage)) _replica.Repair.Add(damage);
+        else RequireRefill(damage);
 
-        // A leader that sleeps would not look for another, and a follower would not ask whether the others hold everything.
-        if (_replica.Node.IsLeader || !MayRest) _replica.Node.Wake();
+        // A sleeping leader would not hand over.
+        if (_replica.Node.IsLeader) _replica.Node.Wake();
+    }
+
+    /// <summary>Notes corruption that only a copy of the whole log repairs.</summary>
+    internal void RequireRefill(LogDamage damage)
+    {
+        if (AwaitsLeader) return;
+        _damage ??= damage;
+        if (!MayRest) _replica.Node.Wake();
     }
 
     /// <summary>Once per tick of a group that is awake.</summary>
@@ -127,11 +146,14 @@ internal sealed class DamageCare
     }
 
     /// <summary>
-    /// A message reached the replica while it was closed. Who leads has all that was ever committed, since this replica elects nobody: its log may be set aside.
+    /// A message reached the replica while it was closed. A closed replica does not vote, so a leader has every committed entry. If the repair fails, the log
+    /// may therefore be quarantined.
     /// </summary>
     internal void HeardWhileClosed(in RaftMessage message)
     {
-        if (!AwaitsLeader || _isLeaderHeard || _replica.Health != PartitionHealth.Damaged || !IsOfLeader(message)) return;
+        if (!AwaitsLeader || _isLeaderHeard || _replica.Health != PartitionHealth.Damaged) return;
+        _replica.Repair.AddSource(new Member(message.From, message.FromReplica));
+        if (_replica.Repair.MaySucceed || !IsOfLeader(message)) return;
         _isLeaderHeard = true;
         _replica.Defer(new RefillWanted(_replica, _services, _replica.Store.Damage!)); // it has some, or would not be closed
     }
@@ -152,15 +174,13 @@ internal sealed class DamageCare
         _isOnlyCopy = !OtherCopies.Exist(_members, Self);
     }
 
+    /// <summary>A repair closes the segment with a snapshot, which would record the wrong members if the corruption hides the current ones.</summary>
+    private bool IsRepairable(LogDamage damage) => RangeRepair.Handles(damage) && !_mayLackConfiguration;
+
     private string DescribeFuture(LogDamage damage)
     {
-        if (_isOnlyCopy)
-        {
-            var behind = Array.Find(_replica.Store.SegmentBoundaries, segment => segment.HasSnapshot && segment.FirstIndex > damage.Index);
-            var records = behind.HasSnapshot ? $"the records before offset {behind.BaseOffset}" : "all records";
-            return $"There is no other copy of that. Everything else is served; new replicas get no further than there until {records} expire or are deleted";
-        }
-
+        if (_isOnlyCopy) return "There is no other copy. All other records are served";
+        if (IsRepairable(damage)) return "The entries are being fetched from another replica";
         return OtherCopies.AreMajority(_replica.Node.Configuration, Self)
             ? "It stays in use until another replica leads and the others hold everything. Then the leader sends it everything again"
             : "It stays in use, since the others are no majority without it";

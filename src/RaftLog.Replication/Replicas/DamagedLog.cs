@@ -27,26 +27,26 @@ internal sealed class DamagedLog(RaftConfiguration initial, ReportedMembers? rep
         }
 
         if (log.Log.Damage is null && (log.HasGivenUpEnd || KnowsMembers(log))) return log;
-        log.Log.Discard();
-        log.Log.MarkDamaged(damage);
-        return log;
+        return Close(log, damage);
     }
 
     /// <summary>For a state that cannot do without any entry: the log is not to be used, and says who the members are.</summary>
     /// <param name="open">Opens it, passing over so much.</param>
     /// <param name="damage">Why it was refused.</param>
-    internal static RecoveredLog AskForMembers(Func<DamageTolerance, RecoveredLog> open, LogDamage damage)
-    {
-        var log = open(DamageTolerance.KeepsEnd);
-        log.Log.Discard();
-        log.Log.MarkDamaged(damage);
-        return log;
-    }
+    internal static RecoveredLog AskForMembers(Func<DamageTolerance, RecoveredLog> open, LogDamage damage) => Close(open(DamageTolerance.KeepsEnd), damage);
 
     /// <summary>True when the others can fill the replica again: then its log may be set aside.</summary>
     internal bool MayBeFilled(RecoveredLog log) => log.HasSegments
         ? OtherCopies.AreMajority(Members(log), self)
         : OtherCopies.Exist(Members(log), self); // with nothing left of it there is nothing to keep
+
+    /// <summary>A log that recovery could read to its end can be repaired while it is closed.</summary>
+    private static RecoveredLog Close(RecoveredLog log, LogDamage damage)
+    {
+        if (log.Log.Damage is null) log.Log.Repairer.CloseLog(damage);
+        else log.Log.Discard();
+        return log;
+    }
 
     /// <summary>By the log itself; where it does not say, by what was reported.</summary>
     private RaftConfiguration Members(RecoveredLog log)

@@ -21,6 +21,7 @@ internal sealed partial class RaftReplica
 
         internal override void Abandon(RaftReplica replica)
         {
+            if (replica.Care.IsClosedForRepair) replica.Care.StartedClosed();
             if (replica.Care.MayRecover) replica.Defer(new ReopeningWanted(replica));
         }
     }
@@ -61,16 +62,17 @@ internal sealed partial class RaftReplica
 
             foreach (var entry in entries)
             {
-                if (entry.Payload is { } payload) replica.Borrow(payload);
+                if (entry.Payload is { } payload) replica._borrowed.Add(payload);
             }
 
-            if (message.Chunk is { } chunk) replica.Borrow(chunk);
-            if (!replica.Cleaned.Takes(message) && replica.Origin.Admits(message, entries)) replica.Node.Step(message, entries);
+            if (message.Chunk is { } chunk) replica._borrowed.Add(chunk);
+            if (replica.Repair.Takes(message) || replica.Cleaned.Takes(message)) return;
+            if (replica.Origin.Admits(message, entries)) replica.Node.Step(message, entries);
         }
 
         internal override void Abandon(RaftReplica replica)
         {
-            replica.Care.HeardWhileClosed(message);
+            if (replica.Health != PartitionHealth.Damaged || !replica.Repair.Takes(message)) replica.Care.HeardWhileClosed(message);
             foreach (var entry in entries) entry.Payload?.Release();
             message.Chunk?.Release();
         }

@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Repair;
 using RaftLog.Replication.Time;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -28,8 +29,7 @@ internal sealed partial class RaftReplica : ILogObserver
     private readonly SnapshotInstallation _installation;
     private readonly ElectionReporter _elections;
     private readonly TickOperation _tick = new();
-    private readonly List<Payload> _borrowed = [];
-    private long _borrowedBytes;
+    private readonly BorrowedPayloads _borrowed = new();
     private long _nodeGeneration;
     private bool _hasTicked;
     private bool _needsTicks;
@@ -64,6 +64,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Reads = new ConfirmedReads(this, _log);
         _hardState = new HardStateWriter(this, recovered, services.Journal);
         Durability = new AckDurability(this, _hardState);
+        (Replay, Repair) = (recovered.Replay, new RangeRepair(this, services));
         Care = new DamageCare(this, services, recovered);
         OtherHistory = new OtherHistory(this, services.Logger);
         Cleaned = new CleanedCopies(this);
@@ -107,6 +108,12 @@ internal sealed partial class RaftReplica : ILogObserver
     /// <summary>Places where its log does not read back.</summary>
     internal DamageCare Care { get; }
 
+    /// <summary>Replaces corrupt ranges by entries from other replicas.</summary>
+    internal RangeRepair Repair { get; }
+
+    /// <summary>Knows which corrupt entries the state lacks.</summary>
+    internal StateReplay Replay { get; }
+
     /// <summary>From whom it takes nothing.</summary>
     internal OtherHistory OtherHistory { get; }
 
@@ -133,6 +140,9 @@ internal sealed partial class RaftReplica : ILogObserver
     internal LogIndex CommitIndex => _log.CommitIndex;
 
     internal Offset HighWatermark => _log.HighWatermark;
+
+    /// <summary>Below this offset the log holds no superseded or aborted record.</summary>
+    internal Offset CleanedEnd => Origin.IsLeftBehind ? Offset.Zero : Offset.Max(Cleaned.End, _log.CleanedByAll);
 
     internal long NowMs => _services.Calendar.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -213,7 +223,7 @@ internal sealed partial class RaftReplica : ILogObserver
             return result;
         }
 
-        if (payload is not null) Borrow(payload);
+        if (payload is not null) _borrowed.Add(payload);
         _log.Replay(entry);
         return result;
     }
@@ -228,6 +238,7 @@ internal sealed partial class RaftReplica : ILogObserver
 
     /// <summary>
     /// What a leader sends from its log leaves only while it leads that term: afterwards the same indexes may hold other entries.
+    /// Repair messages may be sent from any thread.
     /// </summary>
     internal void Send(in RaftMessage message)
     {
@@ -260,6 +271,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Reads.Fail();
         Handover.EndWhenOver();
         _shipping.Drop();
+        Repair.Stopped();
         _listener.Stopped();
     }
 
@@ -280,7 +292,7 @@ internal sealed partial class RaftReplica : ILogObserver
         do RunOrStop(ref operation);
         while (operation is not null);
 
-        ReleaseBorrowed();
+        _borrowed.Release();
         if (Health >= PartitionHealth.Failed) Sleep.RoundEnded();
         FollowNeedForTicks();
         _listener.RoundEnded();
@@ -308,6 +320,7 @@ internal sealed partial class RaftReplica : ILogObserver
                 SaveStateWhenDue();
                 _hardState.SaveChangedFlags();
                 Sleep.RoundEnded();
+                Repair.RoundEnded();
                 Care.RoundEnded();
             }
         }
@@ -379,8 +392,8 @@ internal sealed partial class RaftReplica : ILogObserver
     private void RollBefore(EntryKind kind, Payload? payload, long nowMs)
     {
         // Whether the two may share a segment depends on the time of the batch that begins it.
-        if (_borrowedBytes > 0 && kind == EntryKind.Data && Store.AwaitsFirstBatch) CarryOutReady();
-        if (!_log.IsFullFor(kind, payload, _borrowedBytes, nowMs, out _)) return;
+        if (_borrowed.Bytes > 0 && kind == EntryKind.Data && Store.AwaitsFirstBatch) CarryOutReady();
+        if (!_log.IsFullFor(kind, payload, _borrowed.Bytes, nowMs, out _)) return;
         CarryOutReady();
         if (_log.IsFullFor(kind, payload, 0, nowMs, out var freesTheLog)) _log.Roll(freesTheLog);
     }
@@ -450,19 +463,5 @@ internal sealed partial class RaftReplica : ILogObserver
         if (needs == _needsTicks) return;
         _needsTicks = needs;
         _services.Awake.Set(this, needs);
-    }
-
-    /// <summary>Keeps a reference until the round ends: by then the log has references of its own.</summary>
-    private void Borrow(Payload payload)
-    {
-        _borrowed.Add(payload);
-        _borrowedBytes += payload.Length + PartitionLog.EntryHeaderBytes;
-    }
-
-    private void ReleaseBorrowed()
-    {
-        foreach (var payload in _borrowed) payload.Release();
-        _borrowed.Clear();
-        _borrowedBytes = 0;
     }
 }

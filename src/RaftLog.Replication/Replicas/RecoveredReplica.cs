@@ -17,11 +17,14 @@ internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored
     /// <summary>Where a snapshot from a leader is gathered.</summary>
     internal required IncomingSnapshot Incoming { get; init; }
 
-    /// <summary>How many bytes of payload were replayed for the state: the next start would replay them as well.</summary>
-    internal long BytesReplayed { get; init; }
+    /// <summary>The replay that restored the state.</summary>
+    internal required StateReplay Replay { get; init; }
 
     /// <summary>Places that do not read back, and that the log is used in spite of.</summary>
     internal IReadOnlyList<LogDamage> PassedOver { get; init; } = [];
+
+    /// <summary>True if the log is in use although its corruption may hide the current members.</summary>
+    internal bool MayLackConfiguration { get; init; }
 
     /// <summary>True for a damaged log that stays as it is until another replica leads, which then sends everything again.</summary>
     internal bool AwaitsLeader { get; init; }

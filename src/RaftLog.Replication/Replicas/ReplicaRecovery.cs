@@ -12,7 +12,7 @@ namespace RaftLog.Replication.Replicas;
 /// new and empty; one that it knows and whose log is gone is damaged, never new.
 /// </summary>
 /// <remarks>
-/// A damaged log stays in use when its end is sound (<see cref="DamageCare"/>), or when nobody else has it. Otherwise it is set aside if the others are a
+/// A corrupt log stays in use and is repaired when its end is intact (<see cref="DamageCare"/>). One that cannot be used or repaired is set aside if the others are a
 /// majority without it: the replica starts again with an empty log, under the same term and vote and under suspicion, so that it does not count as a clean
 /// vote until its leader has filled it again. If they are none, it stays as it is, and closed.
 /// A replica that was moved away and comes back is known, with an empty log that is to be filled: the journal kept its term, its vote and that.
@@ -71,7 +71,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         var recovered = OpenLog(DamageTolerance.None);
         if (foundDamage is { } found) recovered.Log.MarkDamaged(found);
         var passedOver = new List<LogDamage>();
-        var replayed = recovered.Log.Damage is null ? TryRestoreState(recovered, state, passedOver) : 0;
+        var replay = TryRestoreState(recovered, state, passedOver);
         var isRefilled = false;
         var damagedLog = new DamagedLog(RaftConfiguration.Create(voters), Reported, new Member(environment.Directory.NodeId, replica.ReplicaUuid));
 
@@ -84,11 +84,8 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             recovered.Log.Close();
             recovered = state.MayLackEntries ? damagedLog.Open(OpenLog, refusal) : DamagedLog.AskForMembers(OpenLog, refusal);
             if (recovered.HasGivenUpEnd) Log.EndLost(logger, ReplicaFolders.NameOf(directory), refusal.ToString());
-            if (recovered.Log.Damage is null)
-            {
-                passedOver.AddRange(recovered.PassedOver);
-                replayed = TryRestoreState(recovered, state, passedOver);
-            }
+            if (recovered.Log.Damage is null) passedOver.AddRange(recovered.PassedOver);
+            replay = TryRestoreState(recovered, state, passedOver);
         }
 
         // What a later release has written is sound, and waits for it. Anything else goes only once another replica leads.
@@ -108,7 +105,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             recovered = PartitionLog.Open(environment.Directory.Disk, directory, key, options, checkpoint: null, services);
             Invariant.Check(recovered.Log.Damage is null && recovered.Log.LastIndex == LogIndex.Zero);
             state.Restore(LogIndex.Zero, default);
-            isRefilled = true;
+            (isRefilled, replay) = (true, new StateReplay(recovered.Log, state));
         }
 
         // The disk may give back the rest when it is asked again.
@@ -126,8 +123,9 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             Initial = RaftConfiguration.Create(voters),
             Incoming = new IncomingSnapshot(environment.Directory.Disk, directory, id),
             IsOnRecord = isOnRecord,
-            BytesReplayed = replayed,
+            Replay = replay,
             PassedOver = isRefilled ? [] : passedOver,
+            MayLackConfiguration = recovered.MayLackConfiguration && recovered.HasGivenUpEnd,
             AwaitsLeader = awaitsLeader,
             Reported = Reported,
             Failed = Failed,
@@ -212,65 +210,20 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     private static LogDamage Gone(string directory) => new(
         DamageKind.Missing, directory, 0, new LogIndex(1), "the log is gone, although this node has written it; restore the folder, or delete the topic");
 
-    /// <summary>
-    /// Brings a state machine from the newest snapshot to the end of the log, without the entries that no longer read back if it can do without. Blocks.
-    /// Returns the last index replayed.
-    /// </summary>
-    internal static LogIndex RestoreState(PartitionLog log, LogSnapshot? snapshot, IReplicatedState state, out long bytesReplayed, List<LogDamage>? passedOver = null)
+    /// <summary>Recovery does not read what a checkpoint covers, so its corruption shows here. The log is then refused.</summary>
+    private static StateReplay TryRestoreState(RecoveredLog recovered, IReplicatedState state, List<LogDamage> passedOver)
     {
-        var lastIndex = snapshot?.LastIndex ?? LogIndex.Zero;
-        var bytes = 0L;
-        state.Restore(lastIndex, snapshot is null ? default : snapshot.State.Span);
-        var end = log.Replay(lastIndex + 1, Replay, state.MayLackEntries ? PassOver : null);
-        bytesReplayed = bytes;
-        return end - 1;
-
-        void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
-        {
-            bytes += payload.Length;
-            state.Replay(entry, payload);
-        }
-
-        void PassOver(LogDamage damage)
-        {
-            passedOver?.Add(damage);
-            if (damage.HidesRecords) state.RecordsAreLeftOut(damage.Offset);
-        }
-    }
-
-    /// <summary>The newest readable snapshot, or saved state, at or before the log's end. Blocks.</summary>
-    internal static LogSnapshot? LatestSnapshot(PartitionLog log)
-    {
-        var saved = log.ReadSavedState();
-        var segments = log.SegmentBoundaries;
-        for (var i = segments.Length - 1; i >= 0; i--)
-        {
-            if (saved?.LastIndex >= segments[i].FirstIndex) return saved;
-
-            // A file of the same name may be left from a segment that was truncated away; an equal term makes it equal (log matching).
-            if (log.ReadSnapshot(segments[i].FirstIndex) is { } snapshot && snapshot.LastTerm == log.TermAt(snapshot.LastIndex)) return snapshot;
-        }
-
-        return null;
-    }
-
-    /// <summary>What a checkpoint vouches for is not read when the log is opened, so its damage shows here; then the state counts for nothing.</summary>
-    /// <returns>How many bytes of payload were replayed for it.</returns>
-    private static long TryRestoreState(RecoveredLog recovered, IReplicatedState state, List<LogDamage> passedOver)
-    {
+        var replay = new StateReplay(recovered.Log, state);
         try
         {
-            var saved = recovered.Log.ReadSavedState();
-            var isNewer = saved is not null && saved.LastIndex > (recovered.LatestSnapshot?.LastIndex ?? LogIndex.Zero);
-            var replayed = RestoreState(recovered.Log, isNewer ? saved : recovered.LatestSnapshot, state, out var bytes, passedOver);
-            Invariant.Check(replayed == recovered.Log.LastIndex);
-            return bytes;
+            if (recovered.Log.Damage is null) replay.RestoreAtOpen(recovered.LatestSnapshot, passedOver);
         }
         catch (LogCorruptException e)
         {
             recovered.Log.MarkDamaged(e.Damage);
-            return 0;
         }
+
+        return replay;
     }
 
     private RestoredState Restore(RecoveredLog recovered, in JournaledReplica replica, IReadOnlyList<Member> voters, bool isDamaged, bool isRefilled)

@@ -17,6 +17,7 @@ internal sealed class ReplicatedLog
 
     private readonly PartitionLog _log;
     private readonly IReplicatedState _state;
+    private readonly StateReplay _replay;
     private readonly RaftNode _node;
     private readonly TimeProvider _time;
     private readonly long _stateIntervalBytes;
@@ -36,7 +37,7 @@ internal sealed class ReplicatedLog
         HighWatermark = _log.FirstOffset;
         _replayedIndex = _recoveredEnd = _log.LastIndex;
         _uncommitted.Enqueue(new AppendedEntry(_log.LastIndex, _log.EndOffset));
-        _bytesSinceState = recovered.BytesReplayed;
+        (_replay, _bytesSinceState) = (recovered.Replay, recovered.Replay.BytesReplayed);
     }
 
     /// <summary>The last committed entry.</summary>
@@ -175,8 +176,8 @@ internal sealed class ReplicatedLog
         }
 
         // Rare, and short: what is read lies after the newest snapshot, mostly in the page cache.
-        _replayedIndex = ReplicaRecovery.RestoreState(_log, ReplicaRecovery.LatestSnapshot(_log), _state, out _bytesSinceState);
-        Invariant.Check(_replayedIndex == _log.LastIndex);
+        _replay.RestoreAfterTruncation();
+        (_replayedIndex, _bytesSinceState) = (_log.LastIndex, _replay.BytesReplayed);
     }
 
     /// <summary>Everything up to <paramref name="index"/> (inclusive) is committed.</summary>
@@ -229,10 +230,13 @@ internal sealed class ReplicatedLog
     /// </summary>
     private void RequireUncompacted(LogIndex from, ReadOnlySpan<LogEntry> replacements, Offset compactedEnd)
     {
+        if (compactedEnd == Offset.Zero) return;
+
+        // Rewritten segments beyond the compacted part were repaired, which changes no entry.
         var segments = _log.SegmentBoundaries;
-        var last = Array.FindLastIndex(segments, static segment => segment.IsRewritten);
+        var last = Array.FindLastIndex(segments, segment => segment.IsRewritten && segment.BaseOffset < compactedEnd);
         var cutsRewritten = last >= 0 && last + 1 < segments.Length && from < segments[last + 1].FirstIndex;
-        if (!cutsRewritten && (compactedEnd == Offset.Zero || (replacements.IsEmpty ? OffsetAt(from) : replacements[0].BaseOffset) >= compactedEnd)) return;
+        if (!cutsRewritten && (replacements.IsEmpty ? OffsetAt(from) : replacements[0].BaseOffset) >= compactedEnd) return;
         throw new LogCorruptException(new LogDamage(DamageKind.Overtaken, _log.Directory, 0, from, "the leader lacks entries that were compacted here"));
     }
 

@@ -71,6 +71,11 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     /// <summary>Has a replica that the disk has failed opened anew, after a pause.</summary>
     internal required Action<RaftReplica> ReopenLater { get; init; }
 
+    /// <summary>Opens a stopped replica again on the calling thread. Blocks.</summary>
+    internal required Action<RaftReplica> ReopenNow { get; init; }
+
+    internal required DataDirectory Directory { get; init; }
+
     /// <summary>How much snapshot state may be held to be sent.</summary>
     internal SnapshotBudget Outgoing { get; } = new(options.OutgoingSnapshotBytesMax);
 

@@ -6,12 +6,12 @@ using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Damaged logs that cannot be used stay where they are until another replica leads (docs/damage.md).</summary>
+/// <summary>Damaged logs that cannot be used stay closed until they are repaired or refilled (docs/damage.md).</summary>
 public sealed class ClosedLogTests
 {
     /// <summary>By the voters that its log still knows, the others are a majority. That does not make them hold what it holds.</summary>
     [Fact]
-    public void A_log_that_may_hide_a_change_of_members_is_set_aside_only_when_somebody_else_leads()
+    public void A_log_that_may_hide_a_change_of_members_stays_closed_until_another_replica_repairs_it()
     {
         using var cluster = new TestCluster(nodes: 4);
         cluster.Open(settings: new PartitionSettings());
@@ -35,10 +35,11 @@ public sealed class ClosedLogTests
 
         cluster[2].Start();
         cluster[3].Start();
-        cluster.RunUntil(() => IsWhole(cluster[1]), 9000, "refilled");
+        cluster.RunUntil(() => IsWhole(cluster[1]), 9000, "repaired");
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 9000, "a leader");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
-        Assert.Equal(31, cluster[1].Partition().Status.LogEndOffset.Value);
-        Assert.Single(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
+        Assert.Equal((31, 3), (cluster[1].Partition().Status.LogEndOffset.Value, cluster[1].Partition().Replica.Node.Configuration.Voters.Count));
+        Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }
 
     /// <summary>Kills the node, and puts zeros in the place of the header of the entry that says who the members are.</summary>

@@ -91,7 +91,7 @@ public sealed class LostEndTests
     }
 
     [Fact]
-    public void A_log_that_was_to_be_filled_up_is_kept_when_it_decays()
+    public void A_log_that_was_to_be_filled_up_is_repaired_when_it_decays()
     {
         using var cluster = new TestCluster();
         cluster.Open(0, new PartitionSettings(), 1);
@@ -116,7 +116,8 @@ public sealed class LostEndTests
         cluster.Heal();
         cluster.RunUntil(() => cluster.Nodes.All(IsWhole), 9000, "all are trusted again");
 
-        Assert.Single(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
+        Assert.Empty(Repair.Corruption.Find(cluster[1].Partition().Replica.Store));
+        Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }
 
     /// <summary>Kills the node, and cuts its log to so many bytes, which its checkpoint knows to be too few; with null it only kills.</summary>

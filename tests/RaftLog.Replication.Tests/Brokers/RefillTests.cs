@@ -9,7 +9,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Damaged replicas are set aside and filled again; until then their votes do not count.</summary>
+/// <summary>Replicas with a lost or corrupt log become complete again. A refilling replica does not count towards a majority.</summary>
 public sealed class RefillTests
 {
     private static readonly PartitionSettings SmallSegments = new() { SegmentBytes = 8192 };
@@ -17,7 +17,7 @@ public sealed class RefillTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_replica_found_damaged_or_missing_at_a_start_is_filled_again_by_its_leader(bool isMissing)
+    public void A_replica_found_damaged_or_missing_at_a_start_is_complete_again_soon(bool isMissing)
     {
         using var cluster = Ready();
         Fill(cluster, 60);
@@ -30,13 +30,14 @@ public sealed class RefillTests
         cluster[3].Start();
         Assert.Equal(isMissing, cluster[3].Partition().IsRefilling);
         Assert.Equal(PartitionHealth.Healthy, cluster[3].Partition().Status.Health);
-        cluster.RunUntil(() => IsWhole(cluster[3]), 2000, "refilled");
+        Repair.Corruption.Scrub(cluster[3]);
+        cluster.RunUntil(() => IsWhole(cluster[3]), 3000, "complete");
 
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(500);
         Assert.Equal(61, cluster[3].Partition().Status.HighWatermark.Value);
         AssertEqualLogs(cluster);
-        Assert.Equal(isMissing ? 0 : 1, cluster[3].Disk.ListDirectories(DataDirectory.QuarantineDirectory).Count);
+        Assert.Empty(cluster[3].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }
 
     [Fact]
@@ -68,10 +69,8 @@ public sealed class RefillTests
     {
         using var cluster = Ready();
         Fill(cluster, 30);
-        cluster[3].Kill(isNoticed: true);
-        Damage(cluster[3]);
-        cluster[3].Start();
-        cluster.RunUntil(() => IsWhole(cluster[3]), 2000, "refilled");
+        RequireRefill(cluster[3]);
+        cluster.RunUntil(() => IsWhole(cluster[3]), 4000, "refilled");
         cluster.Run(200);
 
         cluster[3].Kill(isNoticed: true);
@@ -119,10 +118,10 @@ public sealed class RefillTests
         var read = old.ReadFromDisk(default, 1 << 20, true, false);
         read.Batches?.Dispose();
         Assert.Equal(ReadStatus.StorageError, read.Status);
-        cluster.RunUntil(() => cluster.Leader() is { } leader && leader != cluster[1], 3000, "another leader");
-        cluster.RunUntil(() => IsWhole(cluster[1]), 3000, "refilled");
+        cluster.RunUntil(() => IsWhole(cluster[1]), 3000, "repaired");
 
-        Assert.NotSame(old, cluster[1].Partition());
+        Assert.Equal(ReadStatus.Ok, cluster.Leader()!.Partition().ReadFromDisk(default, 1, true, false).Status);
+        Assert.Same(old, cluster[1].Partition());
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(500);
         AssertEqualLogs(cluster);
@@ -135,10 +134,9 @@ public sealed class RefillTests
         Fill(cluster, 80);
         cluster.Run(100);
         var old = cluster[1].Partition();
-        Damage(cluster[1]);
         cluster[1].Disk.Inject(new SimulatedFault(DiskOperation.Rename, "orders-0", Times: int.MaxValue));
 
-        old.ReadFromDisk(default, 1 << 20, true, false).Batches?.Dispose();
+        RequireRefill(cluster[1]);
         cluster.Run(2500);
         Assert.Same(old, cluster[1].Partition());
         Assert.Equal(PartitionHealth.Damaged, old.Status.Health);
@@ -150,7 +148,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void A_leader_that_cannot_read_what_a_follower_lacks_says_so_and_another_leads()
+    public void A_leader_that_cannot_read_what_a_follower_lacks_fetches_it_from_the_other_follower()
     {
         using var cluster = Ready();
         cluster[3].Kill(isNoticed: true);
@@ -167,7 +165,6 @@ public sealed class RefillTests
         Damage(rotten);
 
         cluster[3].Start();
-        cluster.RunUntil(() => cluster.Leader() is { } leader && leader != rotten, 6000, "another leader");
         cluster.RunUntil(() => IsWhole(rotten) && cluster[3].Partition().Status.HighWatermark.Value == 80, 6000, "all are full");
 
         cluster.Run(500);
@@ -229,9 +226,9 @@ public sealed class RefillTests
         cluster.Run(500);
         cluster[2].Kill(isNoticed: true);
         cluster[1].Kill(isNoticed: true);
-        Damage(cluster[1]);
 
         cluster[1].Start();
+        RequireRefill(cluster[1]);
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 6000, "a leader with the damaged replica's vote");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(3000);
@@ -254,11 +251,10 @@ public sealed class RefillTests
         cluster.Run(500);
         TestNode[] rotten = [.. cluster.Nodes.Where(node => node != cluster.Leader())];
         if (isFoundAtStart) Array.ForEach(rotten, static node => node.Kill(isNoticed: true));
-        Array.ForEach(rotten, Damage);
         foreach (var node in rotten)
         {
             if (isFoundAtStart) node.Start();
-            else FindDamage(node);
+            RequireRefill(node);
         }
 
         cluster.RunUntil(
@@ -284,8 +280,7 @@ public sealed class RefillTests
         var (leader, rotten) = (cluster.Leader()!, cluster.Nodes.First(node => node != cluster.Leader()));
         leader.Flushes = false;
         Fill(cluster, 20); // held by the others
-        Damage(rotten);
-        FindDamage(rotten);
+        RequireRefill(rotten);
         cluster.Run(3000);
         Assert.NotNull(rotten.Partition().Damage);
         Assert.False(rotten.Partition().IsRefilling);
@@ -299,7 +294,7 @@ public sealed class RefillTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void One_of_two_that_is_damaged_goes_on_and_keeps_its_log(bool isFoundByReader)
+    public void One_of_two_that_is_damaged_is_repaired_from_the_other(bool isFoundByReader)
     {
         using var cluster = new TestCluster(nodes: 2);
         cluster.Open(settings: SmallSegments);
@@ -311,12 +306,10 @@ public sealed class RefillTests
         if (isFoundByReader) Assert.Equal(ReadStatus.StorageError, cluster[1].Partition().ReadFromDisk(default, 1, true, false).Status);
         else cluster[1].Start();
 
-        // The other one has all records and hands none of them out wrong.
-        cluster.RunUntil(() => cluster.Leader() == cluster[2] && cluster[2].Partition().Status.CanServe, 6000, "the sound one leads");
+        cluster.RunUntil(() => IsWhole(cluster[1]) && cluster.Leader()?.Partition().Status.CanServe == true, 6000, "repaired");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(3000);
 
-        Assert.Equal((cluster[2], PartitionHealth.Healthy), (cluster.Leader(), cluster[1].Partition().Status.Health));
         Assert.Equal(61, cluster[1].Partition().Status.HighWatermark.Value);
         Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }
@@ -415,9 +408,7 @@ public sealed class RefillTests
         {
             Fill(cluster, 30);
             cluster.Run(500);
-            cluster[3].Kill(isNoticed: true);
-            Damage(cluster[3]);
-            cluster[3].Start();
+            RequireRefill(cluster[3]);
             cluster.RunUntil(() => IsWhole(cluster[3]), 4000, "refilled");
             cluster.Run(500);
 
@@ -461,16 +452,18 @@ public sealed class RefillTests
         foreach (var file in files) node.Disk.FlipBit($"{folder}/{file}", 400, 3);
     }
 
-    /// <summary>As when a follower reads its log, because it truncates for instance.</summary>
-    private static void FindDamage(TestNode node)
+    /// <summary>Reports corruption that no range repair can fix.</summary>
+    private static void RequireRefill(TestNode node)
     {
-        var path = $"{FolderOf(node)}/00000000000000000001.log";
-        node.Partition().Replica.DamageFound(new LogDamage(DamageKind.BadEntry, path, 400, new LogIndex(2), "flipped") { NextIndex = new LogIndex(3) });
+        var replica = node.Partition().Replica;
+        replica.DamageFound(new LogDamage(DamageKind.BadSnapshot, FolderOf(node), 0, replica.Store.FirstIndex, "planted"));
     }
 
-    internal static void AssertEqualLogs(TestCluster cluster)
+    internal static void AssertEqualLogs(TestCluster cluster) => AssertEqualLogs(cluster.Nodes);
+
+    internal static void AssertEqualLogs(IEnumerable<TestNode> nodes)
     {
-        var logs = cluster.Nodes.Select(n => n.Partition().Replica.Store).ToList();
+        var logs = nodes.Select(n => n.Partition().Replica.Store).ToList();
         Assert.All(logs, log => Assert.Equal(logs[0].LastIndex, log.LastIndex));
         var next = logs.Max(log => log.FirstIndex);
         while (next <= logs[0].LastIndex)

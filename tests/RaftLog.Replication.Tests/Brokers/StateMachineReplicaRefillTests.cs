@@ -3,6 +3,7 @@ using System.Text;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Tests.Repair;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
@@ -27,7 +28,7 @@ public sealed class StateMachineReplicaRefillTests
         for (var i = 0; i < commands; i++) Say(cluster, groups, words, $"word {i}");
         var stopped = groups[victim - 1].Replica;
 
-        stopped.DamageFound(new LogDamage(DamageKind.BadEntry, "words", 0, stopped.Store.LastIndex, "planted"));
+        stopped.DamageFound(new LogDamage(DamageKind.BadSnapshot, "words", 0, stopped.Store.LastIndex, "planted"));
         cluster.RunUntil(() => groups.Exists(g => g.Status.CanServe) && groups[victim - 1].Replica != stopped, 3000, "a leader, and a replica opened anew");
         Say(cluster, groups, words, "the last word");
         cluster.RunUntil(() => groups[victim - 1].Status is { Health: PartitionHealth.Healthy } s && s.CommitIndex == groups[victim % 3].Status.CommitIndex, 3000, "filled again");
@@ -41,7 +42,7 @@ public sealed class StateMachineReplicaRefillTests
     }
 
     [Fact]
-    public void A_replica_found_damaged_at_a_start_keeps_its_log_until_another_one_leads()
+    public void A_replica_found_damaged_at_a_start_stays_closed_until_it_reaches_another_replica()
     {
         using var cluster = new TestCluster();
         cluster.Run(300);
@@ -49,7 +50,8 @@ public sealed class StateMachineReplicaRefillTests
         for (var i = 0; i < 8; i++) Say(cluster, groups, words, $"word {i}");
         cluster.Run(500);
         cluster[3].Kill(isNoticed: true);
-        cluster[3].Disk.FlipBit("words/00000000000000000001.log", 20, 3);
+        const string path = "words/00000000000000000001.log";
+        cluster[3].Disk.FlipBit(path, Corruption.ReadAll(cluster[3].Disk, path).AsSpan().IndexOf("word 1"u8), 3);
         cluster.CutBoth(1, 3);
         cluster.CutBoth(2, 3);
 
@@ -63,7 +65,32 @@ public sealed class StateMachineReplicaRefillTests
         cluster.RunUntil(() => groups[2].Status is { Health: PartitionHealth.Healthy } s && s.CommitIndex >= groups[0].Status.CommitIndex, 5000, "filled again");
         cluster.Run(500);
         Assert.All(words, w => Assert.Equal(words[0].Said, w.Said));
-        Assert.Single(cluster[3].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
+        Assert.Empty(cluster[3].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Replicas_that_are_closed_for_corruption_in_different_entries_repair_each_other_without_a_leader(int corrupt)
+    {
+        using var cluster = new TestCluster();
+        cluster.Run(300);
+        var (words, groups) = Open(cluster);
+        for (var i = 0; i < 8; i++) Say(cluster, groups, words, $"word {i}");
+        cluster.Run(500);
+        const string path = "words/00000000000000000001.log";
+        foreach (var node in cluster.Nodes) node.Kill(isNoticed: true);
+        foreach (var node in cluster.Nodes.Take(corrupt))
+            node.Disk.FlipBit(path, Corruption.ReadAll(node.Disk, path).AsSpan().IndexOf(Encoding.UTF8.GetBytes($"word {node.Id}")), 3);
+
+        foreach (var node in cluster.Nodes) node.Start();
+        groups = [.. cluster.Nodes.Select((node, i) => OpenOn(cluster, node, words[i]))];
+        cluster.RunUntil(() => groups.Exists(g => g.Status.CanServe) && groups.TrueForAll(g => g.Status.Health == PartitionHealth.Healthy), 10_000, "a leader");
+
+        Say(cluster, groups, words, "the last word");
+        cluster.Run(500);
+        Assert.All(words, w => Assert.Equal([.. Enumerable.Range(0, 8).Select(static i => $"word {i}"), "the last word"], w.Said));
+        Assert.All(cluster.Nodes, static node => Assert.Empty(node.Disk.ListDirectories(DataDirectory.QuarantineDirectory)));
     }
 
     /// <summary>Only the checkpoint says that there was more, and it is written anew while the log waits.</summary>

@@ -1,12 +1,15 @@
 using RaftLog.Replication.Partitions;
+using RaftLog.Simulation;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>A leader that cannot read what a follower needs, while nothing can be committed without that follower.</summary>
 public sealed class StuckLeaderTests
 {
-    [Fact]
-    public void A_new_leader_that_cannot_bring_anybody_up_to_date_leaves_it_to_one_that_can()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_new_leader_that_cannot_bring_anybody_up_to_date_repairs_its_log_or_leaves_it_to_one_that_can(bool canRepair)
     {
         using var cluster = new TestCluster(4);
         cluster.Run(300);
@@ -23,12 +26,13 @@ public sealed class StuckLeaderTests
         cluster[1].Start();
         cluster.Run(500);
         Assert.Null(cluster[1].Partition().Damage);
+        if (!canRepair) cluster[1].Disk.Inject(new SimulatedFault(DiskOperation.Write, ".swap", Times: int.MaxValue));
         cluster[4].Kill(isNoticed: true);
         cluster[2].Partition().TransferLeadershipAsync(cluster[1].Id);
         cluster.RunUntil(() => cluster.Leader() == cluster[1], 2000, "the next leader");
         cluster.Heal();
 
-        cluster.RunUntil(() => cluster.Leader() == cluster[2] && cluster[2].Partition().Status.CanServe, 5000, "one that can");
+        cluster.RunUntil(() => cluster[canRepair ? 1 : 2].Partition().Status.CanServe, 5000, "one that can");
 
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
     }

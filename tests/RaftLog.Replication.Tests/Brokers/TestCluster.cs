@@ -133,6 +133,13 @@ internal sealed class TestCluster : IDisposable
         return Time.GetElapsedTime(start);
     }
 
+    /// <summary>Lets time pass until the task is completed.</summary>
+    internal T Await<T>(Task<T> task)
+    {
+        RunUntil(() => task.IsCompleted, 10_000, "a response");
+        return task.Result;
+    }
+
     /// <summary>Delivers and flushes until nothing is under way; no time passes.</summary>
     internal void Settle()
     {

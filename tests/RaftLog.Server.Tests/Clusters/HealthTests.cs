@@ -69,7 +69,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task A_broker_whose_metadata_are_damaged_gets_them_again_from_their_leader()
+    public async Task A_broker_whose_metadata_are_corrupt_repairs_them_before_it_is_ready()
     {
         var disk = new SimulatedDisk(3);
         await using var cluster = new TestCluster(3) { OwnDisk = id => id == 3 ? disk : null };
@@ -78,11 +78,11 @@ public sealed class HealthTests
         await client.CreateTopicAsync("orders");
         await cluster.StopAsync(3);
         const string folder = "__cluster_metadata-0";
-        foreach (var name in disk.ListFiles(folder).Where(static name => name.EndsWith(".log", StringComparison.Ordinal))) disk.FlipBit($"{folder}/{name}", 20, 1);
+        foreach (var name in disk.ListFiles(folder).Where(static name => name.EndsWith(".log", StringComparison.Ordinal))) disk.FlipBit($"{folder}/{name}", 128 + 64 + 64 + 2, 1);
 
         await cluster.StartAsync(3);
 
-        Assert.Single(disk.ListDirectories(DataDirectory.QuarantineDirectory));
+        Assert.Empty(disk.ListDirectories(DataDirectory.QuarantineDirectory));
         await TestCluster.EventuallyAsync(() => cluster[3].Member.Metadata.Image.TopicsByName.ContainsKey("orders"));
     }
 

@@ -1,0 +1,14 @@
+namespace RaftLog.Replication.Partitions;
+
+/// <summary>The state of the repair of a <see cref="CorruptRange"/>.</summary>
+public enum CorruptRangeStatus
+{
+    /// <summary>The other replicas are being asked, or one of them has the entries.</summary>
+    Repairing,
+
+    /// <summary>No replica has sent the entries, and <see cref="CorruptRange.AwaitedBrokers"/> may have them.</summary>
+    AwaitingReplicas,
+
+    /// <summary>No other replica has the entries.</summary>
+    Lost,
+}

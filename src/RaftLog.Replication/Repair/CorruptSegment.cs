@@ -1,0 +1,134 @@
+using RaftLog.Primitives;
+using RaftLog.Replication.Partitions;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Repair;
+
+/// <summary>A segment that waits for its repair, with the corrupt ranges known in it. For the pump only.</summary>
+internal sealed class CorruptSegment
+{
+    private readonly List<Range> _ranges = [];
+
+    internal CorruptSegment(LogDamage cause)
+    {
+        Cause = cause;
+        Add(cause);
+    }
+
+    /// <summary>The first corruption found. Its index lies in the segment.</summary>
+    internal LogDamage Cause { get; }
+
+    /// <summary>True if the file's header or length is wrong, so it is rewritten even if all entries are intact.</summary>
+    internal bool HasBadStructure { get; private set; }
+
+    /// <summary>By ascending index, without overlaps.</summary>
+    internal IReadOnlyList<Range> Ranges => _ranges;
+
+    /// <summary>The <see cref="PartitionLog.Generation"/> in which the whole segment was scanned; null if it has to be scanned.</summary>
+    internal long? ScannedIn { get; set; }
+
+    /// <summary>Attempts that have failed in a row.</summary>
+    internal int Failures { get; set; }
+
+    /// <summary>The monotonic timestamp of the last failure.</summary>
+    internal long FailedAt { get; set; }
+
+    /// <summary>The reason of the last failure, which is logged only when it changes.</summary>
+    internal string? FailureReason { get; set; }
+
+    /// <summary>Called with true when the ranges that an operator gave up are replaced, and with false if the attempt fails.</summary>
+    internal Action<bool>? Discarding { get; set; }
+
+    /// <summary>Notes corruption that a read has met; false if it was known.</summary>
+    internal bool Add(LogDamage damage)
+    {
+        if (damage.NextIndex <= damage.Index)
+        {
+            var wasKnown = HasBadStructure || damage.Kind == DamageKind.BadEntry;
+            HasBadStructure |= damage.Kind != DamageKind.BadEntry;
+            return !wasKnown;
+        }
+
+        // Before the scan, which finds all ranges, one is enough.
+        if ((ScannedIn is null && _ranges.Count > 0) || _ranges.Exists(range => Overlap(range.Damage, damage))) return false;
+        Insert(damage);
+        return true;
+    }
+
+    /// <summary>Takes the result of a scan of the whole segment, and joins neighbouring ranges.</summary>
+    internal void SetRanges(IEnumerable<LogDamage> found)
+    {
+        _ranges.Clear();
+        foreach (var damage in found)
+        {
+            if (_ranges is [.., var last] && last.Damage.NextIndex == damage.Index) _ranges[^1] = new Range(EndingAt(last.Damage, damage.NextIndex, damage.EndOffset));
+            else _ranges.Add(new Range(damage));
+        }
+    }
+
+    /// <summary>Notes the result of a fetch for the entries at the start of <paramref name="damage"/>. Entries with another result become a range of their own.</summary>
+    /// <returns>The range that starts there.</returns>
+    internal Range Note(LogDamage damage, in FetchResult result)
+    {
+        SplitAt(damage.Index, damage.Offset);
+        var range = RangeAt(damage.Index) ?? Insert(damage);
+        if (result.FirstAvailable is var (index, offset) && SplitAt(index, offset)) range = RangeAt(damage.Index)!;
+        range.Note(result);
+        return range;
+    }
+
+    internal Range? RangeAt(LogIndex index) => _ranges.Find(range => range.Damage.Index <= index && index < range.Damage.NextIndex);
+
+    /// <summary>Ends the operator's request, if there is one. A discard is never carried out later by itself.</summary>
+    internal void EndDiscarding(bool isDone)
+    {
+        foreach (var range in _ranges) range.IsDiscarded = false;
+        var discarding = Discarding;
+        Discarding = null;
+        discarding?.Invoke(isDone);
+    }
+
+    private Range Insert(LogDamage damage)
+    {
+        var added = new Range(damage);
+        _ranges.RemoveAll(range => Overlap(range.Damage, damage));
+        _ranges.Insert(_ranges.FindLastIndex(range => range.Damage.Index < damage.Index) + 1, added);
+        return added;
+    }
+
+    private bool SplitAt(LogIndex index, Offset offset)
+    {
+        if (RangeAt(index) is not { } whole || whole.Damage.Index == index) return false;
+        Insert(EndingAt(whole.Damage, index, offset));
+        Insert(whole.Damage with { Index = index, Offset = offset });
+        return true;
+    }
+
+    private static LogDamage EndingAt(LogDamage damage, LogIndex nextIndex, Offset endOffset) => damage with { NextIndex = nextIndex, EndOffset = endOffset };
+
+    private static bool Overlap(LogDamage one, LogDamage other) => one.Index < other.NextIndex && other.Index < one.NextIndex;
+
+    /// <summary>A corrupt range, and the last result of asking for it.</summary>
+    internal sealed class Range(LogDamage damage)
+    {
+        internal LogDamage Damage => damage;
+
+        internal CorruptRangeStatus Status { get; private set; }
+
+        internal IReadOnlyList<NodeId> Awaited { get; private set; } = [];
+
+        internal bool IsDiscarded { get; set; }
+
+        /// <summary>True if a replica sent the first entries when it was last asked.</summary>
+        internal bool IsAvailable { get; private set; }
+
+        internal void Note(in FetchResult result)
+        {
+            (Awaited, IsAvailable) = (result.Awaited, result.Block is not null);
+            Status = IsAvailable ? CorruptRangeStatus.Repairing : Awaited.Count > 0 ? CorruptRangeStatus.AwaitingReplicas : CorruptRangeStatus.Lost;
+            IsDiscarded &= Status == CorruptRangeStatus.Lost;
+        }
+
+        internal CorruptRange Describe() => new(damage.Offset, damage.EndOffset, Status, damage.Path, damage.Problem) { AwaitedBrokers = Awaited };
+    }
+}

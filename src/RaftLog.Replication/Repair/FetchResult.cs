@@ -1,0 +1,16 @@
+using RaftLog.Primitives;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Repair;
+
+/// <summary>The result of asking the other replicas for a corrupt range.</summary>
+/// <param name="Block">The first entries of the range; null if no replica sent them.</param>
+/// <param name="Awaited">The brokers that did not respond, or that have entries of the range and cannot send them yet.</param>
+internal readonly record struct FetchResult(EntryBlock? Block, IReadOnlyList<NodeId> Awaited)
+{
+    /// <summary>Without a block: the first later entry of the range that a replica has.</summary>
+    internal (LogIndex Index, Offset Offset)? FirstAvailable { get; init; }
+
+    /// <summary>Why only a copy of the whole log can repair the range; null if that is not so.</summary>
+    internal string? RefillReason { get; init; }
+}

@@ -1,0 +1,213 @@
+using RaftLog.Raft;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Repair;
+
+/// <summary>
+/// Keeps the list of a replica's corrupt segments, and repairs one at a time (ADR 0029). It needs no leader and no ticks, so the group may sleep.
+/// For the pump only, unless a member says otherwise.
+/// </summary>
+internal sealed class RangeRepair(RaftReplica replica, ReplicationServices services)
+{
+    /// <summary>The backoff after a failed attempt starts at one second, and doubles this many times.</summary>
+    private const int BackoffDoublingsMax = 5;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly List<CorruptSegment> _segments = [];
+    private volatile LogDamage? _damage;
+    private volatile LogDamage[] _lost = [];
+    private RepairAttempt? _attempt;
+    private ITimer? _poll;
+
+    /// <summary>The first corruption that is not repaired yet; null if none is known. Any thread.</summary>
+    internal LogDamage? Damage => _damage;
+
+    /// <summary>False if there is nothing to repair, or if an attempt has failed since the last new source.</summary>
+    internal bool MaySucceed => _segments.Count > 0 && _segments.TrueForAll(static segment => segment.Failures == 0);
+
+    private EntryFetcher Fetcher => field ??= new EntryFetcher(replica, services);
+
+    /// <summary>True if rewriting one segment can repair this kind of corruption.</summary>
+    internal static bool Handles(LogDamage damage) => damage.Kind is DamageKind.BadEntry or DamageKind.BadSegmentHeader or DamageKind.Missing;
+
+    /// <summary>True if no other replica has the first entry of <paramref name="damage"/>. Any thread.</summary>
+    internal bool IsLost(LogDamage damage) => Array.Exists(_lost, lost => lost.Index <= damage.Index && damage.Index < lost.NextIndex);
+
+    /// <summary>False if the range may hold the current membership entry, which other replicas need.</summary>
+    internal bool MayDiscard(LogDamage range) => !replica.Care.AwaitsLeader
+        && (replica.Node.ConfigurationIndex < range.Index || replica.Node.ConfigurationIndex >= range.NextIndex || replica.Node.Configuration.AllMembers().Count == 1);
+
+    internal void Add(LogDamage damage)
+    {
+        if (_segments.Find(segment => segment.Cause.Path == damage.Path) is not { } known) _segments.Add(new CorruptSegment(damage));
+        else if (known.Add(damage)) known.Failures = 0;
+        else return;
+        StartNext();
+    }
+
+    /// <summary>Tries again at once if a closed replica has not heard of <paramref name="source"/> before.</summary>
+    internal void AddSource(Member source)
+    {
+        if (_segments.Count > 0 && Fetcher.AddSource(source)) RetryNow();
+    }
+
+    /// <summary>Takes a repair request or response; false for any other message.</summary>
+    internal bool Takes(in RaftMessage message)
+    {
+        if (message.Kind is not (RaftMessageKind.RepairRequest or RaftMessageKind.RepairResponse)) return false;
+        if (message.Kind == RaftMessageKind.RepairRequest) RepairSource.Serve(replica, services, message);
+        else Fetcher.OnResponse(message);
+        return true;
+    }
+
+    internal void RoundEnded()
+    {
+        if (_attempt is not null) _attempt.RoundEnded();
+        else if (_damage is not null && RemoveGone()) Publish();
+    }
+
+    /// <summary>The replica has stopped.</summary>
+    internal void Stopped()
+    {
+        foreach (var segment in _segments) segment.EndDiscarding(isDone: false);
+    }
+
+    /// <summary>See <see cref="Partition.DescribeCorruptionAsync"/>. Any thread.</summary>
+    internal Task<IReadOnlyList<CorruptRange>> DescribeAsync() => AskAsync<IReadOnlyList<CorruptRange>>([], respond =>
+    {
+        respond([.. _segments.SelectMany(static segment => segment.Ranges).OrderBy(static range => range.Damage.Index).Select(static range => range.Describe())]);
+        RetryNow();
+    });
+
+    /// <summary>See <see cref="Partition.DiscardCorruptAsync"/>. Any thread.</summary>
+    internal Task<DiscardOutcome> DiscardAsync(IReadOnlyList<CorruptRange> ranges) => AskAsync(DiscardOutcome.Failed, respond => Discard(ranges, respond));
+
+    private Task<T> AskAsync<T>(T whenStopped, Action<Action<T>> ask)
+    {
+        var response = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        replica.Post(new RepairOperation(() => ask(result => response.TrySetResult(result)), () => response.TrySetResult(whenStopped)));
+        return response.Task;
+    }
+
+    private void Discard(IReadOnlyList<CorruptRange> requested, Action<DiscardOutcome> respond)
+    {
+        var matches = _segments
+            .SelectMany(static segment => segment.Ranges, static (segment, range) => (Segment: segment, Range: range))
+            .Where(each => requested.Any(range => HasOffsetsOf(each.Range, range)))
+            .ToList();
+        if (matches.Count == 0 || !requested.All(range => matches.Exists(each => HasOffsetsOf(each.Range, range)))
+            || matches.Exists(static each => each.Range.Status != CorruptRangeStatus.Lost))
+        {
+            respond(DiscardOutcome.NotLost);
+            return;
+        }
+
+        if (!matches.TrueForAll(each => MayDiscard(each.Range.Damage)))
+        {
+            respond(DiscardOutcome.HoldsConfiguration);
+            return;
+        }
+
+        var segments = matches.Select(static each => each.Segment).Distinct().ToList();
+        var remaining = segments.Count;
+        foreach (var (_, range) in matches)
+        {
+            range.IsDiscarded = true;
+            Log.DiscardingCorruptRange(services.Logger, replica.Name, range.Damage.ToString());
+        }
+
+        foreach (var segment in segments)
+        {
+            segment.Discarding += isDone =>
+            {
+                if (!isDone) respond(DiscardOutcome.Failed);
+                else if (Interlocked.Decrement(ref remaining) == 0) respond(DiscardOutcome.Discarded);
+            };
+        }
+
+        RetryNow();
+    }
+
+    private static bool HasOffsetsOf(CorruptSegment.Range known, CorruptRange range) => known.Damage.Offset == range.FirstOffset && known.Damage.EndOffset == range.EndOffset;
+
+    private void RetryNow()
+    {
+        foreach (var segment in _segments) segment.Failures = 0;
+        StartNext();
+    }
+
+    private void StartNext()
+    {
+        if (_attempt is null)
+        {
+            RemoveGone();
+
+            // An operator's request comes first. Then by index, because the repair of a late segment may reopen the replica.
+            var due = _segments.Where(IsDue).OrderBy(static segment => segment.Discarding is null).ThenBy(static segment => segment.Cause.Index);
+            if (due.FirstOrDefault() is { } next)
+            {
+                _attempt = new RepairAttempt(replica, services, Fetcher, next, reason => Ended(next, reason));
+                _attempt.Start();
+            }
+        }
+
+        Publish();
+    }
+
+    private void Publish()
+    {
+        _damage = _segments.Count > 0 ? _segments[0].Cause : null;
+        _lost = [.. _segments.SelectMany(static segment => segment.Ranges).Where(static range => range.Status == CorruptRangeStatus.Lost).Select(static range => range.Damage)];
+        if (_damage is not null) _poll ??= services.Time.CreateTimer(_ => replica.Post(new RepairOperation(Poll)), null, PollInterval, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Checks timeouts and backoffs. A stopped replica does not get here, which ends the polling.</summary>
+    private void Poll()
+    {
+        _poll?.Dispose();
+        _poll = null;
+        _attempt?.Poll();
+        StartNext();
+    }
+
+    /// <summary>Forgets the segments that retention, DeleteRecords, a snapshot or a truncation has removed; false if there are none.</summary>
+    private bool RemoveGone()
+    {
+        var count = _segments.Count;
+        for (var i = count - 1; i >= 0; i--)
+        {
+            if (_segments[i].Cause.Index < replica.Store.FirstIndex || _segments[i].Cause.Index > replica.Store.LastIndex + 1) Remove(_segments[i]);
+        }
+
+        return _segments.Count < count;
+    }
+
+    private bool IsDue(CorruptSegment segment) =>
+        segment.Failures == 0 || services.Time.GetElapsedTime(segment.FailedAt) >= TimeSpan.FromSeconds(1 << Math.Min(segment.Failures - 1, BackoffDoublingsMax));
+
+    private void Remove(CorruptSegment segment)
+    {
+        _segments.Remove(segment);
+        segment.EndDiscarding(isDone: true);
+    }
+
+    private void Ended(CorruptSegment segment, string? failure)
+    {
+        _attempt = null;
+        if (failure is null)
+        {
+            Remove(segment);
+        }
+        else
+        {
+            if (failure != segment.FailureReason || segment.Discarding is not null) Log.RepairPostponed(services.Logger, replica.Name, segment.Cause.Path, failure);
+            (segment.Failures, segment.FailedAt, segment.FailureReason) = (segment.Failures + 1, services.Time.GetTimestamp(), failure);
+            segment.EndDiscarding(isDone: false);
+        }
+
+        StartNext();
+    }
+}

@@ -1,0 +1,145 @@
+using RaftLog.Primitives;
+using RaftLog.Raft;
+using RaftLog.Replication.Replicas;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Replication.Repair;
+
+/// <summary>
+/// Responds to one repair request with the first intact entries in its range. A replica does so in any role, also while it is closed for corruption of
+/// its own. Created on the pump, and run on an I/O worker.
+/// </summary>
+internal sealed class RepairSource : IIoJob
+{
+    private const int ResponseBytes = 1 << 20;
+
+    private readonly RaftReplica _replica;
+    private readonly ReplicationServices _services;
+    private readonly RepairRequest _request;
+    private readonly RaftMessage _response;
+    private readonly bool _isOpen;
+    private readonly bool _isTrimmed;
+    private readonly bool _mustWait;
+
+    /// <summary>The last entry of this replica's own log that is known to be the one wanted.</summary>
+    private readonly LogIndex _last;
+
+    private RepairSource(RaftReplica replica, ReplicationServices services, in RaftMessage message)
+    {
+        var log = replica.Store;
+        (_replica, _services, _request, _isOpen) = (replica, services, RepairRequest.Of(message), log.Damage is null);
+        _response = RepairRequest.Envelope(RaftMessageKind.RepairResponse, replica.Node, new Member(message.From, message.FromReplica), message.Sequence);
+        (_last, _isTrimmed) = (_request.Last, _isOpen && _request.From < log.FirstIndex);
+        if (_request.CleanedEnd > replica.CleanedEnd)
+        {
+            // A copy that was left behind never becomes clean.
+            if (replica.Origin.IsLeftBehind) _last = LogIndex.Zero;
+            else _mustWait = true;
+        }
+
+        if (!_isOpen || _isTrimmed || _request.Anchor is not var (index, term)) return;
+
+        // A log that ends before the anchor may be waiting for this very repair. A log with another entry there is about to be truncated, or the requester's is.
+        if (index > log.LastIndex) _last = LogIndex.Min(_last, replica.CommitIndex);
+        else _mustWait |= log.TermAt(index) != term;
+    }
+
+    /// <summary>Pump only. If the I/O queue is full, the requester times out and tries again.</summary>
+    internal static void Serve(RaftReplica replica, ReplicationServices services, in RaftMessage message)
+    {
+        if (replica.IsWitness || !RepairRequest.Of(message).IsValid) return;
+        services.Io.TryRun(new RepairSource(replica, services, message));
+    }
+
+    public void Run()
+    {
+        using var own = new EntryLease();
+        using var quarantined = new EntryLease();
+        try
+        {
+            ReadOwn(own);
+            if (_mustWait && own.Entries.Count > 0)
+            {
+                Reject(isTemporary: true);
+                return;
+            }
+
+            if (StartOf(own) > _request.From) ReadQuarantined(quarantined);
+        }
+        catch (Exception e) when (e is StorageFailedException or DiskException)
+        {
+            Reject(isTemporary: true);
+            return;
+        }
+
+        var best = StartOf(quarantined) < StartOf(own) ? quarantined : own;
+        if (best.Entries.Count == 0)
+        {
+            Reject(isTemporary: false);
+            return;
+        }
+
+        var block = EntryBlock.Encode(best, _services.Payloads);
+        _replica.Send(_response with { Chunk = block });
+        block.Release();
+    }
+
+    private static LogIndex StartOf(EntryLease lease) => lease.Entries is [var first, ..] ? first.Index : new LogIndex(long.MaxValue);
+
+    private void Reject(bool isTemporary) => _replica.Send(_response with { Rejected = true, Urgent = isTemporary, SnapshotDone = _isTrimmed });
+
+    private void ReadOwn(EntryLease lease)
+    {
+        if (_isOpen) ReadFirstIntact(folder: null, _request.From, _last, lease);
+        else if (HasAnchor(_replica.Store.Directory)) ReadFirstIntact(_replica.Store.Directory, _request.From, _last, lease);
+    }
+
+    /// <summary>
+    /// A quarantined log may hold the last intact copy of an entry that its replacement still waits for. Nothing is known of its compaction, so it serves only
+    /// ranges that the requester has not compacted, and no gaps.
+    /// </summary>
+    private void ReadQuarantined(EntryLease lease)
+    {
+        if (_request.CleanedEnd > Offset.Zero) return;
+        foreach (var folder in _services.Directory.ListQuarantined(_replica.Store.Directory).Where(HasAnchor))
+        {
+            ReadFirstIntact(folder, _request.From, _request.Last, lease);
+            if (lease.Entries.Count > 0 && !lease.Entries.Any(static entry => entry is { Kind: EntryKind.Gap, RecordSpan: > 0 })) return;
+            lease.Dispose();
+        }
+    }
+
+    private bool HasAnchor(string folder)
+    {
+        if (_request.Anchor is not var (index, term)) return true;
+        using var lease = new EntryLease();
+        ReadFirstIntact(folder, index, index, lease);
+        return lease.Entries is [var anchor] && anchor.Term == term;
+    }
+
+    /// <param name="folder">The folder of a log that is not open; null for the open log.</param>
+    /// <param name="from">The first index.</param>
+    /// <param name="last">The last index.</param>
+    /// <param name="lease">Stays empty if no entry in the range is intact.</param>
+    private void ReadFirstIntact(string? folder, LogIndex from, LogIndex last, EntryLease lease)
+    {
+        while (from <= last)
+        {
+            try
+            {
+                _ = folder is null
+                    ? _replica.Store.ReadEntries(from, last, ResponseBytes, lease)
+                    : ReadOnlyLog.ReadEntries(_services.Directory.Disk, folder, _replica.Store.Group, _services.Payloads, from, last, ResponseBytes, lease);
+                return;
+            }
+            catch (LogCorruptException e)
+            {
+                if (folder is null) _replica.DamageFound(e.Damage);
+                if (e.Damage.NextIndex <= from) return;
+                from = e.Damage.NextIndex;
+            }
+        }
+    }
+}

@@ -1,0 +1,138 @@
+using System.Buffers;
+using RaftLog.Primitives;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Replicas;
+
+/// <summary>
+/// Brings a state machine from a snapshot to the end of its log. If the state can do without entries, corrupt ranges are skipped and noted on disk, so that
+/// the state and its snapshots are rebuilt after the repair. Blocks.
+/// </summary>
+internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
+{
+    private readonly SortedSet<LogIndex> _skipped = [];
+
+    /// <summary>Payload bytes since the last snapshot or saved state.</summary>
+    internal long BytesReplayed { get; private set; }
+
+    /// <summary>True if the state lacks corrupt entries between <paramref name="from"/> (inclusive) and <paramref name="end"/> (exclusive).</summary>
+    internal bool LacksEntries(LogIndex from, LogIndex end) => _skipped.Any(index => index >= from && index < end);
+
+    /// <summary>True if all records of the range are deleted, although its segment remains.</summary>
+    internal bool IsDeleted(LogDamage range) => range.HidesRecords && range.EndOffset <= state.DeletedEnd;
+
+    /// <summary>A copy of the indexes for <see cref="StateRepair.TrySaveSkipped"/>.</summary>
+    internal IReadOnlyList<LogIndex> Skipped => [.. _skipped];
+
+    /// <summary>Adds the ranges that the state itself shows as skipped: the note may be lost, and release 0.1.0 wrote none.</summary>
+    internal void NoteUndecided(IEnumerable<LogDamage> ranges) =>
+        _skipped.UnionWith(ranges.Where(range => state.HasLeftOutRecords(range.Offset)).Select(static range => range.Index));
+
+    /// <summary>Restores the state when the log is opened.</summary>
+    /// <param name="snapshot">The newest readable snapshot.</param>
+    /// <param name="corrupt">Receives the corrupt ranges that the state lacks.</param>
+    /// <exception cref="LogCorruptException">The state needs a corrupt entry.</exception>
+    internal void RestoreAtOpen(LogSnapshot? snapshot, List<LogDamage> corrupt)
+    {
+        if (state.MayLackEntries) _skipped.UnionWith(log.Repairer.States.ReadSkipped().Where(index => index >= log.FirstIndex && index <= log.LastIndex));
+        var repaired = _skipped.Where(index => IsIntact(index, corrupt)).ToList();
+        if (repaired.Count > 0 && TryRebuildSnapshots(repaired[0], corrupt)) return;
+        _skipped.ExceptWith(repaired);
+        var saved = log.ReadSavedState();
+        Restore(saved?.LastIndex > (snapshot?.LastIndex ?? LogIndex.Zero) ? saved : snapshot, corrupt);
+    }
+
+    /// <summary>Takes the state back to the end of the truncated log.</summary>
+    /// <inheritdoc cref="RestoreAtOpen" path="/exception"/>
+    internal void RestoreAfterTruncation()
+    {
+        _skipped.RemoveWhere(index => index > log.LastIndex);
+        var saved = log.ReadSavedState();
+        Restore(SnapshotBefore(log.LastIndex + 1, newerThan: saved?.LastIndex ?? LogIndex.Zero) ?? saved, corrupt: []);
+    }
+
+    private void Restore(LogSnapshot? snapshot, List<LogDamage> corrupt)
+    {
+        var known = _skipped.Count;
+        Replay(snapshot, corrupt, beforeEntry: null);
+        if (_skipped.Count > known) log.Repairer.States.TrySaveSkipped(Skipped);
+    }
+
+    /// <summary>Replays from the snapshot before a repaired entry, and rewrites every later snapshot. False if that snapshot is lost.</summary>
+    private bool TryRebuildSnapshots(LogIndex repaired, List<LogDamage> corrupt)
+    {
+        var snapshot = SnapshotBefore(repaired, newerThan: LogIndex.Zero);
+        if (snapshot is null && log.FirstIndex.Value > 1) return false;
+        var start = (snapshot?.LastIndex ?? LogIndex.Zero) + 1;
+        var later = new Queue<LogIndex>(log.SegmentBoundaries.Where(segment => segment.HasSnapshot && segment.FirstIndex > start).Select(static segment => segment.FirstIndex));
+        _skipped.RemoveWhere(index => index >= start);
+        Replay(snapshot, corrupt, WriteSnapshotsUpTo);
+        WriteSnapshotsUpTo(log.LastIndex + 1);
+        log.Repairer.States.DeleteSavedStates();
+
+        // Last, so that a crash repeats the rebuild.
+        log.Repairer.States.TrySaveSkipped(Skipped);
+        return true;
+
+        void WriteSnapshotsUpTo(LogIndex index)
+        {
+            while (later.TryPeek(out var first) && first <= index)
+            {
+                var bytes = new ArrayBufferWriter<byte>();
+                state.WriteSnapshot(bytes);
+                log.Repairer.States.ReplaceSnapshotState(later.Dequeue(), bytes.WrittenMemory);
+                BytesReplayed = 0;
+            }
+        }
+    }
+
+    private void Replay(LogSnapshot? snapshot, List<LogDamage> corrupt, Action<LogIndex>? beforeEntry)
+    {
+        var lastIndex = snapshot?.LastIndex ?? LogIndex.Zero;
+        BytesReplayed = 0;
+        state.Restore(lastIndex, snapshot is null ? default : snapshot.State.Span);
+        var end = log.Replay(lastIndex + 1, Visit, state.MayLackEntries ? Skip : null);
+        Invariant.Check(end == log.LastIndex + 1);
+
+        void Visit(in LogEntry entry, ReadOnlySpan<byte> payload)
+        {
+            beforeEntry?.Invoke(entry.Index);
+            BytesReplayed += payload.Length;
+            state.Replay(entry, payload);
+        }
+
+        void Skip(LogDamage damage)
+        {
+            beforeEntry?.Invoke(damage.Index);
+            corrupt.Add(damage);
+            _skipped.Add(damage.Index);
+            if (damage.HidesRecords) state.RecordsAreLeftOut(damage.Offset);
+        }
+    }
+
+    /// <summary>The newest readable snapshot that ends before <paramref name="index"/> and not before <paramref name="newerThan"/>.</summary>
+    private LogSnapshot? SnapshotBefore(LogIndex index, LogIndex newerThan)
+    {
+        foreach (var segment in log.SegmentBoundaries.Reverse().Where(segment => segment.FirstIndex <= index && segment.FirstIndex > newerThan))
+        {
+            // A file of the same name may be left from a segment that was truncated away; an equal term makes it equal (log matching).
+            if (log.ReadSnapshot(segment.FirstIndex) is { } snapshot && snapshot.LastTerm == log.TermAt(snapshot.LastIndex)) return snapshot;
+        }
+
+        return null;
+    }
+
+    private bool IsIntact(LogIndex index, List<LogDamage> corrupt)
+    {
+        using var lease = new EntryLease();
+        try
+        {
+            return log.ReadEntries(index, index, 1, lease) == LogReadStatus.Hit;
+        }
+        catch (LogCorruptException e)
+        {
+            corrupt.Add(e.Damage);
+            return false;
+        }
+    }
+}
