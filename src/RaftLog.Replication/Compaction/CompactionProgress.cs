@@ -23,6 +23,15 @@ public sealed record CompactionProgress(Offset End, Offset Horizon)
     /// <summary>The first and the last of the tombstones and markers that wait only for the horizon; null when none does.</summary>
     internal (Offset First, Offset Last)? Expiring { get; init; }
 
+    /// <summary>
+    /// Set if a pass has skipped a corrupt segment: the progress before that pass, which holds for the whole log. Only that progress is stored, and
+    /// compaction returns to it after the repair.
+    /// </summary>
+    internal CompactionProgress? BeforeCorruption { get; init; }
+
+    /// <summary>The progress that holds for every segment.</summary>
+    internal CompactionProgress Complete => BeforeCorruption ?? this;
+
     /// <summary>What a note says; <see cref="None"/> when it is none that this version knows.</summary>
     internal static CompactionProgress Read(ReadOnlySpan<byte> note)
     {

@@ -44,17 +44,12 @@ internal sealed class PartitionCompaction : IDeferred
     /// <summary>How many passes have failed in a row, and when the last one did; the cleaner's own.</summary>
     internal (int Count, long Timestamp) Failures { get; set; }
 
-    /// <summary>Below it this replica knows what was aborted. Above it an aborted record could take the place of a committed one.</summary>
-    private Offset DecidedEnd => _state.Transactions.Undecided is [var first, ..]
-        ? Offset.Min(first.FirstOffset, Partition.Status.LastStableOffset)
-        : Partition.Status.LastStableOffset;
-
     /// <summary>Goes on with what is pending, or else has a leader decide on a new order. Any thread.</summary>
     internal void Look(bool mayOrder)
     {
         if (_services.Cleaner.Options.IsPaused) return;
-        if (IsPending) _replica.Post(new AssignOperation(this));
-        else if (mayOrder && Partition.Settings.Compaction is not null && Partition.Status.CanServe) _replica.Decisions.Submit(new OrderDecision(this));
+        if (IsPending || _progress.BeforeCorruption is not null) _replica.Post(new AssignOperation(this));
+        if (!IsPending && mayOrder && Partition.Settings.Compaction is not null && Partition.Status.CanServe) _replica.Decisions.Submit(new OrderDecision(this));
     }
 
     /// <summary>More is committed than before.</summary>
@@ -70,11 +65,13 @@ internal sealed class PartitionCompaction : IDeferred
     {
         var before = _progress;
         if (_assignment is not var (order, rewritableEnd, generation) || before.Fulfils(order) || Partition.Status.Health != PartitionHealth.Healthy) return null;
+        if (_log.Repairer.IsRepairing) return null;
         before = before with { End = Offset.Max(before.End, Offset.Min(_log.SegmentBoundaries[0].BaseOffset, order.End)) };
         keys.Reset(before.End, order.End, keyMapBytes);
         var settings = Partition.Settings;
         var mergeSpanMs = settings is { DeletesOldSegments: true, RetentionMs: >= 0 } ? settings.RetentionMs / RetentionParts : long.MaxValue;
-        return new CompactionPass(_log, new Sieve(order, before, Partition.AbortedBetween(before.End, order.End), keys), rewritableEnd, generation, mergeSpanMs);
+        var sieve = new Sieve(order, before, Partition.AbortedBetween(before.End, order.End), keys) { Undecided = Partition.Status.Undecided ?? [] };
+        return new CompactionPass(_log, sieve, rewritableEnd, generation, mergeSpanMs, _replica.DamageFound);
     }
 
     /// <summary>A pass is durable. For the cleaner.</summary>
@@ -90,11 +87,14 @@ internal sealed class PartitionCompaction : IDeferred
     private void Assign()
     {
         var progress = _progress;
-        _replica.Cleaned.End = progress.End;
+        if (progress.BeforeCorruption is { } complete && _replica.Repair.Damage is null && _state.Transactions.Undecided.Length == 0) _progress = progress = complete;
+
+        // A skipped segment may hold values of deleted keys, so their tombstones have to wait for it.
+        _replica.Cleaned.End = progress.Complete.End;
 
         // The horizon and not the end: a fetch under way may have read aborted records just before they went.
-        Partition.ForgetAborted(progress.Horizon);
-        if (progress.Fulfils(_order) || _replica.Health != PartitionHealth.Healthy || DecidedEnd < _order.End) return;
+        Partition.ForgetAborted(progress.Complete.Horizon);
+        if (progress.Fulfils(_order) || _replica.Health != PartitionHealth.Healthy || Partition.Status.LastStableOffset < _order.End) return;
 
         // Each replica has segments of its own, so the order may end within the one that is written to.
         var segments = _log.SegmentBoundaries;
@@ -111,7 +111,7 @@ internal sealed class PartitionCompaction : IDeferred
         if (settings.Compaction is not { } compaction || _state.Compaction.HasUncommitted || !progress.Fulfils(_order)) return null;
 
         // A trim into an open transaction lifts the last stable offset to the log's start.
-        var stableEnd = Offset.Min(DecidedEnd, _state.Producers.FirstOpenOffset ?? _log.EndOffset);
+        var stableEnd = Offset.Min(Partition.Status.LastStableOffset, _state.Producers.FirstOpenOffset ?? _log.EndOffset);
         if (Planner().WantsRoll(_log.EndOffset, settings.SegmentMs)) _replica.Roll();
         var cleanedByAll = CompactionPlanner.WantsMark(_order, progress) ? _replica.Cleaned.ByAll() : Offset.Zero;
         var next = Planner().Next(_order, progress, cleanedByAll);

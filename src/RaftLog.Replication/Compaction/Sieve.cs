@@ -21,8 +21,9 @@ internal sealed class Sieve : IRecordSelector
 
     // The producers of which a record stays since their last marker.
     private readonly HashSet<long> _awaitingMarker = [];
-    private readonly Offset _start;
+    private readonly CompactionProgress _before;
     private readonly Offset _horizon;
+    private bool _hasSkipped;
     private Offset _end;
     private LogIndex _nextIndex;
     private (Offset First, Offset Last)? _expiring;
@@ -34,12 +35,15 @@ internal sealed class Sieve : IRecordSelector
     internal Sieve(CompactionOrder order, CompactionProgress before, AbortedTransactions aborted, KeyMap keys)
     {
         (_order, _aborted, _keys) = (order, aborted, keys);
-        (_start, _end, _nextIndex, EndIndex) = (before.End, order.End, before.NextIndex, before.NextIndex);
+        (_before, _end, _nextIndex, EndIndex) = (before, order.End, before.NextIndex, before.NextIndex);
 
         // A tombstone or an abort marker never goes in the same pass as the records it ends, so no crash and no reader finds them without it.
         // An old commit marker does go with the last record of its transaction, which is superseded by then (ADR 0022).
         _horizon = Offset.Min(order.Horizon, before.End);
     }
+
+    /// <summary>Transactional records in these ranges may have been aborted, so they supersede nothing.</summary>
+    internal UndecidedRange[] Undecided { get; init; } = [];
 
     /// <summary>False once <see cref="Learn"/> has declined an entry.</summary>
     internal bool WantsMore { get; private set; } = true;
@@ -54,7 +58,15 @@ internal sealed class Sieve : IRecordSelector
     internal long BytesRemoved { get; private set; }
 
     /// <summary>Where the replica stands once all verdicts are durable.</summary>
-    internal CompactionProgress Outcome => new(_end, _horizon) { NextIndex = _nextIndex, Expiring = _expiring };
+    internal CompactionProgress Outcome => new(_end, _horizon)
+    {
+        NextIndex = _nextIndex,
+        Expiring = _expiring,
+        BeforeCorruption = HasUnknownRecords ? _before.Complete : _before.BeforeCorruption,
+    };
+
+    /// <summary>True if some records could not be judged. Markers then stay, because those records may belong to their transactions.</summary>
+    private bool HasUnknownRecords => _hasSkipped || Undecided.Length > 0;
 
     /// <summary>Takes in the keys of the next entry; false when the order ends before it, or the map is full.</summary>
     internal bool Learn(in LogEntry entry, ReadOnlySpan<byte> payload)
@@ -65,6 +77,17 @@ internal sealed class Sieve : IRecordSelector
         _nextIndex = EndIndex;
         return true;
     }
+
+    /// <summary>Replaces <see cref="Learn"/> for a corrupt range. Its keys are unknown, so it supersedes nothing.</summary>
+    internal bool LearnCorrupt(LogDamage range)
+    {
+        if (range.Offset >= _end) return WantsMore = false;
+        (_hasSkipped, EndIndex, _nextIndex) = (true, range.NextIndex, range.NextIndex);
+        return true;
+    }
+
+    /// <summary>The entries of a corrupt segment stay without a verdict.</summary>
+    internal void SkipSegment() => _hasSkipped = true;
 
     /// <summary>Comes between the last <see cref="Learn"/> and the first <see cref="Judge"/>.</summary>
     internal void EndLearning() => _keys.Complete();
@@ -97,7 +120,7 @@ internal sealed class Sieve : IRecordSelector
     private bool TryLearn(ReadOnlySpan<byte> batch)
     {
         var header = new RecordBatchHeader(batch);
-        if (header.IsControl || IsAborted(header)) return true;
+        if (header.IsControl || IsAborted(header) || IsUndecided(header)) return true;
         using var reader = new RecordBatchReader(batch, DecompressedBytesMax);
         var baseOffset = header.BaseOffset;
         var records = reader.Records;
@@ -105,7 +128,7 @@ internal sealed class Sieve : IRecordSelector
         {
             var record = records.Current;
             var offset = baseOffset + record.OffsetDelta;
-            if (offset < _start || !record.HasKey || _keys.TryAdd(record.Key.Span, offset)) continue;
+            if (offset < _before.End || !record.HasKey || _keys.TryAdd(record.Key.Span, offset)) continue;
             _end = offset;
             return false;
         }
@@ -114,7 +137,9 @@ internal sealed class Sieve : IRecordSelector
     }
 
     private EntryVerdict JudgeMarker(RecordBatchHeader header) =>
-        _awaitingMarker.Remove(header.ProducerId) || _order.Remembers(header.BaseOffset) || !Expires(header.BaseOffset) ? EntryVerdict.Keep : EntryVerdict.Drop;
+        _awaitingMarker.Remove(header.ProducerId) || HasUnknownRecords || _order.Remembers(header.BaseOffset) || !Expires(header.BaseOffset)
+            ? EntryVerdict.Keep
+            : EntryVerdict.Drop;
 
     private EntryVerdict JudgeRecords(ReadOnlySpan<byte> batch, out ReadOnlySpan<byte> replacement)
     {
@@ -139,10 +164,20 @@ internal sealed class Sieve : IRecordSelector
 
     private bool IsAborted(RecordBatchHeader header) => header.IsTransactional && _aborted.Contains(header.ProducerId, header.BaseOffset);
 
+    private bool IsUndecided(RecordBatchHeader header)
+    {
+        foreach (var range in Undecided)
+        {
+            if (header.IsTransactional && header.BaseOffset >= range.FirstOffset && header.BaseOffset < range.EndOffset) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>True when the time of a tombstone or marker is over; otherwise notes that it waits.</summary>
     private bool Expires(Offset offset)
     {
-        if (offset < _horizon) return true;
+        if (offset < _horizon && offset < _before.Complete.End) return true;
         _expiring = (_expiring?.First ?? offset, offset);
         return false;
     }

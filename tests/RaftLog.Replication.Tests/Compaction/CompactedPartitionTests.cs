@@ -2,6 +2,7 @@ using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Tests.Brokers;
+using RaftLog.Replication.Tests.Repair;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Tests.Compaction;
@@ -306,14 +307,57 @@ public sealed class CompactedPartitionTests : IDisposable
         _cluster.RunUntil(() => _cluster[3].Host!.Cleaner.PendingCount == 0, 1000, "the pass");
     }
 
+    [Fact]
+    public void Compaction_continues_around_a_corrupt_segment_and_keeps_tombstones_until_it_is_discarded()
+    {
+        var node = _cluster[1];
+        _cluster.Open(settings: Compacted, nodes: 1);
+        _cluster.RunUntil(() => node.Partition().Status.CanServe, 3000, "a leader");
+        Write("a=1");
+        Write("b=1");
+        _cluster.RunUntil(() => Leader.CompactionProgress.End.Value == 2, 3000, "the first pass");
+        Corruption.FlipBatch(node.Disk, RefillTests.FolderOf(node), offset: 1);
+
+        Write("a= c=1");
+        Write("c=2 d=1");
+        _cluster.Run(3 * DeleteRetentionMs);
+
+        Assert.Equal("2:a= 4:c=2 5:d=1", string.Join(' ', BatchesOf(node, from: new Offset(2)).SelectMany(TextRecords.Of)));
+        Assert.Equal(DiscardOutcome.Discarded, _cluster.Await(Leader.DiscardCorruptAsync(_cluster.Await(Leader.DescribeCorruptionAsync()))));
+        _cluster.RunUntil(() => Holds(node) == "4:c=2 5:d=1", 10_000, "the value and then its tombstone are gone");
+    }
+
+    /// <summary>The first replica has removed the old value. It would keep one from the others after the tombstone has gone.</summary>
+    [Fact]
+    public void A_repair_takes_nothing_from_a_replica_that_is_less_compacted()
+    {
+        Open(Compacted);
+        Pause(2, true);
+        Pause(3, true);
+        Write("a=1 b=1");
+        Write("a= c=1");
+        _cluster.RunUntil(() => Holds(_cluster[1]) == "1:b=1 2:a= 3:c=1", 3000, "the first pass");
+        var first = _cluster[1].Partition();
+        Corruption.FlipBatch(_cluster[1].Disk, RefillTests.FolderOf(_cluster[1]), offset: 0);
+        first.Replica.DamageFound(Corruption.Find(first.Replica.Store)[0]);
+        _cluster.Run(1000);
+        Assert.NotNull(first.Damage);
+
+        Pause(2, false);
+        Pause(3, false);
+
+        _cluster.RunUntil(() => first.Damage is null, 10_000, "the repair");
+        AllComeToHold("1:b=1 3:c=1");
+    }
+
     private static RecordBatchOptions Producer(int sequence) => new() { ProducerId = 7, ProducerEpoch = 0, BaseSequence = sequence };
 
     private static string Holds(TestNode node) => string.Join(' ', BatchesOf(node).SelectMany(TextRecords.Of));
 
-    private static List<byte[]> BatchesOf(TestNode node)
+    private static List<byte[]> BatchesOf(TestNode node, Offset? from = null)
     {
         var (log, batches) = (node.Partition().Replica.Store, new List<byte[]>());
-        for (var next = node.Partition().Status.LogStartOffset; next < log.EndOffset;)
+        for (var next = from ?? node.Partition().Status.LogStartOffset; next < log.EndOffset;)
         {
             using var lease = new BatchLease();
             if (log.TryReadTail(next, log.EndOffset, 1 << 20, atLeastOne: true, lease) == LogReadStatus.NotInMemory) log.Read(next, log.EndOffset, 1 << 20, atLeastOne: true, lease);
