@@ -150,12 +150,10 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         RequireWhole("a reassignment");
     }
 
-    /// <summary>Every broker is stopped in the orderly way, one after the other; they come back on disks that can lose power.</summary>
+    /// <summary>Every broker is stopped in the orderly way, one after the other.</summary>
     private async Task RollAsync()
     {
         var errors = Load.ClientErrors;
-        Cluster.Command = [Programs.Self, PowerCutHost.Mode];
-        Cluster.PowerCut = "all";
         var codes = new List<int>();
         for (var i = 0; i < brokers; i++)
         {
@@ -174,7 +172,10 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
             $"{Load.ClientErrors - errors} errors, exit codes {string.Join(',', codes)}");
     }
 
-    /// <summary>On disks that can lose power, where a start takes its time.</summary>
+    /// <summary>
+    /// Runs the brokers in <see cref="PowerCutHost"/>, which JIT-compiles for seconds at each start. So all brokers start together while the load is
+    /// stalled, and the published broker recovers from the last fault.
+    /// </summary>
     private async Task CutPowerAsync()
     {
         List<Action<IEnumerable<int>>> ends =
@@ -182,11 +183,16 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
             .. Enumerable.Repeat<Action<IEnumerable<int>>>(Cluster.Kill, faults.WholeKills - WholeKillsAsShipped),
             .. Enumerable.Repeat<Action<IEnumerable<int>>>(Cluster.CutPower, faults.PowerCuts),
         ];
+        if (ends.Count == 0) return;
+        Cluster.Kill(Cluster.Running);
+        Cluster.Command = [Programs.Self, PowerCutHost.Mode];
+        await StartAllAsync("the switch to disks that can lose power");
         var cuts = 0;
         foreach (var end in ends.OrderBy(_ => _random.Next()).ToList())
         {
             // Every other cut loses all that was not synced; the rest keep some of it.
             Cluster.PowerCut = ++cuts % 2 == 0 ? "all" : string.Create(CultureInfo.InvariantCulture, $"{_random.Next(1, 99_999)}");
+            if (cuts == ends.Count) Cluster.Command = broker;
             await EndAllAsync(end);
         }
     }
@@ -197,13 +203,19 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         RunUntilBusy("end of all");
         end(Cluster.Running);
         Console.WriteLine("  all brokers died at once");
+        return await StartAllAsync("the end of all");
+    }
+
+    /// <summary>Starts all brokers, and returns the time until every partition was written again.</summary>
+    private async Task<TimeSpan> StartAllAsync(string after)
+    {
         Load.Gaps.Restart();
         var clock = Stopwatch.StartNew();
         await Cluster.StartAllAsync();
         SpinWait.SpinUntil(() => Load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 1), RecoveryMax);
         var passed = clock.Elapsed;
-        RequireRecovery("the end of all");
-        RequireWhole("the end of all");
+        RequireRecovery(after);
+        RequireWhole(after);
         return passed;
     }
 
