@@ -274,10 +274,11 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
     private int RunUntilBusy(string what)
     {
         Load.Gaps.Restart();
-        var before = Load.Acknowledged;
-        var clock = Stopwatch.StartNew();
-        RunFor(TimeSpan.FromMilliseconds(700 + _random.Next(800)));
-        var rate = (Load.Acknowledged - before) / clock.Elapsed.TotalSeconds;
+        var window = TimeSpan.FromMilliseconds(700 + _random.Next(800));
+        var rate = 0.0;
+
+        // Brokers that are still JIT-compiling need more than one window to reach the rate.
+        Passing.Until(() => (rate = AcksPerSecond(window)) >= AcksPerSecondMin, TimeSpan.FromSeconds(10));
         var leaders = View.Leaders(Topic)?.Values.Where(l => l > 0).Distinct().Order().ToList() ?? [];
         var victim = leaders.Count == 0 ? 0 : leaders[_random.Next(leaders.Count)] - 1;
         var inFlight = 0;
@@ -288,6 +289,14 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
             $"  {++_faultsBegun}/{faults.Total} {_clock.Elapsed:hh\\:mm\\:ss} {what}: broker {victim + 1}, {rate:F0} acks/s, {inFlight} requests in flight"));
         Load.Gaps.Restart();
         return victim;
+    }
+
+    private double AcksPerSecond(TimeSpan window)
+    {
+        var before = Load.Acknowledged;
+        var clock = Stopwatch.StartNew();
+        RunFor(window);
+        return (Load.Acknowledged - before) / clock.Elapsed.TotalSeconds;
     }
 
     private static void RunFor(TimeSpan time)
