@@ -52,4 +52,7 @@ public sealed record ReplicaSurvey(ImmutableArray<ReplicaLog> Logs, ImmutableSor
 {
     /// <summary>Nobody was asked.</summary>
     public static ReplicaSurvey None { get; } = new([], []);
+
+    /// <summary>The metadata before the first broker was asked; null when it is not known.</summary>
+    public MetadataImage? ImageAtStart { get; init; }
 }

@@ -95,7 +95,10 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
         }));
         return new ReplicaSurvey(
             [.. answers.SelectMany(static answer => answer.Logs ?? [])],
-            [.. answers.Where(static answer => answer.Logs is null && !answer.Broker.IsFenced).Select(static answer => answer.Broker.Id.Value)]);
+            [.. answers.Where(static answer => answer.Logs is null && !answer.Broker.IsFenced).Select(static answer => answer.Broker.Id.Value)])
+        {
+            ImageAtStart = image,
+        };
     }
 
     /// <summary>Null when there is no answer.</summary>

@@ -143,9 +143,25 @@ public class UncleanElectionTests
     [Fact]
     public void Who_was_elected_after_the_survey_keeps_the_partition()
     {
+        var survey = new ReplicaSurvey([Log(5)], []) { ImageAtStart = _controller.Machine.Image };
         _controller.Report(1, "t", 0, epoch: 8, [1, 2, 3, 4, 5], index: 2);
 
-        AssertRefused("A leader was elected just now", Log(5));
+        var result = Assert.Single(_controller.Machine.DecideUncleanElection([("t", 0)], survey).Result);
+
+        Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
+        Assert.StartsWith("A leader was elected just now", result.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_last_leader_that_was_restored_to_an_earlier_term_does_not_block_the_election()
+    {
+        _controller.Report(5, "t", 0, epoch: 8, [1, 2, 3, 4, 5], index: 2);
+        var survey = new ReplicaSurvey([Log(5)], []) { ImageAtStart = _controller.Machine.Image };
+
+        var result = Assert.Single(_controller.Machine.DecideUncleanElection([("t", 0)], survey).Result);
+
+        Assert.Equal((ErrorCode.None, new NodeId(5)), (result.Error, result.Survivor!.Replica.Node));
+        Assert.True(result.Survivor.Epoch.Value > 8);
     }
 
     [Fact]

@@ -65,10 +65,18 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         if (silent.Count > 0)
             return $"Brokers {string.Join(", ", silent)} live and have not said what they hold: try again, or stop them if their records may be lost.";
 
-        // Whoever reported a later term than anybody surveyed was elected after the survey.
-        return logs.Count > 0 && partition.State is { ReportNumber: > 0 } state && state.LeaderEpoch > logs.Max(static log => log.Term) && IsLive(state.Leader)
-            ? "A leader was elected just now: try again if it is gone."
-            : null;
+        return logs.Count > 0 && WasElectedDuringSurvey(partition.State, logs) ? "A leader was elected just now: try again if it is gone." : null;
+    }
+
+    /// <summary>
+    /// True when a live leader reported a later term than any surveyed replica has. A term that was reported before the survey does not count: that
+    /// leader has since lost its log or was restored from a backup, and will never report again.
+    /// </summary>
+    private bool WasElectedDuringSurvey(ReportedState state, List<ReplicaLog> logs)
+    {
+        var group = logs[0].Group;
+        var epochAtStart = survey.ImageAtStart is { } start && start.TryGetTopic(group.TopicId, out var topic) ? topic.Partitions[group.Partition].LeaderEpoch : Term.Zero;
+        return state.ReportNumber > 0 && state.LeaderEpoch > epochAtStart && state.LeaderEpoch > logs.Max(static log => log.Term) && IsLive(state.Leader);
     }
 
     /// <summary>
