@@ -30,7 +30,11 @@ internal sealed class MetadataVoters(HandlerServices services)
     }
 
     /// <summary>Decides that a broker is to vote no longer.</summary>
-    internal Decision<MetadataResult> Remove(MetadataMachine machine, NodeId node, Guid directoryId)
+    /// <param name="machine">The metadata.</param>
+    /// <param name="node">The voter's broker.</param>
+    /// <param name="directoryId">The voter's data directory.</param>
+    /// <param name="members">The leader's view of the members. It shows a dead broker several seconds before that broker is fenced.</param>
+    internal Decision<MetadataResult> Remove(MetadataMachine machine, NodeId node, Guid directoryId, IReadOnlyList<PeerProgress> members)
     {
         var voters = Wanted(machine.Image);
         var isVoter = voters.Contains(node.Value) && (DirectoryOf(machine.Image, node) is not { } known || known == directoryId);
@@ -46,9 +50,9 @@ internal sealed class MetadataVoters(HandlerServices services)
         // The controller would not carry out such a change. Rejecting it tells the operator why.
         var current = services.Quorum.Status.Configuration;
         var change = new RaftConfigurationChange { Remove = [node] };
-        if (change.TargetFrom(current) is { } target && !change.KeepsQuorum(current, IsUnfenced))
+        if (change.TargetFrom(current) is { } target && !change.KeepsQuorum(current, IsLive))
         {
-            var down = string.Join(", ", target.Voters.Where(voter => !IsUnfenced(voter)).Select(static voter => voter.Node));
+            var down = string.Join(", ", target.Voters.Where(voter => !IsLive(voter)).Select(static voter => voter.Node));
             return Refuse(
                 ErrorCode.InvalidRequest,
                 $"Cannot remove voter {node} because the remaining voters would have no majority. Start or remove these voters first: {down}.");
@@ -56,7 +60,8 @@ internal sealed class MetadataVoters(HandlerServices services)
 
         return machine.DecideSetMetadataVoters(voters.Remove(node.Value));
 
-        bool IsUnfenced(Member voter) => machine.Image.IsInUse(new ReplicaIdentity(voter.Node, voter.ReplicaUuid));
+        bool IsLive(Member voter) =>
+            machine.Image.IsInUse(new ReplicaIdentity(voter.Node, voter.ReplicaUuid)) && !members.Any(m => m.Member == voter && m.IsUnreachable);
     }
 
     /// <summary>Says why a request is for another cluster; null when it is for this one, or does not say.</summary>

@@ -24,7 +24,8 @@ internal sealed class RemoveRaftVoterHandler(HandlerServices services) : AdminHa
         if (node.IsNone || request.VoterDirectoryId == Guid.Empty)
             return Answer(context, ErrorCode.InvalidRequest, "Remove voter request didn't include a valid voter");
         var voted = _voters.Votes(node, request.VoterDirectoryId);
-        var result = await DecideAsync(machine => _voters.Remove(machine, node, request.VoterDirectoryId), Patience.DefaultMs);
+        var members = await Services.Quorum.DescribeMembersAsync();
+        var result = await DecideAsync(machine => _voters.Remove(machine, node, request.VoterDirectoryId, members), Patience.DefaultMs);
         if (!MetadataVoters.IsDecided(result, voted)) return Answer(context, result.Error, result.Message);
         await _voters.WaitUntilAsync(node, votes: false, Patience.Of(request));
         return Answer(context, ErrorCode.None, null);

@@ -160,6 +160,25 @@ public sealed class OperationsApisTests
     }
 
     [Fact]
+    public async Task A_removal_is_rejected_while_a_needed_voter_is_unreachable_but_not_yet_fenced()
+    {
+        using var bench = await WithBrokersAsync();
+        var three = new Member(new NodeId(3), AdminBench.DirectoryOf(3));
+        bench.Status = bench.Status with
+        {
+            Configuration = new RaftConfiguration { Voters = [bench.Members[0].Member, new Member(new NodeId(2), AdminBench.DirectoryOf(2)), three] },
+        };
+        bench.Members.Add(bench.Members[0] with { Member = three, IsActive = false, IsUnreachable = true });
+        bench.VotersFollow();
+
+        var removed = await bench.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(new() { VoterId = 2, VoterDirectoryId = AdminBench.DirectoryOf(2) }, 0);
+
+        Assert.Equal(ErrorCode.InvalidRequest, removed.ErrorCode);
+        Assert.EndsWith("Start or remove these voters first: 3.", removed.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.None, await RemoveAsync(bench, 3, AdminBench.DirectoryOf(3)));
+    }
+
+    [Fact]
     public async Task A_voter_need_not_be_waited_for()
     {
         using var bench = await WithBrokersAsync();
