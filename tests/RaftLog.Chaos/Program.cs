@@ -59,7 +59,7 @@ try
             var length = args.Length > 2 ? args[2] : "short";
             if (FaultCounts.Named(length) is not { } faults)
             {
-                Console.Error.WriteLine($"unknown length '{length}': short|long|brief|zombies|ends|alone");
+                Console.Error.WriteLine($"unknown length '{length}': short|long|brief|zombies|ends|restores|alone");
                 return 2;
             }
 

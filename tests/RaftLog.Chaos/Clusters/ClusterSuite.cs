@@ -7,7 +7,8 @@ namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
 /// A cluster of processes under idempotent producers and consumers while brokers are killed, paused, cut off, restarted one by one, killed all at
-/// once and deprived of power. What clients did and were told is judged by the log checker; at the end all replicas are byte-equal.
+/// once, deprived of power and restored from a backup, and while partitions are reassigned.
+/// What clients did and were told is judged by the log checker; at the end all replicas are byte-equal.
 /// The slack says how many times the promised time of a restart is still let pass: 1 for a quiet machine. With one replica nobody takes over from a broker
 /// that is gone: what it had has to be there again when it is back.
 /// </summary>
@@ -54,6 +55,7 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
             await View.CreateTopicAsync(Topic, Partitions, replicas);
             _load = new ClusterLoad(Cluster.Bootstrap, Topic, Partitions, Producers, RecordsPerSecond, Path.Combine(Cluster.Work, "clients.log"));
             RequireRecovery("the start");
+            await ReassignAndRestoreAsync();
             await OneByOneAsync();
             for (var i = 0; i < WholeKillsAsShipped; i++) _wholeRestarts.Add(await EndAllAsync(Cluster.Kill));
             await RollAsync();
@@ -75,6 +77,26 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         _view?.Dispose();
         if (verdict.HasFailed) _cluster?.KeepWork();
         _cluster?.Dispose();
+    }
+
+    /// <summary>These faults come first: they copy all data, and must finish before the producers time out.</summary>
+    private async Task ReassignAndRestoreAsync()
+    {
+        var procedures = new OperatorFaults(Cluster, View, Topic, Partitions, _random, step =>
+        {
+            Load.Gaps.Restart();
+            return Recovered(Enumerable.Range(0, Partitions), step);
+        });
+        List<Func<Task>> steps =
+        [
+            .. Enumerable.Range(0, faults.Reassignments).Select(i => (Func<Task>)(() => procedures.ReassignAsync(i, RunUntilBusy("reassignments")))),
+            .. Enumerable.Range(0, faults.Restores).Select(i => (Func<Task>)(() => procedures.RestoreAsync(i, RunUntilBusy("restore")))),
+        ];
+        foreach (var step in steps.OrderBy(_ => _random.Next()).ToList())
+        {
+            await step();
+            RequireWhole("the return to the original replicas");
+        }
     }
 
     /// <summary>Faults that a majority survives.</summary>

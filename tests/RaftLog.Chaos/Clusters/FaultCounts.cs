@@ -11,18 +11,26 @@ internal sealed record FaultCounts
 
     internal int Moves { get; init; }
 
+    /// <summary>Rounds in which all partitions are reassigned while a broker is down.</summary>
+    internal int Reassignments { get; init; }
+
+    /// <summary>Backups and restores of all brokers.</summary>
+    internal int Restores { get; init; }
+
     internal int WholeKills { get; init; }
 
     internal int PowerCuts { get; init; }
 
     /// <summary>All of them, without the rolling restart that each run has.</summary>
-    internal int Total => Kills + Pauses + Partitions + Moves + WholeKills + PowerCuts;
+    internal int Total => Kills + Pauses + Partitions + Moves + Reassignments + Restores + WholeKills + PowerCuts;
 
     /// <summary>The full tier's run.</summary>
-    internal static FaultCounts Short { get; } = new() { Kills = 10, Pauses = 3, Partitions = 5, Moves = 2, WholeKills = 2, PowerCuts = 2 };
+    internal static FaultCounts Short { get; } =
+        new() { Kills = 10, Pauses = 3, Partitions = 5, Moves = 2, Reassignments = 3, Restores = 3, WholeKills = 2, PowerCuts = 2 };
 
-    /// <summary>The long run of docs/testing-chaos.md; takes about 40 minutes.</summary>
-    internal static FaultCounts Long { get; } = new() { Kills = 200, Pauses = 80, Partitions = 80, Moves = 20, WholeKills = 30, PowerCuts = 30 };
+    /// <summary>The long run of docs/testing-chaos.md; takes about 45 minutes.</summary>
+    internal static FaultCounts Long { get; } =
+        new() { Kills = 200, Pauses = 80, Partitions = 80, Moves = 20, Reassignments = 18, Restores = 12, WholeKills = 30, PowerCuts = 30 };
 
     /// <summary>The gate's run, and the full tier's with one or two replicas.</summary>
     internal static FaultCounts Brief { get; } = new() { Kills = 3, Pauses = 1, Partitions = 2, Moves = 1, WholeKills = 1, PowerCuts = 1 };
@@ -33,12 +41,16 @@ internal sealed record FaultCounts
     /// <summary>Ends of all only: how soon a cluster is back, and what was not lost.</summary>
     internal static FaultCounts Ends { get; } = new() { WholeKills = 40, PowerCuts = 10 };
 
+    /// <summary>Reassignments while a broker is down and restores only, each variant twice.</summary>
+    internal static FaultCounts Restoring { get; } = new() { Reassignments = 6, Restores = 6 };
+
     /// <summary>A broker that is alone can only lose everything or nothing.</summary>
     internal static FaultCounts Alone { get; } = new() { Kills = 3, WholeKills = 1, PowerCuts = 3 };
 
     /// <inheritdoc/>
     public override string ToString() =>
-        $"{Kills} kills, {Pauses} pauses, {Partitions} partitions, {Moves} moves, {WholeKills} kills of all, {PowerCuts} power cuts";
+        $"{Kills} kills, {Pauses} pauses, {Partitions} partitions, {Moves} moves, {Reassignments} reassignments with a broker down, {Restores} restores, "
+        + $"{WholeKills} kills of all, {PowerCuts} power cuts";
 
     internal static FaultCounts? Named(string name) => name switch
     {
@@ -47,6 +59,7 @@ internal sealed record FaultCounts
         "brief" => Brief,
         "zombies" => Zombies,
         "ends" => Ends,
+        "restores" => Restoring,
         "alone" => Alone,
         _ => null,
     };

@@ -24,11 +24,16 @@ internal static class Reassignment
     /// <returns>What went wrong; empty when nothing did.</returns>
     internal static async Task<string> MoveAsync(ChaosCluster cluster, string topic, int partition, List<int> replicas)
     {
-        var request = new AlterPartitionReassignmentsRequest
-        {
-            TimeoutMs = 30_000,
-            Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = partition, Replicas = replicas }] }],
-        };
+        var problem = await BeginAsync(cluster, topic, [(partition, replicas)]);
+        return problem.Length > 0 ? problem : await WaitAsync(cluster, topic, partition);
+    }
+
+    /// <summary>Requests reassignments, and retries until all are accepted. Null replicas cancel a partition's reassignment, if it still has one.</summary>
+    /// <returns>The last error; empty when there is none.</returns>
+    internal static async Task<string> BeginAsync(ChaosCluster cluster, string topic, IReadOnlyList<(int Partition, List<int>? Replicas)> targets)
+    {
+        var rows = targets.Select(t => new AlterPartitionReassignmentsRequest.ReassignablePartition { PartitionIndex = t.Partition, Replicas = t.Replicas });
+        var request = new AlterPartitionReassignmentsRequest { TimeoutMs = 30_000, Topics = [new() { Name = topic, Partitions = [.. rows] }] };
         var asked = 0;
         var problem = "nobody was asked";
         await Passing.UntilAsync(
@@ -39,8 +44,10 @@ internal static class Reassignment
                 try
                 {
                     var answer = await KafkaCall.AskAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(broker, request, 0);
-                    var error = answer.ErrorCode != ErrorCode.None ? answer.ErrorCode : answer.Responses[0].Partitions[0].ErrorCode;
-                    problem = error == ErrorCode.None ? "" : $"{topic}-{partition} to {string.Join(',', replicas)}: {error}";
+                    var rejected = answer.Responses.SelectMany(t => t.Partitions).Where(p => p.ErrorCode is not (ErrorCode.None or ErrorCode.NoReassignmentInProgress));
+                    problem = answer.ErrorCode != ErrorCode.None
+                        ? $"{topic}: {answer.ErrorCode}"
+                        : string.Join(", ", rejected.Select(p => $"{topic}-{p.PartitionIndex}: {p.ErrorCode}"));
                 }
                 catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException)
                 {
@@ -50,7 +57,7 @@ internal static class Reassignment
                 return problem.Length == 0;
             },
             MoveMax);
-        return problem.Length > 0 ? problem : await WaitAsync(cluster, topic, partition);
+        return problem;
     }
 
     /// <summary>Asks, of any broker, for other replicas of all partitions at once.</summary>
