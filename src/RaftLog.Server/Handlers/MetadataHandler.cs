@@ -133,7 +133,10 @@ internal sealed class MetadataHandler(HandlerServices services)
                 ? AuthorizedOperations.OnCluster(_authorizer, context)
                 : AuthorizedOperations.NotAsked,
         };
-        foreach (var (broker, endpoint) in ReachableBrokers.On(image, context.Client.Listener))
+
+        // All brokers are fenced while the whole cluster stops. librdkafka forgets every broker that is not listed, and with none left it never reconnects.
+        var isAllFenced = !ReachableBrokers.On(image, context.Client.Listener).Any();
+        foreach (var (broker, endpoint) in ReachableBrokers.On(image, context.Client.Listener, withFenced: isAllFenced))
         {
             response.Brokers.Add(new MetadataResponse.Broker
             {

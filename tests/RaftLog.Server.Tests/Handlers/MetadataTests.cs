@@ -44,6 +44,19 @@ public sealed class MetadataTests
     }
 
     [Fact]
+    public async Task The_broker_list_is_not_empty_when_all_brokers_are_fenced()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+        broker.Cluster.Fence(1);
+
+        var response = await AskAsync(client, Named("t"), 13);
+
+        Assert.Equal(1, Assert.Single(response.Brokers).NodeId);
+    }
+
+    [Fact]
     public async Task A_partition_without_a_known_leader_says_so_and_keeps_its_replicas()
     {
         await using var broker = await TestBroker.StartAsync();
