@@ -162,6 +162,15 @@ public sealed class ControlTests
     }
 
     [Fact]
+    public void A_voter_stays_until_the_remaining_voters_have_acknowledged_the_decision()
+    {
+        var current = RaftConfiguration.Create([Member(1), Member(2), Member(3)]);
+        var justDied = Progress(3, isInSync: true) with { MatchIndex = new LogIndex(4) };
+
+        Assert.Null(Next(current, Image([1, 2, 3], voters: [1, 3]), justDied));
+    }
+
+    [Fact]
     public void Nothing_is_changed_while_a_change_is_under_way() =>
         Assert.Null(Next(RaftConfiguration.Create([Member(1), Member(2)], outgoing: [Member(1)]), Image([1, 2, 3], voters: [1, 2, 3])));
 

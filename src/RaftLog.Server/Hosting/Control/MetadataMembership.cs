@@ -26,7 +26,10 @@ internal static class MetadataMembership
         ];
 
         // A change that would cost the quorum waits, and must not hold up the later ones: they may bring the voters that it waits for.
-        return Array.Find(due, change => change?.KeepsQuorum(current, voter => members.Any(m => m.Member == voter && m.IsHealthy)) == true);
+        return Array.Find(due, change => change?.KeepsQuorum(current, IsAvailable) == true);
+
+        // A dead voter looks healthy for up to an election timeout. A voter that has the whole log was alive after the change was requested.
+        bool IsAvailable(Member voter) => members.Any(m => m.Member == voter && m.IsHealthy && m.MatchIndex >= members.Max(static other => other.MatchIndex));
     }
 
     /// <summary>
