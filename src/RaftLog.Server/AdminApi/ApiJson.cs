@@ -23,6 +23,9 @@ namespace RaftLog.Server.AdminApi;
 [JsonSerializable(typeof(RecordPage))]
 [JsonSerializable(typeof(NewRecord))]
 [JsonSerializable(typeof(RecordReceipt))]
+[JsonSerializable(typeof(CorruptRangeList))]
+[JsonSerializable(typeof(CorruptRangeDiscard))]
+[JsonSerializable(typeof(DiscardReceipt))]
 [JsonSerializable(typeof(Page<GroupSummary>))]
 [JsonSerializable(typeof(GroupDetail))]
 [JsonSerializable(typeof(OffsetMove))]
@@ -34,4 +37,6 @@ namespace RaftLog.Server.AdminApi;
 [JsonSerializable(typeof(Explanation<ProduceTime>))]
 [JsonSerializable(typeof(ReportQuestion))]
 [JsonSerializable(typeof(BrokerReport))]
+[JsonSerializable(typeof(CorruptionRequest))]
+[JsonSerializable(typeof(CorruptionResponse))]
 internal sealed partial class ApiJson : JsonSerializerContext;

@@ -21,6 +21,12 @@ internal static class ApiRoutes
         ApiRoute.Get("topics/{topic}/configs", "listTopicConfigs", "A topic's configs and where they are set", json.ConfigList, ConfigsResource.OfTopicAsync) with { IsTagged = true },
         ApiRoute.Get("topics/{topic}/records", "listRecords", "Reads or searches records", json.RecordPage, RecordBrowser.ListAsync, RecordQuery.Parameters),
         ApiRoute.Post("topics/{topic}/records", "produceRecord", "Produces a record, with acks=all", json.NewRecord, json.RecordReceipt, RecordWriter.ProduceAsync),
+        ApiRoute.Get(
+            "topics/{topic}/partitions/{partition}/corrupt-ranges", "listCorruptRanges", "Lists the corrupt ranges that a partition's leader has found",
+            json.CorruptRangeList, CorruptionResource.ListAsync),
+        ApiRoute.Post(
+            "topics/{topic}/partitions/{partition}/corrupt-ranges/discard", "discardCorruptRanges", "Permanently discards corrupt ranges that no replica has",
+            json.CorruptRangeDiscard, json.DiscardReceipt, CorruptionResource.DiscardAsync),
         ApiRoute.Get("groups", "listGroups", "Consumer groups with their lag", json.PageGroupSummary, GroupResource.ListAsync, GroupResource.Parameters),
         ApiRoute.Get("groups/{group}", "getGroup", "A group's members, positions and lag", json.GroupDetail, GroupResource.GetAsync),
         ApiRoute.Post("groups/{group}/offsets", "moveOffsets", "Moves a group's offsets, or says what that would do", json.OffsetMove, json.MoveEffect, OffsetMover.MoveAsync),

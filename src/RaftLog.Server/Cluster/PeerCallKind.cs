@@ -76,4 +76,7 @@ internal enum PeerCallKind : byte
 
     /// <summary>Report how you do, for a caller of my admin API. Earlier releases refuse it, and the answer goes without them.</summary>
     Report = 40,
+
+    /// <summary>To a leader: list or discard a partition's corrupt ranges. Earlier releases reject it, and the admin API returns 503.</summary>
+    CorruptRanges = 48,
 }

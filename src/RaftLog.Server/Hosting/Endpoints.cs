@@ -105,6 +105,7 @@ internal sealed class Endpoints : IAsyncDisposable
             handlers,
             new ClientCalls(handlers, connections.Apis, node.PeerCalls, node.Calls),
             new BrokerReports(handlers, new LocalReporter(node, member, handlers, ends, metrics), node.PeerCalls, node.Calls),
+            new CorruptionCalls(handlers, node.PeerCalls, node.Calls),
             ends);
         member.Applying += image =>
         {

@@ -128,7 +128,7 @@ public sealed class ApiAccessTests : IDisposable
         var gate = new ApiGate(configuration.Options, new AdminAccess(null, null, TimeProvider.System, NullLogger.Instance));
         var context = new DefaultHttpContext { Request = { Method = "GET", Host = new HostString(host), Headers = { Authorization = login } } };
 
-        var problem = await Record.ExceptionAsync(() => gate.AdmitAsync(context, new ApiServices(broker.Handlers, null!, null!, null!))); // the gate asks no broker
+        var problem = await Record.ExceptionAsync(() => gate.AdmitAsync(context, new ApiServices(broker.Handlers, null!, null!, null!, null!))); // the gate asks no broker
 
         Assert.Equal(refusal, problem?.Message[..(refusal?.Length ?? 0)]);
     }
@@ -178,6 +178,8 @@ public sealed class ApiAccessTests : IDisposable
         (await anna.SendAsync("topics", """{"name":"new"}""")).AssertProblem(403, "Create on topic 'new'");
         (await anna.SendAsync("groups/g")).AssertProblem(403, "Describe on group 'g'");
         (await anna.SendAsync("groups/g/offsets", """{"topic":"hers","to":"end","dryRun":true}""")).AssertProblem(403, "Read on group 'g'");
+        (await anna.SendAsync("topics/secret/partitions/0/corrupt-ranges")).AssertProblem(403, "Describe on topic 'secret'");
+        (await anna.SendAsync("topics/hers/partitions/0/corrupt-ranges/discard", """{"ranges":[]}""")).AssertProblem(403, "Delete on topic 'hers'");
         Assert.True(_log.Says("Fetch topic hers (lacks Read): TopicAuthorizationFailed"));
 
         await AllowAsync(AclOperation.Write, AclResource.Topic, "hers");
@@ -197,6 +199,9 @@ public sealed class ApiAccessTests : IDisposable
         var sync = new SyncGroupRequest { GroupId = "g", GenerationId = joined.GenerationId, MemberId = joined.MemberId, Assignments = [new() { MemberId = joined.MemberId, Assignment = both }] };
         await kafka.AskAsync(ApiKey.SyncGroup, sync, 3);
         Assert.Equal("hers", Assert.Single(Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Members).Assignment).Topic);
+
+        await AllowAsync(AclOperation.Delete, AclResource.Topic, "*");
+        (await anna.SendAsync("topics/__consumer_offsets/partitions/0/corrupt-ranges/discard", """{"ranges":[]}""")).AssertProblem(403, "Alter on the cluster");
 
         async Task AllowAsync(AclOperation operation, AclResource resource, string name)
         {
