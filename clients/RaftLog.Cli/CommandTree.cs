@@ -20,7 +20,7 @@ namespace RaftLog.Cli;
 internal sealed class CommandTree : Command
 {
     public CommandTree()
-        : base("raftlog", "The command line of RaftLog. All but its brokers and explain work with Apache Kafka, too.")
+        : base("raftlog", "The command line of RaftLog. All but its brokers, explain and topic discard-corrupt work with Apache Kafka, too.")
     {
         foreach (var option in Globals.All.Concat(Connection.All.Select(static setting => setting.Option)).Append(Connection.Profile))
         {
@@ -41,7 +41,7 @@ internal sealed class CommandTree : Command
         {
             new TopicList(), new TopicCreate(), new TopicDescribe(),
             new Command("config", "Show and change the configs of a topic.") { new TopicConfigGet(), new TopicConfigSet(), new TopicConfigUnset() },
-            new TopicPartitions(), new TopicTrim(), new TopicCopy(), new TopicDelete(),
+            new TopicPartitions(), new TopicTrim(), new TopicDiscardCorrupt(), new TopicCopy(), new TopicDelete(),
         });
         Add(new Produce());
         Add(new Consume());

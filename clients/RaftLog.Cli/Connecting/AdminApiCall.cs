@@ -15,25 +15,25 @@ internal static class AdminApiCall
     /// <exception cref="CliException">No broker answers, one refuses, or one of another cluster answers.</exception>
     internal static async Task<TAnswer> GetAsync<TAnswer>(Invocation run, string path, JsonTypeInfo<TAnswer> shape, TimeSpan longer)
     {
-        var settings = run.Connection.Settings;
-        var (urls, meant) = (settings.AdminUrls, settings.IsAdminUrlGuessed ? await GuessedEndpoint.MeantClusterAsync(run) : null);
-        for (var i = 0; ; i++)
-        {
-            try
-            {
-                using var endpoint = await run.Connection.OpenAdminAsync(urls[i]);
-                if (meant is not null && await GuessedEndpoint.MismatchAsync(run, endpoint, meant) is { } mismatch) throw mismatch;
-                var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + path, longer, run.Token);
-                var answer = Read(endpoint.Url, status, body, shape);
-                if (settings.IsAdminUrlGuessed && meant is null)
-                    run.Terminal.Note($"{settings.BootstrapServers} does not say which cluster it is. This is the answer of {endpoint.Url}; if that is another cluster, use --admin-url.");
-                return answer;
-            }
-            catch (CliException e) when (e.ExitCode == ExitCode.CannotConnect && i < urls.Count - 1)
-            {
-                run.Terminal.Note($"{e.Message} Trying {urls[i + 1]}");
-            }
-        }
+        var meant = run.Connection.Settings.IsAdminUrlGuessed ? await GuessedEndpoint.MeantClusterAsync(run) : null;
+        return (await GetFromAnyAsync(run, meant, path, shape, longer)).Answer;
+    }
+
+    /// <summary>Gets the state that a change is based on, and the URL for <see cref="PostAsync"/>. A guessed endpoint must belong to the bootstrap servers' cluster.</summary>
+    /// <exception cref="CliException">As for <see cref="GetAsync"/>.</exception>
+    internal static async Task<(Uri Url, TAnswer Answer)> GetForChangeAsync<TAnswer>(Invocation run, string path, JsonTypeInfo<TAnswer> shape)
+    {
+        var meant = run.Connection.Settings.IsAdminUrlGuessed ? (await run.ConnectAsync()).ClusterId ?? "" : null;
+        return await GetFromAnyAsync(run, meant, path, shape, TimeSpan.Zero);
+    }
+
+    /// <summary>Sends a change once, to one broker: after a failure it may have been applied.</summary>
+    /// <exception cref="CliException">The broker does not respond, or rejects the change.</exception>
+    internal static async Task PostAsync<TBody>(Invocation run, Uri url, string path, TBody change, JsonTypeInfo<TBody> shape, TimeSpan longer)
+    {
+        using var endpoint = await run.Connection.OpenAdminAsync(url);
+        var (status, body) = await endpoint.SendAsync(ApiRoutes.Prefix[1..] + path, JsonSerializer.Serialize(change, shape), longer, run.Token);
+        if (status != HttpStatusCode.OK) throw Refusal(url, status, body);
     }
 
     /// <summary>What the API says is wrong; null when these are not its words.</summary>
@@ -46,6 +46,29 @@ internal static class AdminApiCall
         catch (JsonException)
         {
             return null;
+        }
+    }
+
+    private static async Task<(Uri Url, TAnswer Answer)> GetFromAnyAsync<TAnswer>(Invocation run, string? meant, string path, JsonTypeInfo<TAnswer> shape, TimeSpan longer)
+    {
+        var settings = run.Connection.Settings;
+        var urls = settings.AdminUrls;
+        for (var i = 0; ; i++)
+        {
+            try
+            {
+                using var endpoint = await run.Connection.OpenAdminAsync(urls[i]);
+                if (meant is not null && await GuessedEndpoint.MismatchAsync(run, endpoint, meant) is { } mismatch) throw mismatch;
+                var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + path, longer, run.Token);
+                var answer = Read(endpoint.Url, status, body, shape);
+                if (settings.IsAdminUrlGuessed && meant is null)
+                    run.Terminal.Note($"{settings.BootstrapServers} does not say which cluster it is. This is the answer of {endpoint.Url}; if that is another cluster, use --admin-url.");
+                return (urls[i], answer);
+            }
+            catch (CliException e) when (e.ExitCode == ExitCode.CannotConnect && i < urls.Count - 1)
+            {
+                run.Terminal.Note($"{e.Message} Trying {urls[i + 1]}");
+            }
         }
     }
 
@@ -74,6 +97,7 @@ internal static class AdminApiCall
         {
             HttpStatusCode.NotFound => (ExitCode.NotFound, "'topic list' and 'group list' show what there is."),
             HttpStatusCode.ServiceUnavailable => (ExitCode.CannotConnect, "Try again, or ask another broker with --admin-url."),
+            HttpStatusCode.Conflict => (ExitCode.Conflict, "Resolve the conflict, then try again."),
             HttpStatusCode.BadRequest => (ExitCode.WrongUse, "Check the command line."),
             _ => (ExitCode.Failed, "Look at that broker's log."),
         };

@@ -33,13 +33,22 @@ internal sealed class AdminEndpoint : IDisposable
     /// <param name="longer">How much longer than usual the page takes.</param>
     /// <param name="ct">Ends the wait.</param>
     /// <exception cref="CliException">The endpoint cannot be reached, or does not let this user in.</exception>
-    internal async Task<(HttpStatusCode Status, string Body)> GetAsync(string path, TimeSpan longer, CancellationToken ct)
+    internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, TimeSpan longer, CancellationToken ct) => SendAsync(path, json: null, longer, ct);
+
+    /// <summary>The same for a page that comes at once.</summary>
+    internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, CancellationToken ct) => GetAsync(path, TimeSpan.Zero, ct);
+
+    /// <summary>Sends a POST with <paramref name="json"/>, or a GET if that is null.</summary>
+    /// <exception cref="CliException">The endpoint cannot be reached, or rejects this user.</exception>
+    internal async Task<(HttpStatusCode Status, string Body)> SendAsync(string path, string? json, TimeSpan longer, CancellationToken ct)
     {
+        using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, path);
+        if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, "application/json");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
         end.CancelAfter(Patience + longer);
         try
         {
-            using var response = await _http.GetAsync(path, end.Token);
+            using var response = await _http.SendAsync(request, end.Token);
             var body = await response.Content.ReadAsStringAsync(end.Token);
             return response.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
                 ? (response.StatusCode, body)
@@ -49,7 +58,7 @@ internal sealed class AdminEndpoint : IDisposable
                     response.StatusCode == HttpStatusCode.Forbidden
                         ? $"{AdminApiCall.ProblemIn(body)?.Detail ?? "This user may not look at the cluster."} (HTTP 403)"
                         : "It wants a valid login. (HTTP 401)",
-                    "Use --sasl-user with a user who may describe the cluster. The password is sent only over HTTPS or to this machine.");
+                    $"Use --sasl-user with a user who may {(json is null ? "describe the cluster" : "make this change")}. The password is sent only over HTTPS or to this machine.");
         }
         catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {
@@ -60,9 +69,6 @@ internal sealed class AdminEndpoint : IDisposable
                 "Check --admin-url. Only RaftLog has this endpoint; Apache Kafka has not.");
         }
     }
-
-    /// <summary>The same for a page that comes at once.</summary>
-    internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, CancellationToken ct) => GetAsync(path, TimeSpan.Zero, ct);
 
     public void Dispose() => _http.Dispose();
 

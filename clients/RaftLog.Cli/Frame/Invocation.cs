@@ -74,9 +74,12 @@ internal sealed class Invocation : IAsyncDisposable
     internal Task ApplyAsync(string kind, params IReadOnlyList<Change> changes) => Changes.ApplyAsync(this, kind, changes);
 
     /// <summary>As <see cref="ApplyAsync"/>, for what cannot be undone: shows the plans and asks first, unless <c>--yes</c> is given.</summary>
-    internal async Task ConfirmAndApplyAsync(string kind, params IReadOnlyList<Change> changes)
+    internal Task ConfirmAndApplyAsync(string kind, params IReadOnlyList<Change> changes) => ConfirmAndApplyAtAsync(_connection?.Settings.BootstrapServers, kind, changes);
+
+    /// <summary>As <see cref="ConfirmAndApplyAsync"/>, with the address that the question names.</summary>
+    internal async Task ConfirmAndApplyAtAsync(string? address, string kind, params IReadOnlyList<Change> changes)
     {
-        if (changes.Count > 0 && !IsDryRun && !Get(Tree.Globals.Yes)) await Changes.ConfirmAsync(this, changes, _connection?.Settings.BootstrapServers);
+        if (changes.Count > 0 && !IsDryRun && !Get(Tree.Globals.Yes)) await Changes.ConfirmAsync(this, changes, address);
         await ApplyAsync(kind, changes);
     }
 

@@ -109,7 +109,9 @@ internal static class PartitionCauses
                 ReplicaCondition.Failed => new(
                     Severity.Warning, "replicaFailed", $"{its} has stopped, or cannot be opened.", detail, "Look at that broker's disk and log. It tries again by itself."),
                 ReplicaCondition.Damaged => new(
-                    Severity.Warning, "damaged", $"{its} is damaged.", detail, "Check that disk. The broker's log names the offsets, and damage.md in the manual says what is left to you."),
+                    Severity.Warning, "damaged", $"{its} is damaged.", detail,
+                    "Check that disk. The broker repairs corrupt ranges from other replicas. This command reports the leader's, and offers to discard those that no replica has.",
+                    $"raftlog topic discard-corrupt {Word(partition.Topic.Name)} --partition {partition.Id.Partition}"),
                 ReplicaCondition.Refilling => new(
                     Severity.Info, "refilling", $"{its} may have lost records, and is filled again.", [], "Restart no other broker until it is in sync."),
                 _ => null,
