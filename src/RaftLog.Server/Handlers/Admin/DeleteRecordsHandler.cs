@@ -11,7 +11,8 @@ namespace RaftLog.Server.Handlers.Admin;
 /// <summary>DeleteRecords (key 21), versions 0-2.</summary>
 /// <remarks>
 /// Raises the log start by a committed entry, so that it survives a change of leader; the offset -1 stands for the high watermark
-/// (KP-37). Refused where compaction alone decides what goes (<c>cleanup.policy=compact</c>). v2 flexible. Divergences from Kafka: none known.
+/// (KP-37). Rejected with <c>cleanup.policy=compact</c>. v2 flexible. Divergence from Kafka: such a topic accepts a trim that loses only corrupt
+/// offsets (<see cref="CorruptPrefixCheck"/>).
 /// </remarks>
 internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHandler<DeleteRecordsRequest, DeleteRecordsResponse>(services)
 {
@@ -21,9 +22,9 @@ internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHand
     protected override async Task<DeleteRecordsResponse> AnswerAsync(RequestContext context, DeleteRecordsRequest request)
     {
         // All of them are begun before the first is waited for.
-        var patience = Patience.Of(request.TimeoutMs);
+        var timeout = Patience.Of(request.TimeoutMs);
         var answers = request.Topics
-            .Select(topic => topic.Partitions.Select(partition => TrimAsync(context, topic.Name, partition, patience)).ToList())
+            .Select(topic => topic.Partitions.Select(partition => TrimAsync(context, topic.Name, partition, timeout)).ToList())
             .ToList();
         var response = new DeleteRecordsResponse();
         for (var i = 0; i < answers.Count; i++)
@@ -60,14 +61,26 @@ internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHand
         new() { PartitionIndex = partition, ErrorCode = error, LowWatermark = lowWatermark };
 
     private async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> TrimAsync(
-        RequestContext context, string topic, DeleteRecordsRequest.DeleteRecordsPartition asked, TimeSpan patience)
+        RequestContext context, string topic, DeleteRecordsRequest.DeleteRecordsPartition asked, TimeSpan timeout)
     {
-        var error = Find(context, topic, asked.PartitionIndex, out var partition);
+        var error = Find(context, topic, asked.PartitionIndex, out var partition, out var isCompactOnly);
         if (error != ErrorCode.None) return Row(asked.PartitionIndex, error);
         if (asked.Offset < -1) return Row(asked.PartitionIndex, ErrorCode.OffsetOutOfRange);
+        var before = new Offset(asked.Offset);
+        if (isCompactOnly)
+        {
+            // Records that arrive during the check must stay, so -1 is resolved first.
+            if (asked.Offset == -1) before = partition!.Status.HighWatermark; // no error, so found
+            var started = Services.Time.GetTimestamp();
+            using var deadline = new CancellationTokenSource(timeout, Services.Time);
+            error = await new CorruptPrefixCheck(partition!, before, Services.Blocking).RunAsync(deadline.Token); // likewise
+            if (error != ErrorCode.None) return Row(asked.PartitionIndex, error);
+            timeout = TimeSpan.FromTicks(Math.Max(0, (timeout - Services.Time.GetElapsedTime(started)).Ticks));
+        }
+
         try
         {
-            var outcome = await partition!.TrimAsync(new Offset(asked.Offset)).WaitAsync(patience, Services.Time); // no error, so found
+            var outcome = await partition!.TrimAsync(before).WaitAsync(timeout, Services.Time); // no error, so found
             error = ErrorOf(outcome.Status);
             return Row(asked.PartitionIndex, error, error == ErrorCode.None ? outcome.LogStartOffset.Value : NoLowWatermark);
         }
@@ -77,14 +90,14 @@ internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHand
         }
     }
 
-    private ErrorCode Find(RequestContext context, string name, int index, out Partition? partition)
+    private ErrorCode Find(RequestContext context, string name, int index, out Partition? partition, out bool isCompactOnly)
     {
-        partition = null;
+        (partition, isCompactOnly) = (null, false);
         if (!AllowsTopic(context, AclOperation.Delete, name)) return ErrorCode.TopicAuthorizationFailed;
         var image = Services.Cluster.Image;
         if (!image.TryGetTopic(name, out var topic) || (uint)index >= (uint)topic.Partitions.Length) return ErrorCode.UnknownTopicOrPartition;
         if (topic.IsInternal) return ErrorCode.InvalidTopicException;
-        if (Services.Cluster.Configs.TopicSettings(image, topic).CleanupPolicy == CleanupPolicy.Compact) return ErrorCode.PolicyViolation;
+        isCompactOnly = Services.Cluster.Configs.TopicSettings(image, topic).CleanupPolicy == CleanupPolicy.Compact;
         if (!Services.Partitions.TryGet(topic.GroupOf(index), out partition)) return ErrorCode.NotLeaderOrFollower;
         return Leadership.CheckLeader(partition.Status);
     }
