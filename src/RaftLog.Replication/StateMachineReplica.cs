@@ -70,6 +70,9 @@ public sealed class StateMachineReplica
     /// <summary>How far each member has come, as its leader knows it; empty when this replica does not lead.</summary>
     public Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() => Replica.Members.DescribeAsync();
 
+    /// <summary>Stops voting, leading and following, and closes the log. Blocks; not for pumps.</summary>
+    public void Close() => Replica.Close(keepsState: false);
+
     /// <summary>Has a replica that was opened anew take the place of one that has stopped. Blocks; not for pumps.</summary>
     internal void Replace(RecoveredReplica recovered)
     {

@@ -89,11 +89,9 @@ public sealed class Survivors
             Log.GoesOnAlone(_logger, name, term, log.EndOffset);
 
             // The entry comes before the term is on record. After a crash in between the replica refuses to start until it gets here again.
-            if (log.LastTerm < term) AppendAlone(log, term, new Member(_environment.Directory.NodeId, replica.ReplicaUuid));
-            log.Close();
-            if (!log.IsClosedDurably) throw new StorageFailedException(log.Directory, "the configuration could not be made durable");
-            var flags = (replica.Flags & ReplicaFlags.MemoryDurability) | ReplicaFlags.HasLog;
-            _environment.Journal.Save(id, new JournaledReplica(term, _environment.Directory.NodeId, replica.ReplicaUuid, flags));
+            var alone = new SoleVoter(_environment.Directory.NodeId, replica, term);
+            alone.WriteLog(log, _environment.Payloads, _environment.Time.GetUtcNow());
+            _environment.Journal.Save(id, alone.Journaled);
             return true;
         }
     }
@@ -124,30 +122,51 @@ public sealed class Survivors
             if (_host.TakeOut(id) is { } open) open.Replica.Close();
             if (!isLed) return;
             if ((replica.Flags & ReplicaFlags.HasLog) != 0) Log.HistorySetAside(_logger, name);
-            _environment.Checkpoint?.Forget(id, LogIndex.Zero);
-            _environment.Directory.Quarantine(ReplicaFolders.Of(name, id));
+            Quarantine(id, ReplicaFolders.Of(name, id));
             _environment.Journal.Save(id, ExcludedReplicas.Emptied(replica, term));
         }
     }
 
+    /// <summary>
+    /// Quarantines the log of a state machine's replica that is not open, after a recovery from another broker (ADR 0030). The replica then opens empty and
+    /// refilling, in <paramref name="term"/>. Durable on return.
+    /// </summary>
+    public void QuarantineStateGroup(RaftGroupId id, string folder, Term term)
+    {
+        lock (_replaceLock)
+        {
+            if (!_environment.Journal.TryGet(id, out var replica)) return;
+            Quarantine(id, folder);
+            _environment.Journal.Save(id, ExcludedReplicas.Emptied(replica, term));
+            _environment.Journal.MakeDurable();
+        }
+    }
+
+    /// <summary>Quarantines the replica and the witness of a partition that the metadata does not list, and removes both from the state journal. Neither is open.</summary>
+    /// <returns>True when the replica had a log.</returns>
+    public bool QuarantineUnknown(RaftGroupId id, TopicPartition name)
+    {
+        lock (_replaceLock)
+        {
+            var hasLog = _environment.Journal.TryGet(id, out var replica) && (replica.Flags & ReplicaFlags.HasLog) != 0;
+            Quarantine(id, ReplicaFolders.Of(name, id));
+            Quarantine(id.ForWitness, ReplicaFolders.OfWitness(name, id));
+            _environment.Journal.Delete(id);
+            _environment.Journal.Delete(id.ForWitness);
+            return hasLog;
+        }
+    }
+
+    /// <summary>The folders of a topic's replicas on this broker, open or not.</summary>
+    public IReadOnlyList<string> ListFolders(Guid topicId) =>
+        [.. _environment.Directory.Disk.ListDirectories("").Where(folder => folder.EndsWith($".{topicId.ToKafkaString()}", StringComparison.Ordinal))];
+
+    private void Quarantine(RaftGroupId key, string folder)
+    {
+        _environment.Checkpoint?.Forget(key, LogIndex.Zero);
+        _environment.Directory.Quarantine(folder);
+    }
+
     private PartitionLog OpenLog(RaftGroupId id, TopicPartition name, LogCheckpoint? checkpoint) => PartitionLog.Open(
         _environment.Directory.Disk, ReplicaFolders.Of(name, id), id, new LogOptions(), checkpoint, ReplicaRecovery.ServicesOf(_environment)).Log;
-
-    private void AppendAlone(PartitionLog log, Term term, Member self)
-    {
-        var payload = _environment.Payloads.Copy(RaftConfiguration.Create([self]).ToBytes());
-        log.Append(
-        [
-            new LogEntry
-            {
-                Kind = EntryKind.Configuration,
-                Index = log.LastIndex + 1,
-                Term = term,
-                BaseOffset = log.EndOffset,
-                AppendTimeMs = _environment.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-                Payload = payload,
-            },
-        ]);
-        payload.Release();
-    }
 }

@@ -100,6 +100,18 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
+    /// <summary>Opens the directory of any node for an offline tool. It never creates a directory.</summary>
+    /// <exception cref="DataDirectoryException">The directory is in use, has no identity, is corrupt, or cannot be written.</exception>
+    public static DataDirectory OpenExisting(IDisk disk, string location)
+    {
+        ArgumentNullException.ThrowIfNull(disk);
+        var content = ReadMeta(disk, location) ?? throw DataDirectoryErrors.Damaged(location, "it is missing");
+
+        // Open reports why an identity cannot be decoded.
+        var meta = NodeMeta.TryDecode(content, out _);
+        return Open(disk, new DataDirectoryOptions { Location = location, NodeId = new NodeId(meta?.NodeId ?? 0), BootId = meta?.BootId ?? "", CreatedBy = "" });
+    }
+
     /// <summary>
     /// Begins a run: says that replicas are sound as of this boot, and uses up the mark of the last clean stop. Called once nothing can refuse
     /// the directory any more and those replicas that <see cref="MayHaveLostUnsynced"/> casts doubt on are marked suspect, durably, and before
