@@ -21,6 +21,9 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
 
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(13);
 
+    /// <summary>The drain before a restart that follows a metadata recovery. It is short, because the broker serves outdated metadata meanwhile.</summary>
+    private static readonly TimeSpan RejoinDrain = TimeSpan.FromSeconds(2);
+
     /// <summary>Where the logs end up; null when nobody knows. The log says when it has lost lines there.</summary>
     internal UnfailingStream? LogOutput { get; init; }
 
@@ -61,6 +64,15 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(options))) Log.ConfigurationWarning(logger, warning);
 
         var manager = new ServiceManager(Notifier, time, logger);
+        while (true)
+        {
+            if (await RunOnceAsync(options, loggers, logger, manager, stop) is { } exitCode) return exitCode;
+        }
+    }
+
+    /// <returns>The exit code; null when the broker has stopped and is to start again.</returns>
+    private async Task<int?> RunOnceAsync(BrokerOptions options, ILoggerFactory loggers, ILogger logger, ServiceManager manager, CancellationToken stop)
+    {
         IRunningBroker broker;
         try
         {
@@ -93,7 +105,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         Log.FirstStartTryIt(logger, kafka);
     }
 
-    private async Task<int> WaitAsync(ILogger logger, ServiceManager manager, IRunningBroker broker, CancellationToken stop)
+    private async Task<int?> WaitAsync(ILogger logger, ServiceManager manager, IRunningBroker broker, CancellationToken stop)
     {
         var stopping = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = stop.Register(() => stopping.TrySetResult());
@@ -101,6 +113,12 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         {
             try
             {
+                if (broker.Completion.Exception?.InnerException is MetadataSupersededException)
+                {
+                    await broker.StopAsync(RejoinDrain);
+                    return stop.IsCancellationRequested ? ExitCode.Stopped : null;
+                }
+
                 await broker.Completion;
                 return ExitCode.Stopped;
             }

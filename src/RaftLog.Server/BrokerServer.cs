@@ -64,26 +64,16 @@ public sealed class BrokerServer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         var errors = BrokerOptionsChecks.Of(options, new KafkaConfigRules());
         if (errors.Count > 0) throw new BrokerStartException(string.Join('\n', errors));
-
-        var time = dependencies?.Time ?? TimeProvider.System;
-        var metrics = new BrokerMetrics(options.Metrics, Names.ForMetrics(), time);
-        var loggers = new RepeatedLines(new RememberedLines(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History), time);
-        var health = new BrokerHealth();
-        var listensToPeers = !PeerListener.IsAlone(options) && dependencies?.OpenPeerNetwork is null;
-        var assembling = Task.Run(() => new UnboundEndpoints(options, listensToPeers, metrics, health, time, loggers), CancellationToken.None);
-        try
+        while (true)
         {
-            var node = StartError.Explain(() => BrokerNode.Open(options, dependencies ?? new BrokerDependencies(), metrics, time, loggers));
-            return await StartAsync(node, assembling, metrics, health, loggers, cancellationToken);
-        }
-        catch
-        {
-            loggers.Dispose();
-            throw;
-        }
-        finally
-        {
-            await (await assembling).DisposeAsync();
+            try
+            {
+                return await StartOnceAsync(options, dependencies, cancellationToken);
+            }
+            catch (MetadataSupersededException)
+            {
+                // The next attempt quarantines the metadata log before it opens anything.
+            }
         }
     }
 
@@ -148,6 +138,30 @@ public sealed class BrokerServer : IAsyncDisposable
         _completion.TrySetResult();
     }
 
+    private static async Task<BrokerServer> StartOnceAsync(BrokerOptions options, BrokerDependencies? dependencies, CancellationToken cancellationToken)
+    {
+        var time = dependencies?.Time ?? TimeProvider.System;
+        var metrics = new BrokerMetrics(options.Metrics, Names.ForMetrics(), time);
+        var loggers = new RepeatedLines(new RememberedLines(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History), time);
+        var health = new BrokerHealth();
+        var listensToPeers = !PeerListener.IsAlone(options) && dependencies?.OpenPeerNetwork is null;
+        var assembling = Task.Run(() => new UnboundEndpoints(options, listensToPeers, metrics, health, time, loggers), CancellationToken.None);
+        try
+        {
+            var node = StartError.Explain(() => BrokerNode.Open(options, dependencies ?? new BrokerDependencies(), metrics, time, loggers));
+            return await StartAsync(node, assembling, metrics, health, loggers, cancellationToken);
+        }
+        catch
+        {
+            loggers.Dispose();
+            throw;
+        }
+        finally
+        {
+            await (await assembling).DisposeAsync();
+        }
+    }
+
     private static async Task<BrokerServer> StartAsync(
         BrokerNode node, Task<UnboundEndpoints> assembling, BrokerMetrics metrics, BrokerHealth health, RepeatedLines loggers, CancellationToken cancellationToken)
     {
@@ -161,6 +175,7 @@ public sealed class BrokerServer : IAsyncDisposable
                 health.State = BrokerState.Ready;
                 var server = new BrokerServer(node, member, endpoints, health, loggers);
                 _ = server.FollowJournalAsync();
+                _ = server.FollowRecoveryAsync();
                 return server;
             }
             catch
@@ -184,16 +199,25 @@ public sealed class BrokerServer : IAsyncDisposable
         _completion.TrySetException(failure);
     }
 
-    /// <summary>Once the journal has failed, a start that waits for other brokers would wait for ever.</summary>
+    /// <summary>The metadata in memory cannot go back to an earlier state, so the host has to start the broker again.</summary>
+    private async Task FollowRecoveryAsync()
+    {
+        await _node.Recovery.Superseded;
+        if (Volatile.Read(ref _isStopping) == 0) _completion.TrySetException(new MetadataSupersededException());
+    }
+
+    /// <summary>Once the journal has failed, or the metadata is superseded, a start that waits for other brokers would wait for ever.</summary>
     private static async Task<ClusterMember> FormOrFailAsync(
         BrokerNode node, Endpoints endpoints, BrokerMetrics metrics, BrokerHealth health, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         using var given = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var forming = FormAsync(node, endpoints, metrics, health, loggers, given.Token);
-        if (await Task.WhenAny(forming, node.JournalFailed) == forming) return await forming;
+        await Task.WhenAny(forming, node.JournalFailed, node.Recovery.Superseded);
+        if (forming.IsCompleted && !node.Recovery.Superseded.IsCompleted) return await forming;
         await given.CancelAsync();
         await Task.WhenAny(forming);
         if (forming.IsCompletedSuccessfully) await (await forming).DisposeAsync();
+        if (!node.JournalFailed.IsCompleted) throw new MetadataSupersededException();
         var failure = await node.JournalFailed;
         throw new BrokerStartException($"{failure.Message} Start the broker again.", failure);
     }

@@ -106,6 +106,20 @@ public sealed class BrokerProgramTests : IDisposable
     }
 
     [Fact]
+    public async Task A_broker_whose_metadata_is_superseded_is_stopped_and_started_again()
+    {
+        var run = RunAsync();
+        await _broker.Announced;
+        _broker.StartFailure = new BrokerStartException("the second start");
+
+        _broker.Fail(new MetadataSupersededException());
+
+        Assert.Equal(1, await run);
+        Assert.NotEqual(TimeSpan.Zero, _broker.DrainedFor);
+        Assert.Equal("raftlog-broker: cannot start: the second start\n", _stderr.ToString());
+    }
+
+    [Fact]
     public async Task Stop_during_the_start_exits_0_without_a_ready_line()
     {
         await _stop.CancelAsync();

@@ -22,6 +22,9 @@ internal enum PeerCallKind : byte
     /// <summary>Which brokers are registered, as far as you know, and where are they? Earlier releases refuse it, and the asking one is no worse off.</summary>
     ListBrokers = 4,
 
+    /// <summary>Exchanges metadata terms, to detect a metadata recovery (ADR 0030). Earlier releases refuse it.</summary>
+    CompareMetadataHistory = 5,
+
     /// <summary>To the controller: a broker registers.</summary>
     RegisterBroker = 16,
 

@@ -6,6 +6,7 @@ using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting.Control;
 using RaftLog.Server.Hosting.Forming;
+using RaftLog.Server.Hosting.Recovery;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Requests;
 using RaftLog.Storage.Disks;
@@ -38,6 +39,7 @@ internal sealed class BrokerNode
         var directory = storage.Directory;
         var clusterId = directory.Formation is { IsComplete: false } ? null : directory.ClusterId;
         Identity = new PeerIdentity(directory.NodeId, directory.NodeUuid, Guid.NewGuid(), clusterId);
+        Recovery = new RecoveryWatch(this, storage, _sessions.BeatInterval * 2);
         _rollbacks = new RollbackWatch(storage.Age, BrokerStorage.PathOf(options.Node), time, Logger);
         if (!PeerListener.IsAlone(options))
         {
@@ -98,6 +100,9 @@ internal sealed class BrokerNode
 
     /// <summary>Completes when term and vote of no replica here can be saved any more.</summary>
     internal Task<StateJournalFailedException> JournalFailed => _storage.Journal.Failed;
+
+    /// <summary>Detects a metadata recovery on another broker.</summary>
+    internal RecoveryWatch Recovery { get; }
 
     internal BrokerPartitions Partitions { get; }
 
@@ -160,10 +165,16 @@ internal sealed class BrokerNode
     /// <exception cref="BrokerStartException">The seeds contradict each other, or this broker.</exception>
     internal async Task<ClusterMember> FormAsync(CancellationToken cancellationToken)
     {
-        if (_network is null || Peers is null) return new ClusterMember(this, _formation.FormAlone(), _sessions);
+        if (_network is null || Peers is null)
+        {
+            await Recovery.PrepareAsync(cancellationToken);
+            return new ClusterMember(this, _formation.FormAlone(), _sessions);
+        }
+
         var formation = await _formation.RunAsync(cancellationToken);
         _network.EnterCluster(formation.ClusterId);
         await _rollbacks.HearAsync(_network, cancellationToken);
+        await Recovery.PrepareAsync(cancellationToken);
         var member = await Task.Run(() => new ClusterMember(this, formation, _sessions), cancellationToken);
         Peers.Enter();
         return member;
@@ -200,6 +211,7 @@ internal sealed class BrokerNode
     /// <summary>Lets the other brokers go; what is sent from here on is dropped.</summary>
     internal async Task DisconnectAsync()
     {
+        await Recovery.DisposeAsync();
         if (Interlocked.Exchange(ref _ageing, null) is { } ageing) await ageing.DisposeAsync();
         if (_network is not null) await _network.DisposeAsync();
     }

@@ -23,7 +23,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>How long a broker that is alone may take to elect itself; milliseconds when nothing is wrong.</summary>
     private static readonly TimeSpan ElectionMax = TimeSpan.FromSeconds(30);
 
-    private const string MetadataDirectory = "__cluster_metadata-0";
+    /// <summary>The folder of the metadata log in a data directory.</summary>
+    internal const string MetadataDirectory = "__cluster_metadata-0";
 
     private readonly BrokerNode _node;
     private readonly PartitionApplier _applier;
@@ -53,8 +54,9 @@ internal sealed class ClusterMember : IAsyncDisposable
         _state.Advanced += _applier.Post;
         Member[] voters = [.. formation.Voters.Select(static v => new Member(v.Node, v.NodeUuid))];
         _group = node.Host.OpenStateGroup(RaftGroupId.ClusterMetadata, MetadataDirectory, voters, _state, new StateMachineReplicaSettings());
+        node.Recovery.Watch(_group, _state);
         var decider = new MetadataDecider(_state, _group, node.Payloads, _logger);
-        var calls = new ControllerCalls(self, _group, node.Calls, node.PeerCalls, node.Peers, node.Time, _logger);
+        var calls = new ControllerCalls(self, _group, node.Calls, node.PeerCalls, node.Peers, node.Time, _logger) { BeforeRegistering = node.Recovery.CompareAsync };
         calls.Register(_state);
         var heard = node.IsAlone ? null : new BrokerSessions(node.Time, sessions.Timeout);
         _clocks = new BrokerClocks(node.Time, sessions.Timeout, _logger);

@@ -280,6 +280,7 @@ internal sealed class PartitionApplier
         if (_isSwept || index.Value < Volatile.Read(ref _sweepFrom)) return;
         _isSwept = true;
         _witnesses.SweepLeftovers(image);
+        Recovery.UnknownReplicas.Sweep(_host, image, Try, _logger);
         foreach (var group in _host.ListLeftovers())
         {
             if (!image.TryGetTopic(group.TopicId, out var topic) || group.Partition >= topic.Partitions.Length) continue;

@@ -71,18 +71,22 @@ internal sealed class BrokerRegistration(
 
     private async Task BeatAsync(CancellationToken cancellationToken)
     {
+        var lastResponse = time.GetTimestamp();
         while (!cancellationToken.IsCancellationRequested)
         {
             try
             {
                 await BeatOnceAsync(options.BeatInterval * 2, cancellationToken);
+                lastResponse = time.GetTimestamp();
                 if (Standing == BeatAnswer.Unknown && !_isLeaving) await RegisterAgainAsync(cancellationToken);
 
                 // Until the broker is in use, report again at once: it may be up to date by now.
                 await Task.Delay(Standing == BeatAnswer.Active || _isLeaving ? options.BeatInterval : options.RetryInterval, time, cancellationToken);
             }
-            catch (MetadataUnavailableException)
+            catch (MetadataUnavailableException e)
             {
+                // An ordinary failover is shorter than a session.
+                if (time.GetElapsedTime(lastResponse) >= options.Timeout) Log.NoController(logger, e.Error);
                 await Pause(cancellationToken);
             }
             catch (OperationCanceledException)

@@ -29,6 +29,9 @@ internal sealed class ControllerCalls(
     private int _hint = NodeId.None.Value;
     private int _unhelpful = NodeId.None.Value;
 
+    /// <summary>Runs before a registration is sent to another broker, so that no broker registers with the controller of another metadata history (ADR 0030).</summary>
+    internal required Func<NodeId, CancellationToken, Task> BeforeRegistering { get; init; }
+
     /// <summary>Answers other brokers that look for the controller.</summary>
     internal void Register(MetadataState metadata)
     {
@@ -62,6 +65,7 @@ internal sealed class ControllerCalls(
             var controller = await FindAsync(cancellationToken);
             if (!controller.IsNone)
             {
+                if (kind == PeerCallKind.RegisterBroker && controller != self.Node) await BeforeRegistering(controller, cancellationToken);
                 if (await TryAskAsync(controller, kind, request, started, patience, cancellationToken) is { } answer)
                 {
                     if (answer.Error != ErrorCode.NotController) Volatile.Write(ref _unhelpful, NodeId.None.Value);
