@@ -36,6 +36,7 @@ internal sealed class CommandTree : Command
             new BrokerRun(),
             new Command("config", "Look at broker.yaml and the variables.") { new ConfigCheck(), new ConfigShow() },
             new Command("storage", "Look at a data directory, without changing it.") { new StorageVerify(), new StorageDump() },
+            new Command("metadata", "Recover the cluster metadata after the majority of its voters is lost.") { new MetadataInspect(), new MetadataRecover() },
         });
         Add(new Command("topic", "Create, look at, change and delete topics.")
         {

@@ -75,7 +75,7 @@ public class StorageTests(LiveCluster live)
     private static IEnumerable<string?> ValuesOf(Outcome dump) =>
         dump.Items.SelectMany(static entry => entry.GetProperty("records").EnumerateArray()).Select(static record => record.GetProperty("value").GetString());
 
-    private static string[] Fingerprint(Scene scene) =>
+    internal static string[] Fingerprint(Scene scene) =>
     [
         .. Directory.GetFileSystemEntries(scene.Shell.Folder, "*", SearchOption.AllDirectories).Order()
             .Select(static path => $"{path} {File.GetLastWriteTimeUtc(path):O} {(File.Exists(path) ? Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path))) : "")}"),

@@ -11,6 +11,8 @@ internal sealed record VerbTraits
         ["broker config show"] = new() { IsLocal = true, Prepare = Samples.BrokerYamlAsync },
         ["broker storage verify"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
         ["broker storage dump"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
+        ["broker metadata inspect"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
+        ["broker metadata recover"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
         ["topic list"] = new() { HidesWhatIsForbidden = true },
         ["topic copy"] = new() { Prepare = Samples.PaymentsAsync },
         ["group list"] = new() { HidesWhatIsForbidden = true },

@@ -1,0 +1,60 @@
+using System.Text.Json;
+using RaftLog.Server.Hosting.Recovery;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Cli.Brokers;
+
+/// <summary>Code shared by <c>metadata inspect</c> and <c>metadata recover</c>.</summary>
+internal static class MetadataFolders
+{
+    /// <exception cref="CliException">The folder is not a data directory, is in use, or cannot be read.</exception>
+    internal static MetadataCopy Inspect(string folder)
+    {
+        var disk = StorageFolders.OpenDataDirectory(folder);
+        return StorageFolders.IsInUse(folder) ? throw InUse(folder) : Explained(folder, () => MetadataRecovery.Inspect(disk, folder));
+    }
+
+    /// <summary>Runs <paramref name="action"/>, and turns storage failures into the command's errors.</summary>
+    internal static T Explained<T>(string folder, Func<T> action)
+    {
+        try
+        {
+            return action();
+        }
+        catch (DataDirectoryException e) when (e.Problem == DataDirectoryProblem.InUse)
+        {
+            throw InUse(folder);
+        }
+        catch (Exception e) when (e is DataDirectoryException or StateJournalCorruptException or InvalidDataException)
+        {
+            throw new CliException(ExitCode.Failed, $"{folder} cannot be used.", e.Message, "Use the data directory of another broker.");
+        }
+        catch (Exception e) when (e is Storage.Disks.DiskException or StorageFailedException or StateJournalFailedException)
+        {
+            throw new CliException(ExitCode.Failed, $"{folder} cannot be used.", e.Message, "Check its permissions and free space, then repeat the command.");
+        }
+    }
+
+    internal static Row RowOf(MetadataCopy copy) => new()
+    {
+        { "folder", copy.Location },
+        { "broker", copy.Node.Value },
+        { "state", JsonNamingPolicy.KebabCaseLower.ConvertName(copy.State.ToString()) },
+        { "lastTerm", copy.IsUsable ? copy.LastTerm.Value : (long?)null },
+        { "lastIndex", copy.IsUsable ? copy.LastIndex.Value : (long?)null },
+        { "lastChange", copy.LastChange },
+        { "voters", Cell.List(copy.Voters) },
+        { "topicCount", copy.Image.TopicsById.Count },
+        { "clusterId", copy.ClusterId, Shown.Wide },
+        { "brokers", Cell.List(copy.Image.Brokers.Keys), Shown.Wide },
+        { "topics", Cell.List(copy.Image.TopicsByName.Keys), Shown.Wide },
+        { "problem", copy.Problem, Shown.Wide },
+    };
+
+    /// <summary>The partitions that have a folder in one of the data directories <paramref name="folders"/>, and that <paramref name="copy"/> does not list.</summary>
+    internal static List<string> UnknownPartitions(MetadataCopy copy, params IEnumerable<string> folders) =>
+        [.. folders.SelectMany(folder => UnknownReplicas.List(StorageFolders.OpenDataDirectory(folder), copy.Image)).Distinct().Order(StringComparer.Ordinal)];
+
+    private static CliException InUse(string folder) => new(ExitCode.Conflict, $"{folder} is in use.", "A broker runs there.", "Stop the broker first.");
+}

@@ -1,0 +1,42 @@
+using RaftLog.Server.Hosting.Recovery;
+
+namespace RaftLog.Cli.Brokers;
+
+/// <summary><c>raftlog broker metadata inspect</c></summary>
+internal sealed class MetadataInspect : Verb
+{
+    private readonly Argument<string[]> _folders = Values.Names("folder", "The data directories of stopped brokers.");
+
+    public MetadataInspect()
+        : base(
+            "inspect",
+            "Compare the cluster metadata in data directories, best first.\nIt changes nothing. The best copy has the highest last term, then the highest last index.",
+            "raftlog broker metadata inspect .raftlog/node-1") =>
+        Add(_folders);
+
+    internal override Task RunAsync(Invocation run)
+    {
+        List<string> folders = [.. run.Get(_folders).Select(run.Surroundings.FullPath).Distinct()];
+        List<MetadataCopy> copies = [.. MetadataCopy.BestFirst(folders.Select(MetadataFolders.Inspect))];
+        if (copies.Where(static copy => copy.ClusterId is not null).DistinctBy(static copy => copy.ClusterId).ToList() is [var one, var other, ..])
+        {
+            throw new CliException(
+                ExitCode.Conflict,
+                "The data directories cannot be compared.",
+                $"{one.Location} belongs to cluster {one.ClusterId}, and {other.Location} to cluster {other.ClusterId}.",
+                "Name the directories of one cluster.");
+        }
+
+        run.Output.List("MetadataCopyList", copies.Select(RowOf), whenEmpty: "No data directory was named.");
+        if (copies is [{ IsUsable: true } best, _, ..]) run.Terminal.Note($"The best of these copies is {best.Location}.");
+        return Task.CompletedTask;
+
+        Row RowOf(MetadataCopy copy)
+        {
+            var row = MetadataFolders.RowOf(copy);
+            var unknown = copy.IsUsable ? MetadataFolders.UnknownPartitions(copy, folders) : [];
+            row.Add("unknownPartitions", Cell.List(unknown).Reading(unknown.Count > 3 && !run.Output.IsWide ? Wording.Count(unknown.Count, "partition") : Cell.List(unknown).Text));
+            return row;
+        }
+    }
+}
