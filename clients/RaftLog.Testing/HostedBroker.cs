@@ -166,6 +166,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         _options.Transactions.TryAdd(BrokerConfigs.TransactionStateLogReplicationFactor, replicas);
         if (place.Nodes == 1) return;
         (_options.Cluster.Heartbeat, _options.Cluster.ElectionTimeout) = (Heartbeat, ElectionTimeout);
+        _options.Cluster.PreferredLeaderDelay = TimeSpan.Zero;
         _options.Cluster.Listener.Port = place.NodeId;
         _options.Cluster.Seeds = [.. Enumerable.Range(1, place.Nodes).Select(static id => new SeedOptions { Id = id, Address = $"127.0.0.1:{id}" })];
     }

@@ -15,6 +15,9 @@ public sealed class ClusterOptions
     /// <summary>The least silence after which a replica campaigns; randomized up to twice this.</summary>
     public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromMilliseconds(600);
 
+    /// <summary>How long a broker must run without a restart or missed heartbeats before it gets its preferred leaderships back.</summary>
+    public TimeSpan PreferredLeaderDelay { get; set; } = TimeSpan.FromSeconds(10);
+
     /// <summary>Where other brokers connect. A broker that is alone does not open it.</summary>
     public PeerListenerOptions Listener { get; set; } = new();
 

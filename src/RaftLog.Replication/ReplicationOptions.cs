@@ -30,6 +30,15 @@ public sealed record ReplicationOptions
     /// <summary>How often a leader looks whether another replica is preferred as leader; the first time after a random part of it.</summary>
     public TimeSpan LeaderRebalanceInterval { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a broker must run without a restart or missed heartbeats before it gets its preferred leaderships back.</summary>
+    public TimeSpan PreferredLeaderDelay { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// How long <see cref="Partitions.Partition.DeferPreferredLeader"/> holds a leadership at most. It covers a rebalance that waits for a dead member's
+    /// session, which is 45 s by default.
+    /// </summary>
+    public TimeSpan PreferredLeaderDeferralMax { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>Bytes per second that this broker's leaders send, all together, to new replicas that are behind; see <see cref="ReplicationHost.LimitCatchUp"/>.</summary>
     public long CatchUpBytesPerSecond { get; init; } = 100_000_000;
 

@@ -30,6 +30,9 @@ public abstract class Group(string id)
     /// <summary>True when it has no members and nobody is about to become one.</summary>
     internal abstract bool IsDeserted { get; }
 
+    /// <summary>True while it has members and is not stable.</summary>
+    internal abstract bool IsRebalancing { get; }
+
     /// <summary>Whether somebody may commit offsets of these topics, which have their ids.</summary>
     internal abstract ErrorCode CheckOffsetCommit(in OffsetCommitter committer, IReadOnlyList<OffsetCommitRequest.Topic> topics);
 

@@ -24,6 +24,15 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 
     internal IGroupObserver Observer => observer;
 
+    /// <summary>The ids of all groups that are rebalancing, and of some that have finished.</summary>
+    internal HashSet<string> Rebalancing { get; } = new(StringComparer.Ordinal);
+
+    internal void RebalanceStarted(string groupId, GroupRebalanceReason reason)
+    {
+        Rebalancing.Add(groupId);
+        observer.RebalanceStarted(groupId, reason);
+    }
+
     /// <summary>An id nobody has had, for a member that named itself or its client so.</summary>
     internal string NewMemberId(string prefix) => $"{prefix}-{newId():D}";
 

@@ -76,6 +76,18 @@ public sealed class GroupMachine
     /// <summary>When to call <see cref="DecideNextTimer"/>, in ms of uptime; null for never. May be too early, never too late.</summary>
     public long? NextTimerMs => _toExpire.Count > 0 ? long.MinValue : _context.Timers.NextMs;
 
+    /// <summary>True while any group is rebalancing. Does not visit groups that were stable at the last call.</summary>
+    public bool HasRebalancingGroup()
+    {
+        foreach (var groupId in _context.Rebalancing)
+        {
+            if (_context.TryFind(groupId, out var group) && group.IsRebalancing) return true;
+            _context.Rebalancing.Remove(groupId);
+        }
+
+        return false;
+    }
+
     /// <summary>Takes in a record that was appended or read back.</summary>
     public void Replay(GroupRecord record)
     {
@@ -124,6 +136,7 @@ public sealed class GroupMachine
         }
 
         _consumers.BeginLeading(now);
+        _context.Rebalancing.UnionWith(_context.Groups.Values.Where(static group => group.IsRebalancing).Select(static group => group.Id));
         _context.Timers.Set(RetentionTimer, now.UptimeMs + Settings.RetentionCheckMs);
     }
 

@@ -260,10 +260,19 @@ public sealed class Partition : IReplicaListener
     }
 
     /// <summary>
-    /// The replica that leads when it can: a leader that is not it hands over, now and then, once it is in sync. <see cref="NodeId.None"/> for
-    /// no preference. To be told on every replica.
+    /// The replica that leads when it can: a leader that is not it hands over, now and then, once it is in sync and its broker is stable.
+    /// A change of the preferred replica does not wait for that stability. <see cref="NodeId.None"/> for no preference. To be told on every replica.
     /// </summary>
     public void PreferLeader(NodeId node) => Replica.Handover.Prefer(node);
+
+    /// <summary>
+    /// While true, this leader postpones the automatic transfer to the preferred replica, for at most <see cref="ReplicationOptions.PreferredLeaderDeferralMax"/>.
+    /// </summary>
+    public bool DeferPreferredLeader
+    {
+        get => Replica.Handover.IsDeferred;
+        set => Replica.Handover.IsDeferred = value;
+    }
 
     /// <summary>Takes over what <paramref name="earlier"/>, the same replica before it was opened anew, had been told.</summary>
     internal void Inherit(Partition earlier)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
@@ -22,6 +23,7 @@ internal sealed class PeerWatch
     private readonly Dictionary<RaftGroupId, (RaftReplica Group, long Nap)> _sleepers = [];
     private readonly Dictionary<NodeId, long> _brokenSince = [];
     private readonly Dictionary<NodeId, Guid> _incarnations = [];
+    private readonly ConcurrentDictionary<NodeId, long> _stableAtTick = [];
     private readonly List<(NodeId To, SleepDigest Digest)> _heartbeats = [];
     private NodeId[] _peers = [];
     private NodeId[] _alive = [];
@@ -59,6 +61,9 @@ internal sealed class PeerWatch
     /// <summary>True when the broker is heard, or when nobody can be expected to be.</summary>
     internal bool IsAlive(NodeId broker) => !IsWatching || Array.IndexOf(Volatile.Read(ref _alive), broker) >= 0;
 
+    /// <summary>True when the broker is alive, and has neither restarted nor returned within <see cref="ReplicationOptions.PreferredLeaderDelay"/>.</summary>
+    internal bool IsStable(NodeId broker) => IsAlive(broker) && Volatile.Read(ref _now) >= _stableAtTick.GetValueOrDefault(broker);
+
     /// <summary>Says to whom heartbeats go and of whom they are expected: all other brokers.</summary>
     internal void SetPeers(IEnumerable<NodeId> peers)
     {
@@ -82,7 +87,7 @@ internal sealed class PeerWatch
         bool changed;
         lock (_gate)
         {
-            _now++;
+            Volatile.Write(ref _now, _now + 1);
             _dormancy.Tick();
             LoseBroken();
             changed = RefreshAlive(ref lost);
@@ -105,7 +110,12 @@ internal sealed class PeerWatch
 
             // A process that started anew leads nothing, however short it was away; sleeping groups learn that from the dormancy.
             var isRestarted = _incarnations.TryGetValue(from, out var known) && known != incarnation;
-            if (isRestarted) lost = [from];
+            if (isRestarted)
+            {
+                lost = [from];
+                RestartStabilityDelay(from);
+            }
+
             _incarnations[from] = incarnation;
             _dormancy.Heard(from, incarnation, digest);
             changed = RefreshAlive(ref lost);
@@ -183,12 +193,17 @@ internal sealed class PeerWatch
             var was = Array.IndexOf(before, peer) >= 0;
             isSame &= was == isAlive;
             if (was && !isAlive) (lost ??= []).Add(peer);
+
+            // A peer that responds as soon as this broker starts was running before.
+            if (isAlive && !was && _now > _options.ElectionTimeoutTicks) RestartStabilityDelay(peer);
         }
 
         if (isSame && count == before.Length) return false;
         Volatile.Write(ref _alive, Array.FindAll(_peers, _dormancy.IsAlive));
         return true;
     }
+
+    private void RestartStabilityDelay(NodeId peer) => _stableAtTick[peer] = _now + (long)(_options.PreferredLeaderDelay / _options.TickInterval);
 
     private void TakeWakes(ref List<Wake>? wakes)
     {

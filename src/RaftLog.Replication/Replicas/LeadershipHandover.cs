@@ -19,12 +19,24 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     private long _ticks;
     private long _nextAttemptTick;
     private int _pauseTicks;
+    private long _deferredTicks;
+    private volatile bool _isDeferred;
+
+    // True from a reassignment that names another preferred replica until that replica leads.
+    private bool _isReassigned;
 
     /// <summary>The replica that should lead.</summary>
     internal NodeId Preferred { get; private set; } = NodeId.None;
 
     /// <summary>True while the leadership may stay where it is.</summary>
     internal bool MayRest => !_isUnderWay && Reason() == HandoverReason.None;
+
+    /// <summary>See <see cref="Partition.DeferPreferredLeader"/>; any thread.</summary>
+    internal bool IsDeferred
+    {
+        get => _isDeferred;
+        set => _isDeferred = value;
+    }
 
     /// <summary>How much this replica wants to lead.</summary>
     internal Willingness Willingness
@@ -65,10 +77,14 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     {
         _ticks++;
         EndWhenOver();
+        if (_node.LeaderId == Preferred) _isReassigned = false;
         if (!_node.IsLeader || _isUnderWay) return;
         var reason = Reason();
+        var isBalancing = reason == HandoverReason.Preferred && !_isReassigned;
+        if (isBalancing && !services.Watch.IsStable(Preferred)) reason = HandoverReason.None;
         if (reason != _reason) Begin(reason);
         if (reason == HandoverReason.None || _ticks < _nextAttemptTick || FindSuccessor(reason) is not { } successor) return;
+        if (isBalancing && IsDeferred && _deferredTicks++ < replica.Settings.DeferralTicksMax) return;
         if (!services.TryBeginHandover()) return;
         if (_node.TransferLeadership(successor) == ProposeResult.Accepted) _isUnderWay = true;
         else EndAttempt();
@@ -100,6 +116,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     private void Begin(HandoverReason reason)
     {
         _reason = reason;
+        _deferredTicks = 0;
 
         // Balancing takes its time, and every group its own, so that a broker that returns is not handed everything at once.
         var isUrgent = reason != HandoverReason.Preferred;
@@ -156,6 +173,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         internal override void Execute(RaftReplica replica)
         {
             if (handover.Preferred == node) return;
+            handover._isReassigned = !handover.Preferred.IsNone;
             handover.Preferred = node;
             handover._reason = HandoverReason.None;
             if (replica.Node.IsLeader && node != replica.Node.SelfId && !node.IsNone) replica.Node.Wake();

@@ -20,6 +20,9 @@ internal sealed record ReplicaSettings
     /// <summary>How often a leader looks whether another is preferred, in ticks; at least 1.</summary>
     internal int RebalanceTicks { get; init; } = 100;
 
+    /// <summary>See <see cref="ReplicationOptions.PreferredLeaderDeferralMax"/>.</summary>
+    internal long DeferralTicksMax { get; init; }
+
     /// <summary>How many bytes are appended at most before the state is saved again.</summary>
     internal long StateIntervalBytes { get; init; } = 64 << 20;
 
@@ -46,6 +49,7 @@ internal sealed record ReplicaSettings
                 LeaseReads = false,
             }),
             RebalanceTicks = Math.Max(1, (int)(options.LeaderRebalanceInterval / options.TickInterval)),
+            DeferralTicksMax = (long)(options.PreferredLeaderDeferralMax / options.TickInterval),
             AcksFromMemory = acksFromMemory,
             StateIntervalBytes = options.StateIntervalBytes,
             SleepAfterTicks = options.SleepAfter < TimeSpan.Zero ? int.MaxValue : (int)(options.SleepAfter / options.TickInterval),

@@ -26,6 +26,9 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     internal override long? NextTimerMs => _machine.NextTimerMs;
 
     /// <inheritdoc/>
+    internal override bool IsRebalancing => _machine.HasRebalancingGroup();
+
+    /// <inheritdoc/>
     internal override bool TryLoad(in LoadedRecord record)
     {
         if (GroupRecordCodec.Read(record.Key, record.Value) is not { } read) return false;

@@ -295,8 +295,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             if (operation is null)
             {
                 // What was decided in this drain goes out as one batch; that may bring more work, or completions.
-                Flush();
-                ArmTimer();
+                EndDrain();
                 operation = _mailbox.TakeOrRelease();
                 if (operation is null) return;
             }
@@ -304,9 +303,15 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             Run(operation);
         }
 
+        EndDrain();
+        ThreadPool.UnsafeQueueUserWorkItem(static shard => shard.DrainOn(), this, preferLocal: false);
+    }
+
+    private void EndDrain()
+    {
         Flush();
         ArmTimer();
-        ThreadPool.UnsafeQueueUserWorkItem(static shard => shard.DrainOn(), this, preferLocal: false);
+        _partition.DeferPreferredLeader = _machine?.IsRebalancing == true;
     }
 
     private void DrainOn()

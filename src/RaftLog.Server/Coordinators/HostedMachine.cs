@@ -21,6 +21,9 @@ internal abstract class HostedMachine
     /// <summary>When to call <see cref="FireNextTimer"/>, in ms of uptime; null for never. May be too early, never too late.</summary>
     internal abstract long? NextTimerMs { get; }
 
+    /// <summary>True while a change of the coordinator would restart work in progress.</summary>
+    internal virtual bool IsRebalancing => false;
+
     /// <summary>Replays a record of the partition. False when this release does not know its kind or version.</summary>
     /// <exception cref="MalformedMessageException">The record cannot be read; the load goes on without it.</exception>
     internal abstract bool TryLoad(in LoadedRecord record);

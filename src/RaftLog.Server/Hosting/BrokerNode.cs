@@ -66,6 +66,7 @@ internal sealed class BrokerNode
             {
                 ElectionTimeout = options.Cluster.ElectionTimeout,
                 Heartbeat = options.Cluster.Heartbeat,
+                PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
                 FreeDiskBytesMin = options.Storage.MinFreeDisk,
             },
         });

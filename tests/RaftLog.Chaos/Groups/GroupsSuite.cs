@@ -141,7 +141,7 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
         if (withMember) Console.WriteLine($"  {group.Name}: {await group.ChangeAsync(_random, faults.MembersMax)}");
         AwaitConvergence(withMember ? "a coordinator dies, a member changes" : "a coordinator dies", since);
         await Cluster.StartAsync(victim);
-        RequireSettled();
+        await RequireSettledAsync();
     }
 
     private async Task PauseCoordinatorAsync()
@@ -155,7 +155,7 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
         Passing.Rest(pause);
         Cluster.ProcessOf(victim).Resume();
         AwaitConvergence("a coordinator freezes", since);
-        RequireSettled();
+        await RequireSettledAsync();
     }
 
     private async Task<(ChaosGroup Group, int Broker)> PickCoordinatorAsync()
@@ -204,10 +204,12 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
     /// A broker that comes back gets its partitions back one by one, and each new coordinator gives members a whole session: who dies meanwhile
     /// is missed up to a session later than the bound allows for. The groups live through it, and only then the next thing happens.
     /// </summary>
-    private void RequireSettled()
+    private async Task RequireSettledAsync()
     {
         RequireWhole();
-        if (_view is not null && !Passing.Until(() => _view.IsSettled(OffsetsTopic), RecoveryMax))
+        if (_view is null) return;
+        await _view.ElectPreferredAsync(OffsetsTopic); // does not wait for cluster.preferredLeaderDelay
+        if (!Passing.Until(() => _view.IsSettled(OffsetsTopic), RecoveryMax))
             Console.WriteLine($"  coordinators have not come to rest after {RecoveryMax.TotalSeconds} s: {_view.Describe(OffsetsTopic)}");
     }
 

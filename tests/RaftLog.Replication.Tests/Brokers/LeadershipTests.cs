@@ -145,11 +145,77 @@ public sealed class LeadershipTests
 
         cluster[1].Start();
         Prefer(cluster, 1);
-        cluster.Run(100);
+        cluster.Run(cluster.Options.PreferredLeaderDelay);
         Assert.All(Enumerable.Range(0, 3), p => Assert.NotEqual(1, cluster.Leader(p)!.Id.Value));
         cluster.RunUntil(() => Enumerable.Range(0, 3).All(p => cluster.Leader(p)!.Id.Value == 1), 7000, "led by the preferred");
 
         cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.SleepingCount == 3), 5000, "asleep again");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_flapping_broker_gets_no_leadership_back(bool restarts)
+    {
+        using var cluster = WithPreferredBrokerJustRestarted();
+        var epoch = cluster.Leader()!.Partition().Status.LeaderEpoch;
+
+        for (var i = 0; i < 3; i++)
+        {
+            cluster.Run(8000);
+            if (restarts)
+            {
+                cluster[1].Kill();
+                cluster[1].Start();
+                continue;
+            }
+
+            cluster.CutBoth(1, 2);
+            cluster.CutBoth(1, 3);
+            cluster.Run(1000);
+            cluster.Heal();
+        }
+
+        Assert.Equal(epoch, cluster.Leader()!.Partition().Status.LeaderEpoch);
+        cluster.RunUntil(() => cluster.Leader() == cluster[1], 16_000, "led by the preferred replica");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_deferred_transfer_happens_when_the_deferral_ends_or_reaches_its_limit(bool ends)
+    {
+        using var cluster = Ready(partitions: 1);
+        cluster[1].Partition().DeferPreferredLeader = true;
+        Prefer(cluster, 2);
+
+        cluster.Run(cluster.Options.PreferredLeaderDeferralMax);
+        Assert.Equal(cluster[1], cluster.Leader());
+        cluster[1].Partition().DeferPreferredLeader = !ends;
+
+        cluster.RunUntil(() => cluster.Leader() == cluster[2], ends ? 200 : 5500, "led by the preferred replica");
+    }
+
+    [Theory]
+    [InlineData("election", 200)]
+    [InlineData("drain", 200)]
+    [InlineData("reassignment", 5500)]
+    public void An_operator_request_waits_neither_for_a_stable_broker_nor_for_a_deferral(string request, int millisecondsMax)
+    {
+        using var cluster = WithPreferredBrokerJustRestarted();
+        var leader = cluster.Leader()!;
+        leader.Partition().DeferPreferredLeader = true;
+        cluster.Run(500);
+
+        if (request == "election") leader.Partition().TransferLeadershipAsync(cluster[1].Id);
+        if (request == "drain") leader.Host!.DrainAsync(TimeSpan.FromSeconds(5));
+        if (request == "reassignment")
+        {
+            Prefer(cluster, leader.Id.Value);
+            Prefer(cluster, 1);
+        }
+
+        cluster.RunUntil(() => cluster.Leader() is { } next && next != leader, millisecondsMax, "another leader");
     }
 
     [Fact]
@@ -269,6 +335,17 @@ public sealed class LeadershipTests
         cluster.Run(RefusedBatches.KeptFor);
         Assert.Equal(ProduceStatus.OutOfOrderSequence, cluster.Produce(0, producerId: 7, sequence: 5).Status);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce(0, producerId: 7, sequence: 1).Status);
+    }
+
+    private static TestCluster WithPreferredBrokerJustRestarted()
+    {
+        var cluster = Ready(partitions: 1);
+        Prefer(cluster, 1);
+        cluster[1].Kill(isNoticed: true);
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 2000, "another leader");
+        cluster[1].Start();
+        Prefer(cluster, 1);
+        return cluster;
     }
 
     private static void Prefer(TestCluster cluster, int id)

@@ -86,6 +86,7 @@ internal sealed class TestCluster : IAsyncDisposable
             {
                 Heartbeat = TimeSpan.FromMilliseconds(50),
                 ElectionTimeout = TimeSpan.FromMilliseconds(IsSteady ? 3000 : 300),
+                PreferredLeaderDelay = TimeSpan.Zero,
                 Listener = { Port = 19000 + id },
                 Seeds = [.. _seeds.Select(s => new SeedOptions { Id = s, Address = $"127.0.0.1:{19000 + s}" })],
             },

@@ -32,7 +32,6 @@ internal sealed class ShardBench : IDisposable
 
     internal ShardBench()
     {
-        var time = new FakeTimeProvider();
         var payloads = new PayloadPool(poisonOnReturn: true);
         _directory = DataDirectory.Open(
             _disk, new DataDirectoryOptions { Location = "memory", NodeId = new NodeId(1), BootId = "boot", CreatedBy = "test" });
@@ -47,7 +46,7 @@ internal sealed class ShardBench : IDisposable
             TailBudget = new TailCacheBudget(1 << 20),
             Transport = new NoPeers(),
             Random = new AlwaysZero(),
-            Time = time,
+            Time = Time,
             Loggers = NullLoggerFactory.Instance,
         });
         Partition = _host.OpenPartition(
@@ -62,11 +61,13 @@ internal sealed class ShardBench : IDisposable
             Blocking = new ThisThread(),
             Payloads = payloads,
             Deadlines = _host.Deadlines,
-            Time = time,
+            Time = Time,
             Logger = NullLogger.Instance,
         };
         Shard = NewShard();
     }
+
+    internal FakeTimeProvider Time { get; } = new();
 
     internal Partition Partition { get; }
 

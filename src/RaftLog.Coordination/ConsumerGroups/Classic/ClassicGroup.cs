@@ -64,6 +64,8 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal override bool IsDeserted => State == ClassicGroupState.Empty && PendingMembers.Count == 0;
 
+    internal override bool IsRebalancing => State is ClassicGroupState.PreparingRebalance or ClassicGroupState.CompletingRebalance;
+
     internal bool IsConsumerGroup => MemberType == EmbeddedConsumerProtocol.ProtocolType;
 
     internal int JoinsAwaited => _members.Values.Count(static member => member.AwaitingJoin is not null);

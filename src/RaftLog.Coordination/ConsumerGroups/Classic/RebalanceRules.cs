@@ -22,7 +22,7 @@ internal sealed class RebalanceRules(GroupContext context)
         // Who waits for an assignment of the generation that now ends has to join again.
         if (group.State == ClassicGroupState.CompletingRebalance) FailSyncs(group, ErrorCode.RebalanceInProgress, now);
         context.Timers.Cancel(SyncTimer(group));
-        context.Observer.RebalanceStarted(group.Id, reason);
+        context.RebalanceStarted(group.Id, reason);
         var isFirst = group.State == ClassicGroupState.Empty;
         group.Enter(ClassicGroupState.PreparingRebalance, now.UnixMs);
         if (isFirst)

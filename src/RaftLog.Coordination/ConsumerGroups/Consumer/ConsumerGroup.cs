@@ -67,6 +67,8 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     internal override bool IsDeserted => _members.Count == 0;
 
+    internal override bool IsRebalancing => State is ConsumerGroupState.Assigning or ConsumerGroupState.Reconciling;
+
     /// <summary>Whether it has members, all of them of the classic protocol.</summary>
     internal bool IsAllClassic => _members.Count > 0 && _members.Values.All(static member => member.IsClassic);
 

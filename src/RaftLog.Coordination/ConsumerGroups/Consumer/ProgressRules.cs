@@ -112,7 +112,7 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
     private void RaiseEpoch(ConsumerGroup group, long hash, GroupRebalanceReason reason)
     {
         Decide(group, new ConsumerGroupRecord(group.Id, new StoredConsumerGroup(group.Epoch + 1, hash)));
-        context.Observer.RebalanceStarted(group.Id, reason);
+        context.RebalanceStarted(group.Id, reason);
     }
 
     private void DropUnusedPatterns(ConsumerGroup group)

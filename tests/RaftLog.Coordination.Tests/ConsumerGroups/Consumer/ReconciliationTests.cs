@@ -45,6 +45,22 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
+    public void A_group_counts_as_rebalancing_until_it_is_reconciled_also_after_a_failover()
+    {
+        var all = _bench.JoinConsumer("a").Assigned()!;
+        Assert.False(_bench.Machine.HasRebalancingGroup());
+
+        _bench.JoinConsumer("b");
+        Assert.True(_bench.Machine.HasRebalancingGroup());
+        _bench.Failover();
+        Assert.True(_bench.Machine.HasRebalancingGroup());
+
+        _bench.Beat("a", 1, _bench.Beat("a", 1, all).Assigned());
+        _bench.Beat("b", 2);
+        Assert.False(_bench.Machine.HasRebalancingGroup());
+    }
+
+    [Fact]
     public void A_heartbeat_that_says_nothing_new_writes_nothing_and_is_answered_at_once()
     {
         _bench.TwoShare();
