@@ -45,5 +45,12 @@ public sealed partial class ReplicationHost
     /// <summary>Witnesses that are not open and may have left something on the disk.</summary>
     public IReadOnlyList<RaftGroupId> ListWitnessLeftovers() => _witnesses.ListLeftovers();
 
+    /// <summary>True while this broker's witness of the partition is suspect or refilling.</summary>
+    public bool IsWitnessSuspect(RaftGroupId id) => _witnesses.IsSuspect(id);
+
+    /// <summary>Describes the partition's replica and witness, as far as they are open here. Wakes no group.</summary>
+    public Task<ReplicaDescription[]> DescribeOpenAsync(RaftGroupId id) =>
+        Task.WhenAll(new[] { Find(id), FindWitness(id) }.OfType<RaftReplica>().Select(static replica => replica.Members.DescribeLogAsync()));
+
     internal RaftReplica? FindWitness(RaftGroupId id) => _witnesses.Find(id);
 }

@@ -141,6 +141,7 @@ public sealed class StateMachineReplica
             Replica.Node.Configuration)
         {
             AwaitsLeader = Replica.Care.AwaitsLeader,
+            IsSuspect = Replica.Node.IsSuspect,
             ChangesVoters = Replica.Node.Configuration.IsJoint || Replica.Node.ConfigurationIndex > Replica.Node.CommitIndex,
         };
 

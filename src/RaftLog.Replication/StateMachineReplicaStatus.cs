@@ -24,6 +24,9 @@ public sealed record StateMachineReplicaStatus(
     /// <summary>True while a change of the voters is not committed: until then the former ones are needed, too.</summary>
     public bool ChangesVoters { get; init; }
 
+    /// <summary>True while this replica is suspect or refilling, so that its vote makes no majority.</summary>
+    public bool IsSuspect { get; init; }
+
     /// <summary>True while a damaged log stays as it is until another replica leads, which then sends everything again.</summary>
     public bool AwaitsLeader { get; init; }
 }

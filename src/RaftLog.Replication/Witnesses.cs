@@ -23,6 +23,8 @@ internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationS
 
     internal RaftReplica? Find(RaftGroupId id) => _open.TryGetValue(id, out var witness) ? witness.Replica.Replica : null;
 
+    internal bool IsSuspect(RaftGroupId id) => _open.TryGetValue(id, out var witness) && witness.Replica.Status.IsSuspect;
+
     /// <summary>Blocks; false when it is open already.</summary>
     internal bool Open(RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters)
     {

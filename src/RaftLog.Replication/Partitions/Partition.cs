@@ -120,6 +120,9 @@ public sealed class Partition : IReplicaListener
     /// </summary>
     public int InSyncReplicasMin => Math.Min(Settings.MinInSyncReplicas, _reporter.ReplicaCount);
 
+    /// <summary>True when a witness is suspect, or does not respond to this leader. Valid while there is a <see cref="Report"/>.</summary>
+    public bool HasUnhealthyWitness => _reporter.HasUnhealthyWitness;
+
     /// <summary>True while this replica leads, and refuses acks=all because too few are in sync.</summary>
     public bool LacksInSyncReplicas => Status.CanServe && InSyncCount < InSyncReplicasMin;
 

@@ -13,6 +13,7 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     private long _number;
     private int _inSyncCount;
     private int _replicaCount = 1;
+    private volatile bool _hasUnhealthyWitness;
 
     /// <summary>The last report; null while this replica does not lead with an entry of its own term committed. Any thread.</summary>
     internal PartitionReport? Report => Volatile.Read(ref _report);
@@ -22,6 +23,9 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
 
     /// <summary>How many replicas the partition has; while its voters change, those of the smaller set. Any thread.</summary>
     internal int ReplicaCount => Volatile.Read(ref _replicaCount);
+
+    /// <summary>See <see cref="Partition.HasUnhealthyWitness"/>. Any thread.</summary>
+    internal bool HasUnhealthyWitness => _hasUnhealthyWitness;
 
     /// <summary>Has the partition report again, whatever it reported before; any thread.</summary>
     internal void ReportAgain()
@@ -53,6 +57,7 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         _wasAsleep = node.IsAsleep;
         if (!_isDue && _report is { } known && known.Term == node.Term && known.ConfigurationIndex == node.CommittedConfigurationIndex) return;
         _isDue = false;
+        _hasUnhealthyWitness = FindsUnhealthyWitness();
         var inSync = ListInSync();
         Volatile.Write(ref _inSyncCount, inSync.Length);
         if (_report is { } last && last.Term == node.Term && last.ConfigurationIndex == node.CommittedConfigurationIndex
@@ -69,6 +74,16 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
             node.CommittedConfigurationIndex,
             ++_number));
         replica.Defer(new ReportChanged(partition, book));
+    }
+
+    private bool FindsUnhealthyWitness()
+    {
+        foreach (ref readonly var peer in replica.Members.CopyProgress())
+        {
+            if (peer.IsWitness && peer.IsVoter && (peer.IsSuspect || !peer.IsInSync)) return true;
+        }
+
+        return false;
     }
 
     private int CountInSync()

@@ -20,15 +20,22 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     private readonly ReplicaCensus _census = new(node, member);
     private readonly MetadataImage _image = member.Metadata.Image;
 
-    /// <summary>True when a majority of the voters is left, and enough copies for <c>min.insync.replicas</c>, whichever broker goes; or when no more can be had.</summary>
-    /// <param name="voters">How many vote, a witness included.</param>
-    /// <param name="present">Those of them that live and keep up.</param>
-    /// <param name="presentMax">How many that will be when all is well: more than vote while a replica is filled, because it votes only after that.</param>
-    /// <param name="inSync">How many replicas hold records and keep up.</param>
-    /// <param name="inSyncMax">How many that will be when all is well.</param>
+    /// <summary>
+    /// True when the healthy voters elect a leader and satisfy <c>min.insync.replicas</c> without any one of them, or when waiting adds no more of them.
+    /// </summary>
+    /// <param name="configuration">The voters, a witness included.</param>
+    /// <param name="healthy">Those of them that are alive, in sync and not suspect.</param>
+    /// <param name="votersMax">How many will be healthy in the end. A learner counts, because it votes once it has caught up.</param>
+    /// <param name="copiesMax">How many of these hold records.</param>
     /// <param name="inSyncMin">How many acks=all needs.</param>
-    internal static bool Survives(int voters, int present, int presentMax, int inSync, int inSyncMax, int inSyncMin) =>
-        present >= Math.Min(presentMax, (voters / 2) + 2) && inSync >= Math.Min(inSyncMax, inSyncMin + 1);
+    internal static bool Survives(RaftConfiguration configuration, IReadOnlyCollection<Member> healthy, int votersMax, int copiesMax, int inSyncMin)
+    {
+        var keepsQuorum = healthy.Count >= votersMax || (healthy.Count > 0 && healthy.All(ElectsWithout));
+        return keepsQuorum && healthy.Count(static voter => !voter.IsWitness) >= Math.Min(copiesMax, inSyncMin + 1);
+
+        bool ElectsWithout(Member stopped) =>
+            ElectionQuorum.Evaluate(configuration, voter => voter != stopped && healthy.Contains(voter) ? VoterState.Clean : VoterState.Unavailable) == QuorumResult.Complete;
+    }
 
     /// <summary>What speaks against it; empty when the next broker may be restarted.</summary>
     internal IReadOnlyList<string> Reasons()
@@ -51,9 +58,9 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
         if (status.Leader.IsNone) yield return "the cluster's metadata have no leader";
         if (status.ChangesVoters) yield return "the voters on the cluster's metadata are being changed";
         var voters = status.Configuration.Voters;
-        var present = voters.Count(voter => IsThere(new ReplicaIdentity(voter.Node, voter.ReplicaUuid)));
-        if (!Survives(voters.Count, present, voters.Count, present, voters.Count, inSyncMin: 1))
-            yield return string.Create(CultureInfo.InvariantCulture, $"the cluster's metadata: {present} of {voters.Count} voters are there");
+        var healthy = voters.Where(voter => IsThere(voter) && !(status.IsSuspect && voter.Node == member.Metadata.SelfId)).ToList();
+        if (!Survives(new RaftConfiguration { Voters = voters }, healthy, voters.Count, voters.Count, inSyncMin: 1))
+            yield return string.Create(CultureInfo.InvariantCulture, $"the cluster's metadata: {healthy.Count} of {voters.Count} voters are there");
         if (AwaitedVoters(voters) is { IsEmpty: false } awaited) yield return $"brokers that are to vote on the cluster's metadata, and do not yet: {string.Join(", ", awaited)}";
     }
 
@@ -70,35 +77,35 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
         if (_census.LeaderOf(partition, partition.Status).IsNone || !_image.TryGetPartition(partition.Id, out var known)) return null;
 
         // The leader itself knows best where it is here.
-        if (partition.Report is { } report)
-            return Explain(partition.Name, known, [.. report.Voters.Select(static voter => new ReplicaIdentity(voter.Node, voter.ReplicaUuid))], report.InSync, partition.InSyncReplicasMin);
-        return Explain(partition.Name, known, partition.InSyncReplicasMin);
+        return partition.Report is { } report
+            ? Explain(partition.Name, known, report.Voters, report.InSync, partition.InSyncReplicasMin, partition.HasUnhealthyWitness)
+            : Explain(partition.Name, known, partition.InSyncReplicasMin, isWitnessUnhealthy: false);
     }
 
     /// <summary>While a copy is away, the partition needs its witness as much as the other copy.</summary>
     private string? ExplainWitness(RaftGroupId group) =>
         _image.TryGetTopic(group.TopicId, out var topic) && _image.TryGetPartition(group, out var partition)
-            ? Explain(new TopicPartition(topic.Name, partition.Index), partition, inSyncMin: 1)
+            ? Explain(new TopicPartition(topic.Name, partition.Index), partition, inSyncMin: 1, node.Host.IsWitnessSuspect(group))
             : null;
 
-    private string? Explain(TopicPartition name, PartitionImage partition, int inSyncMin) => partition.State is { IsReported: true } state
-        ? Explain(name, partition, [.. state.Voters], state.InSync, inSyncMin)
+    private string? Explain(TopicPartition name, PartitionImage partition, int inSyncMin, bool isWitnessUnhealthy) => partition.State is { IsReported: true } state
+        ? Explain(name, partition, [.. state.Voters.Select(static voter => new Member(voter.Node, voter.NodeUuid))], state.InSync, inSyncMin, isWitnessUnhealthy)
         : $"{name}: its leader has not reported yet";
 
-    private string? Explain(TopicPartition name, PartitionImage partition, List<ReplicaIdentity> voters, ImmutableArray<NodeId> reported, int inSyncMin)
+    private string? Explain(TopicPartition name, PartitionImage partition, ImmutableArray<Member> voters, ImmutableArray<NodeId> inSync, int inSyncMin, bool isWitnessUnhealthy)
     {
         var wanted = partition.IsMoving ? partition.Target : partition.Assignment;
-        var votersMax = Math.Max(voters.Count, wanted.Length);
+        var votersMax = Math.Max(voters.Length, wanted.Length);
         var copiesMax = Math.Max(voters.Count(static voter => !voter.IsWitness), wanted.CopyCount());
-        var there = voters.FindAll(IsThere);
-        var inSync = there.Count(voter => !voter.IsWitness && reported.Contains(voter.Node));
-        var witnesses = there.Count(static voter => voter.IsWitness);
-        if (Survives(voters.Count, inSync + witnesses, votersMax, inSync, copiesMax, inSyncMin)) return null;
-        var witness = witnesses < votersMax - copiesMax ? ", and its witness is away" : "";
-        return string.Create(CultureInfo.InvariantCulture, $"{name}: {inSync} of {copiesMax} replicas are in sync{witness}");
+        var healthy = voters.Where(voter => IsThere(voter) && (voter.IsWitness ? !isWitnessUnhealthy : inSync.Contains(voter.Node))).ToList();
+        if (Survives(new RaftConfiguration { Voters = voters }, healthy, votersMax, copiesMax, inSyncMin)) return null;
+        var witnesses = healthy.Count(static voter => voter.IsWitness);
+        var state = isWitnessUnhealthy && voters.Any(voter => voter.IsWitness && IsThere(voter)) ? "not in sync" : "away";
+        var witness = witnesses < votersMax - copiesMax ? $", and its witness is {state}" : "";
+        return string.Create(CultureInfo.InvariantCulture, $"{name}: {healthy.Count - witnesses} of {copiesMax} replicas are in sync{witness}");
     }
 
     /// <summary>The controller has it in use, and it is heard here.</summary>
-    private bool IsThere(ReplicaIdentity replica) =>
-        _image.IsInUse(replica) && (replica.Node == member.Metadata.SelfId || node.Host.AlivePeers.Contains(replica.Node));
+    private bool IsThere(Member voter) =>
+        _image.IsInUse(new ReplicaIdentity(voter.Node, voter.ReplicaUuid)) && (voter.Node == member.Metadata.SelfId || node.Host.AlivePeers.Contains(voter.Node));
 }

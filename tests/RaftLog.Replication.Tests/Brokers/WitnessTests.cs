@@ -149,6 +149,40 @@ public sealed class WitnessTests
     }
 
     [Fact]
+    public void A_suspect_witness_is_known_as_such_to_its_broker_and_to_the_leader_until_it_is_refilled()
+    {
+        using var cluster = Ready();
+        Produce(cluster);
+        cluster.Run(500);
+        var (leader, host) = (cluster.Leader()!.Partition(), cluster[3].Host!);
+        Assert.Equal((false, false), (host.IsWitnessSuspect(leader.Id), leader.HasUnhealthyWitness));
+
+        host.DeleteExcludedWitness(leader.Id, leader.Name, leader.Status.LeaderEpoch);
+        cluster[3].OpenWitness(0, cluster.Voters());
+        cluster[3].Flushes = false;
+        Produce(cluster);
+        cluster.RunUntil(() => leader.HasUnhealthyWitness, 2000, "the leader knows");
+        Assert.True(host.IsWitnessSuspect(leader.Id));
+
+        cluster[3].Flushes = true;
+        cluster.RunUntil(() => !host.IsWitnessSuspect(leader.Id) && !leader.HasUnhealthyWitness, 3000, "refilled");
+    }
+
+    [Fact]
+    public void A_witness_that_returns_to_a_sleeping_group_counts_as_healthy_again()
+    {
+        using var cluster = Ready();
+        var leader = cluster.Leader()!;
+        cluster[3].Kill(isNoticed: true);
+        Produce(cluster);
+        cluster.RunUntil(() => leader.Host!.SleepingCount == 1 && leader.Partition().HasUnhealthyWitness, 5000, "asleep without the witness");
+
+        cluster[3].Start();
+
+        cluster.RunUntil(() => !leader.Partition().HasUnhealthyWitness, 3000, "healthy");
+    }
+
+    [Fact]
     public void A_witness_that_counts_for_long_keeps_a_small_log_without_records()
     {
         using var cluster = Ready();

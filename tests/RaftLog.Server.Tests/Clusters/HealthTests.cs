@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Net;
 using RaftLog.Coordination.Configs;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Raft;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Tests.Handlers.Admin;
@@ -259,8 +261,14 @@ public sealed class HealthTests
     [InlineData(1, 1, 3, 1, 3, 1, false)] // one copy becomes three
     [InlineData(3, 3, 5, 3, 5, 2, true)] // three become five, and are enough already
     public void A_partition_survives_when_whoever_is_left_is_a_majority_and_enough_for_acks_all(
-        int voters, int present, int presentMax, int inSync, int inSyncMax, int inSyncMin, bool survives) =>
-        Assert.Equal(survives, RestartCheck.Survives(voters, present, presentMax, inSync, inSyncMax, inSyncMin));
+        int voters, int present, int presentMax, int inSync, int inSyncMax, int inSyncMin, bool survives)
+    {
+        var uuid = Guid.NewGuid();
+        Member[] all = [.. Enumerable.Range(1, voters).Select(id => new Member(new NodeId(id), id > inSyncMax ? WitnessId.Of(uuid) : uuid))];
+        Member[] healthy = [.. all.Take(inSync), .. all.Where(static voter => voter.IsWitness).Take(present - inSync)];
+
+        Assert.Equal(survives, RestartCheck.Survives(RaftConfiguration.Create(all), healthy, presentMax, inSyncMax, inSyncMin));
+    }
 
     private static async Task RestartableAsync(TestCluster cluster, params int[] ids)
     {
