@@ -131,7 +131,7 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
         return logs;
     });
 
-    private static ReplicaLog LogOf(RaftGroupId group, ReplicaDescription found) => new(group, Identity(found.Self))
+    internal static ReplicaLog LogOf(RaftGroupId group, ReplicaDescription found) => new(group, Identity(found.Self))
     {
         IsLeader = found.IsLeader,
         IsDamaged = found.IsDamaged,

@@ -11,7 +11,7 @@ public sealed class OlderWatchTests
 {
     private const string Question = """{ "duration": "00:00:02", "partitions": [], "topic": null }""";
 
-    private const string Watch = """
+    internal const string Watch = """
         {
           "duration": "00:00:02", "clock": "2026-01-01T00:00:00Z", "isClockSteady": true, "busy": 0, "catchUpRate": 1, "syncs": { "count": 0, "seconds": 0 },
           "disk": { "broker": 1, "path": "data", "totalBytes": null, "freeBytes": null, "reserveBytes": 0, "logBytes": 0, "isFull": false, "largest": [] },

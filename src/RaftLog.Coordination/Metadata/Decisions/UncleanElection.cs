@@ -3,7 +3,6 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Raft;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
@@ -38,7 +37,9 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         if (Obstacle(partition, logs) is { } obstacle) return Refuse(ErrorCode.EligibleLeadersNotAvailable, obstacle);
         var best = BestOf(logs);
         if (best is null) return Refuse(ErrorCode.EligibleLeadersNotAvailable, "Eligible topic partition leaders are not available: no live broker has a sound log of it.");
-        if (logs.Exists(candidate => CanWin(candidate, logs, partition.State.ConfigurationIndex)))
+
+        // Refilling voters are left out: a broker of 0.1.0 does not count them, and a wrong "yes" would keep the partition offline permanently.
+        if (ElectionForecast.Elects(logs.FindAll(static log => !log.IsRefilling), partition.State.ConfigurationIndex))
             return Refuse(ErrorCode.EligibleLeadersNotAvailable, "A majority of its voters is there, and elects a leader without losing records.");
         var highest = Math.Max(partition.LeaderEpoch.Value, logs.Max(static log => log.Term.Value));
 
@@ -88,32 +89,6 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         .OrderByDescending(static log => log.LastTerm.Value).ThenByDescending(static log => log.LastIndex.Value)
         .ThenBy(static log => log.IsRefilling).ThenBy(static log => log.IsSuspect).ThenBy(static log => log.Replica.Node.Value)
         .FirstOrDefault();
-
-    /// <summary>
-    /// True when a replica can win an ordinary election, so that the partition lacks a leader only for a moment. Refilling voters are left out: a broker
-    /// of 0.1.0 does not count them, and a wrong "yes" would keep the partition offline permanently.
-    /// </summary>
-    private static bool CanWin(ReplicaLog candidate, List<ReplicaLog> logs, LogIndex reportedConfiguration)
-    {
-        if (!Votes(candidate) || candidate.HasMissedConfiguration || candidate.Replica.IsWitness) return false;
-        var configuration = new RaftConfiguration { Voters = [.. candidate.Voters.Select(MemberOf)], OutgoingVoters = [.. candidate.OutgoingVoters.Select(MemberOf)] };
-        return configuration.IsVoter(MemberOf(candidate.Replica))
-            && ElectionQuorum.Evaluate(configuration, voter => StateOf(logs.Find(log => MemberOf(log.Replica) == voter))) != QuorumResult.None;
-
-        static bool Votes(ReplicaLog log) => !log.IsDamaged && !log.IsClosed && !log.IsRefilling;
-
-        static Member MemberOf(ReplicaIdentity replica) => new(replica.Node, replica.NodeUuid);
-
-        VoterState StateOf(ReplicaLog? voter)
-        {
-            if (voter is null || !Votes(voter) || (voter.HasMissedConfiguration && candidate.LastIndex < reportedConfiguration)) return VoterState.Unavailable;
-            var isAhead = voter.LastTerm > candidate.LastTerm || (voter.LastTerm == candidate.LastTerm && voter.LastIndex > candidate.LastIndex);
-
-            // A witness votes for a candidate that lacks its entries, but as a suspect (ADR 0012).
-            if (isAhead) return voter.Replica.IsWitness ? VoterState.Suspect : VoterState.Unavailable;
-            return voter.IsSuspect ? VoterState.Suspect : VoterState.Clean;
-        }
-    }
 
     private ImmutableArray<MetadataRecord> Records()
     {

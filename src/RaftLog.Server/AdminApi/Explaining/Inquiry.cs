@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Asking;
 using RaftLog.Server.AdminApi.Shapes;
@@ -17,6 +18,10 @@ internal sealed class Inquiry(MetadataImage image, WatchQuestion question, Sorte
 {
     private readonly ILookup<PartitionId, (int Broker, ReplicaWatch Replica)> _replicas =
         watches.SelectMany(static watch => watch.Value.Replicas.Select(replica => (watch.Key, replica))).ToLookup(static each => each.replica.Partition);
+
+    private readonly ILookup<RaftGroupId, ReplicaLog> _logs = watches
+        .SelectMany(static watch => watch.Value.Logs is { } logs ? ReplicaLogsCodec.DecodeAnswer(new NodeId(watch.Key), logs) : [])
+        .ToLookup(static log => log.Group);
 
     internal MetadataImage Image => image;
 
@@ -70,6 +75,9 @@ internal sealed class Inquiry(MetadataImage image, WatchQuestion question, Sorte
 
     /// <summary>The replicas of a partition on the brokers that watched.</summary>
     internal IEnumerable<(int Broker, ReplicaWatch Replica)> ReplicasOf(PartitionId partition) => _replicas[partition];
+
+    /// <summary>The election state of a partition's replicas and witnesses, on the brokers that report it.</summary>
+    internal IEnumerable<ReplicaLog> LogsOf(PartitionId partition) => _logs[partition.Group];
 
     /// <summary>What those that watched say of their way to a broker.</summary>
     internal IEnumerable<(int From, LinkStatus Link)> LinksTo(int broker) => watches

@@ -2,7 +2,6 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.AdminApi.Watching;
-using RaftLog.Server.Handlers;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
 using static RaftLog.Server.Wording;
 
@@ -14,7 +13,7 @@ internal static class PartitionCauses
     internal static List<Cause> Of(PartitionCase partition)
     {
         List<Cause> below = [.. BrokerCauses.Of(partition.Inquiry, partition.Members), .. Disks(partition), .. Replicas(partition)];
-        if (partition.Leader is null) return [NoLeader(partition, below), .. below];
+        if (partition.Leader is null) return [NoLeaderCause.Of(partition, below.Count > 0), .. below];
         if (partition.Led is not { } led) return below;
         List<Cause> causes = [.. TooFewInSync(partition, led), .. MoveCauses.Of(partition), .. below, .. Behind(partition, below)];
         if (TransactionCause.Of(partition) is { } transaction) causes.Add(transaction);
@@ -22,49 +21,6 @@ internal static class PartitionCauses
         causes.AddRange(RefusalCauses.Of(partition.Name, partition.Refusals, causes));
         return causes;
     }
-
-    private static Cause NoLeader(PartitionCase partition, List<Cause> below)
-    {
-        var (voters, needed) = (partition.Image.State.Voters, Leadership.VotesNeeded(partition.Image));
-        var unable = voters.Where(voter => WhyNoVote(partition, voter) is not null).ToList();
-        List<string> evidence = [.. voters.Select(voter => $"Broker {voter.Node} {WhyNoVote(partition, voter) ?? Readiness(partition, voter)}.")];
-        if (voters.Length - unable.Count >= needed)
-        {
-            var terms = voters.Max(voter => partition.ReplicaOn(voter.Node.Value)?.Terms ?? 0);
-            if (terms > 0) evidence.Add($"The term rose by {terms} in {Duration(partition.Inquiry.Duration)}.");
-            return new Cause(
-                Severity.Error, "noElection", $"Enough voters of {partition.Name} are there, and have not agreed on a leader.", evidence,
-                below.Count > 0 ? "They must reach each other, and their disks must take a vote. Mend what else is named here." : "An election takes a moment: ask again.");
-        }
-
-        var lacking = needed - (voters.Length - unable.Count);
-        var whom = Brokers(unable.Select(static voter => voter.Node.Value));
-        return new Cause(
-            Severity.Error, "noMajority",
-            voters.Length == 1
-                ? $"The only replica of {partition.Name} is on {whom}, and cannot be used."
-                : $"It takes {needed} of the {voters.Length} voters of {partition.Name} to elect a leader, and {(voters.Length - unable.Count) switch { 0 => "none", var able => $"only {able}" }} can vote.",
-            evidence,
-            $"Bring back {(lacking < unable.Count ? $"{lacking} of " : "")}{whom}: the partition then goes on by itself. "
-            + "Only for replicas that are gone for good is there a way out that may lose records: lost-majority.md in the manual.");
-    }
-
-    private static string? WhyNoVote(PartitionCase partition, ReplicaIdentity voter)
-    {
-        if (!partition.Inquiry.IsThere(voter.Node.Value)) return "is not there";
-        if (partition.IsLost(voter)) return "has lost its replica with its data directory";
-        return partition.ReplicaOn(voter.Node.Value)?.Trouble switch
-        {
-            ReplicaCondition.Failed or ReplicaCondition.Offline => "cannot open its replica",
-            ReplicaCondition.Damaged => "has a damaged replica",
-            ReplicaCondition.Refilling => "may have lost records, and waits for a leader to be filled again",
-            _ => null,
-        };
-    }
-
-    private static string Readiness(PartitionCase partition, ReplicaIdentity voter) => partition.ReplicaOn(voter.Node.Value)?.Figures is { } figures
-        ? $"can vote: it is in term {figures.Term}, and its log ends at offset {figures.End}"
-        : voter.IsWitness ? "can vote, as a witness" : "is there";
 
     private static IEnumerable<Cause> TooFewInSync(PartitionCase partition, LeaderWatch led)
     {

@@ -40,6 +40,9 @@ internal sealed record BrokerWatch
     /// <summary>The last of <see cref="WatchQuestion.MembersOf"/>, oldest first, also from before the watch. Null when not asked for, or from a release without them.</summary>
     public IReadOnlyList<MemberChange>? MemberChanges { get; init; }
 
+    /// <summary>The election state of its open replicas and witnesses, encoded by <see cref="ReplicaLogsCodec"/>. Null from a release without it.</summary>
+    public byte[]? Logs { get; init; }
+
     /// <summary>Null when nothing was synced.</summary>
     internal TimeSpan? MeanSync => Syncs.Mean;
 }

@@ -4,6 +4,7 @@ using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.AdminApi.Asking;
 using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Observability;
@@ -63,8 +64,16 @@ internal sealed class LocalWatch(BrokerNode node, ClusterMember member, HandlerS
             Pauses = PausesBetween(before, after),
             Produces = new ProduceWatch(tap.Batches, after.Handling - before.Handling, after.Answering - before.Answering, Refusals(question, tap), Stuck(tap, uncommitted)),
             Replicas = [.. await Task.WhenAll(watchers.Select(watcher => watcher.EndAsync(tap))), .. ListUnopened(question)],
+            Logs = await DescribeLogsAsync(question),
             MemberChanges = question.MembersOf is { } group ? MemberChanges(LoggedId.Of(group)) : null,
         };
+    }
+
+    private async Task<byte[]> DescribeLogsAsync(WatchQuestion question)
+    {
+        var logs = await Task.WhenAll(question.Partitions.Select(static each => each.Id.Group).Distinct().Select(
+            async group => (await node.Host.DescribeOpenAsync(group)).Select(found => UncleanElections.LogOf(group, found))));
+        return ReplicaLogsCodec.EncodeAnswer([.. logs.SelectMany(static each => each)]).ToArray();
     }
 
     /// <summary>Those of the partitions that are asked for come first.</summary>

@@ -1,0 +1,124 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Server.AdminApi.Shapes;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+using static RaftLog.Server.Wording;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>Explains a partition without a leader, by the <see cref="ElectionForecast"/> for its voters.</summary>
+internal sealed class NoLeaderCause
+{
+    private readonly PartitionCase _partition;
+    private readonly List<ReplicaLog> _reported;
+    private readonly List<ReplicaIdentity> _voters;
+
+    // The log with the newest configuration; null when only the metadata has that.
+    private readonly ReplicaLog? _current;
+
+    private NoLeaderCause(PartitionCase partition)
+    {
+        _partition = partition;
+        _reported = [.. partition.Inquiry.LogsOf(partition.Id)];
+
+        // The metadata lacks a membership change that the last leader did not live to report.
+        _current = Newest(_reported.Where(log => log.LastIndex >= partition.Image.State.ConfigurationIndex && !log.IsRefilling && !log.HasMissedConfiguration));
+        _voters = [.. partition.Image.State.Voters.Union(_current?.Voters ?? []).Union(_current?.OutgoingVoters ?? [])];
+    }
+
+    /// <param name="partition">It has no leader.</param>
+    /// <param name="hasOtherCauses">True when faults of its brokers or replicas are reported too.</param>
+    internal static Cause Of(PartitionCase partition, bool hasOtherCauses) => new NoLeaderCause(partition).Explain(hasOtherCauses);
+
+    private static ReplicaLog? Newest(IEnumerable<ReplicaLog> logs) =>
+        logs.Where(static log => !log.IsDamaged && !log.Replica.IsWitness).MaxBy(static log => (log.LastTerm.Value, log.LastIndex.Value));
+
+    private Cause Explain(bool hasOtherCauses)
+    {
+        var unable = _voters.FindAll(voter => WhyNoVote(voter) is not null);
+        List<ReplicaLog> logs = [.. _voters.Except(unable).Select(LogOf)];
+        List<string> evidence = [.. _voters.Select(voter => $"Broker {voter.Node} {WhyNoVote(voter) ?? DescribeVote(LogOf(voter))}.")];
+        if (!Elects(logs)) return new Cause(Severity.Error, "noMajority", Problem(unable), evidence, Advice(logs, unable));
+        var terms = _voters.Max(voter => _partition.ReplicaOn(voter.Node.Value)?.Terms ?? 0);
+        if (terms > 0) evidence.Add($"The term rose by {terms} in {Duration(_partition.Inquiry.Duration)}.");
+        return new Cause(
+            Severity.Error, "noElection", $"Enough voters of {_partition.Name} are there, and have not agreed on a leader.", evidence,
+            hasOtherCauses ? "They must reach each other, and their disks must store a vote. Fix the other causes listed here." : "An election takes a moment: ask again.");
+    }
+
+    private string Problem(List<ReplicaIdentity> unable)
+    {
+        var (able, needed) = (_voters.Count - unable.Count, (_voters.Count / 2) + 1);
+        if (_voters is [var only]) return $"The only replica of {_partition.Name} is on broker {only.Node}, and cannot be used.";
+        return able < needed
+            ? $"It takes {needed} of the {_voters.Count} voters of {_partition.Name} to elect a leader, and {(able == 0 ? "none" : $"only {able}")} can vote."
+            : $"{able} of the {_voters.Count} voters of {_partition.Name} can vote, but have no quorum: too few of them are known to have every committed record.";
+    }
+
+    private string Advice(List<ReplicaLog> logs, List<ReplicaIdentity> unable)
+    {
+        const string Unclean = "an unclean election, which may lose records: see lost-majority.md in the manual.";
+        var absent = unable.FindAll(voter => !_partition.IsLost(voter));
+        for (var count = 1; count <= absent.Count; count++)
+        {
+            if (!Elects([.. logs, .. absent.Take(count).Select(AssumeClean)])) continue;
+            var isAnyEnough = count < absent.Count && Elects([.. logs, .. absent.TakeLast(count).Select(AssumeClean)]);
+            var brokers = isAnyEnough ? $"{count} of {BrokersOf(absent)}" : BrokersOf(absent.Take(count));
+            return $"Bring back {brokers}: the partition then elects a leader by itself. Replicas that are permanently lost leave only {Unclean}";
+        }
+
+        return _voters.TrueForAll(voter => voter.IsWitness || _partition.IsLost(voter))
+            ? "Start a broker of it on its former data directory. If all of these are lost, delete the topic and create it again."
+            : $"Waiting does not help. The partition needs {Unclean}";
+
+        static string BrokersOf(IEnumerable<ReplicaIdentity> voters) => Brokers(voters.Select(static voter => voter.Node.Value));
+    }
+
+    private bool Elects(List<ReplicaLog> logs) => ElectionForecast.Elects(logs, _partition.Image.State.ConfigurationIndex);
+
+    private string? WhyNoVote(ReplicaIdentity voter)
+    {
+        if (!_partition.Inquiry.IsThere(voter.Node.Value)) return "is not there";
+        if (_partition.IsLost(voter)) return "has lost its replica with its data directory";
+        var log = _reported.Find(log => log.Replica == voter);
+        var trouble = TroubleOf(voter);
+        if (trouble is ReplicaCondition.Failed or ReplicaCondition.Offline) return "cannot open its replica";
+        if (log?.IsDamaged ?? trouble == ReplicaCondition.Damaged) return "has a corrupt replica";
+        var reportsLogs = _partition.Inquiry.Watches.GetValueOrDefault(voter.Node.Value)?.Logs is not null;
+        return log is null && reportsLogs ? $"has not opened its {(voter.IsWitness ? "witness" : "replica")}" : null;
+    }
+
+    private string DescribeVote(ReplicaLog log) => log switch
+    {
+        _ when !_reported.Contains(log) => log.IsSuspect ? "may have lost records, and does not report whether it can vote" : "is there, and does not report whether it can vote",
+        { IsRefilling: true } => "lost its log and is refilling: it cannot lead, and its vote counts only when all voters vote",
+        { HasMissedConfiguration: true } => "missed a membership change: it cannot lead, and its vote counts only when all voters vote",
+        { IsSuspect: true } => "may have lost acknowledged records: its vote counts only when all voters vote",
+        { Replica.IsWitness: true } when IsAheadOfReplicas(log) =>
+            "is a witness of records that no running replica has: its vote counts only when all voters vote",
+        { Replica.IsWitness: true } => "can vote, as a witness",
+        _ => $"can vote: it is in term {log.Term}, and its log ends at offset {log.End}",
+    };
+
+    private bool IsAheadOfReplicas(ReplicaLog witness) =>
+        Newest(_reported) is { } newest && (witness.LastTerm.Value, witness.LastIndex.Value).CompareTo((newest.LastTerm.Value, newest.LastIndex.Value)) > 0;
+
+    /// <summary>A broker of 0.1.0 does not distinguish a suspect replica from a refilling one, so the worse is assumed.</summary>
+    private ReplicaLog LogOf(ReplicaIdentity voter) => _reported.Find(log => log.Replica == voter)
+        ?? (TroubleOf(voter) == ReplicaCondition.Refilling ? AssumeClean(voter) with { IsSuspect = true, IsRefilling = true } : AssumeClean(voter));
+
+    private ReplicaCondition? TroubleOf(ReplicaIdentity voter) => voter.IsWitness ? null : _partition.ReplicaOn(voter.Node.Value)?.Trouble;
+
+    /// <summary>The best case for a voter whose state is unknown: it has every entry that any other voter has.</summary>
+    private ReplicaLog AssumeClean(ReplicaIdentity voter)
+    {
+        var longest = _reported.MaxBy(static log => (log.LastTerm.Value, log.LastIndex.Value));
+        var reportedIndex = _partition.Image.State.ConfigurationIndex;
+        return new ReplicaLog(_partition.Id.Group, voter)
+        {
+            LastTerm = longest?.LastTerm ?? default,
+            LastIndex = longest is not null && longest.LastIndex > reportedIndex ? longest.LastIndex : reportedIndex,
+            Voters = _current?.Voters ?? _partition.Image.State.Voters,
+            OutgoingVoters = _current?.OutgoingVoters ?? [],
+        };
+    }
+}

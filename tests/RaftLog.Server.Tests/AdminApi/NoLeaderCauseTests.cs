@@ -1,0 +1,78 @@
+using System.Text.Json;
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Explaining;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
+using RaftLog.Server.Cluster;
+
+namespace RaftLog.Server.Tests.AdminApi;
+
+/// <summary>The explanation of a partition without a leader follows the election quorum (ADR 0028).</summary>
+public sealed class NoLeaderCauseTests
+{
+    // One word for each voter: Clean, Suspect, Refilling, Outdated, Down, or Previous release; then w for a witness, + for a longer log.
+    [Theory]
+    [InlineData("C C D", "noElection", "They must reach each other")]
+    [InlineData("C R", "noElection", "They must reach each other")]
+    [InlineData("C S R", "noElection", "They must reach each other")]
+    [InlineData("C S Rw", "noElection", "They must reach each other")]
+    [InlineData("C P D", "noElection", "They must reach each other")]
+    [InlineData("C D D", "noMajority", "Bring back 1 of brokers 2 and 3:")]
+    [InlineData("S D D", "noMajority", "Bring back brokers 2 and 3:")]
+    [InlineData("C S D", "noMajority", "Bring back broker 3:")]
+    [InlineData("C D Rw", "noMajority", "Bring back broker 2:")]
+    [InlineData("C D Cw+", "noMajority", "Bring back broker 2:")]
+    [InlineData("C R R", "noMajority", "Waiting does not help.")]
+    [InlineData("C O R", "noMajority", "Waiting does not help.")]
+    public void The_cause_and_the_advice_follow_the_states_of_the_voters(string states, string code, string advice)
+    {
+        var cause = Explain(states.Split(' '));
+
+        Assert.Equal(code, cause.Code);
+        Assert.StartsWith(advice, cause.Advice, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_evidence_names_the_state_of_a_witness()
+    {
+        var cause = Explain(["C", "D", "Rw"]);
+
+        Assert.Equal("2 of the 3 voters of t/0 can vote, but have no quorum: too few of them are known to have every committed record.", cause.Message);
+        Assert.StartsWith("Broker 3 lost its log and is refilling", cause.Evidence[2], StringComparison.Ordinal);
+    }
+
+    private static Cause Explain(string[] states)
+    {
+        var cluster = new TestClusterMetadata(Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
+        for (var broker = 2; broker <= states.Length; broker++) cluster.Register(broker);
+        cluster.CreateOn("t", Enumerable.Range(1, states.Count(static state => state is not [_, 'w', ..])).ToArray());
+        var (image, topic) = (cluster.Image, cluster.Image.TopicsByName["t"]);
+        var (group, voters) = (topic.GroupOf(0), topic.Partitions[0].Assignment);
+        var watch = JsonSerializer.Deserialize(OlderWatchTests.Watch, ApiJson.Default.BrokerWatch)!;
+        SortedDictionary<int, BrokerWatch> watches = [];
+        foreach (var (voter, state) in voters.Zip(states).Where(static each => each.Second != "D"))
+        {
+            var log = new ReplicaLog(group, voter)
+            {
+                IsSuspect = state[0] is 'S' or 'R' or 'O',
+                IsRefilling = state[0] == 'R',
+                HasMissedConfiguration = state[0] == 'O',
+                LastIndex = new LogIndex(state[^1] == '+' ? 11 : 10),
+                Voters = voters,
+            };
+            var figures = new ReplicaFigures(group.TopicId, 0, log.IsSuspect ? ReplicaCondition.Refilling : null, 1, 0, 0, 0, 0, 0);
+            watches[voter.Node.Value] = watch with
+            {
+                Replicas = voter.IsWitness ? [] : [new ReplicaWatch(PartitionId.Of(group), figures)],
+                Logs = state == "P" ? null : ReplicaLogsCodec.EncodeAnswer([log]).ToArray(),
+            };
+        }
+
+        var inquiry = new Inquiry(image, new WatchQuestion(TimeSpan.FromSeconds(1), [], null), watches) { Self = 1 };
+        return PartitionCauses.Of(PartitionCase.Of(inquiry, PartitionId.Of(group))!)[0];
+    }
+}
