@@ -114,6 +114,32 @@ public sealed class MoveStepTests
         Assert.Equal(MoveStepKind.CatchUp, step.Kind);
     }
 
+    // Brokers 1 and 2 have the copies, and broker 3 has the witness.
+    [Theory]
+    [InlineData(4, new[] { 2, 4 })] // the witness is replaced
+    [InlineData(0, new[] { 2 })] // the witness is removed
+    public void A_witness_change_waits_for_the_voters_that_the_new_quorum_needs(int newWitness, int[] unhealthy)
+    {
+        Member[] witnesses = newWitness > 0 ? [Witness(newWitness)] : [];
+        var configuration = RaftConfiguration.Create([Member(1), Member(2), Witness(3)], learners: witnesses);
+        Member[] target = [Member(1), Member(2), .. witnesses];
+
+        var waiting = MoveStep.Next(configuration, target, Member(1), _ => true, m => !unhealthy.Contains(m.Node.Value));
+        var step = MoveStep.Next(configuration, target, Member(1), _ => true, m => m.Node.Value != newWitness);
+
+        Assert.Equal(MoveStepKind.CatchUp, waiting.Kind);
+        Assert.Equal(unhealthy, waiting.AwaitedVoters!.Select(m => m.Node.Value));
+        Assert.Equal(RaftConfiguration.Create(target), step.Change!.TargetFrom(configuration));
+    }
+
+    [Fact]
+    public void A_leader_that_is_to_leave_names_the_voter_that_its_handover_waits_for()
+    {
+        var step = MoveStep.Next(RaftConfiguration.Create([Member(1), Member(2)]), [Member(2)], Member(1), _ => true, _ => false);
+
+        Assert.Equal((MoveStepKind.HandOver, Member(2)), (step.Kind, Assert.Single(step.AwaitedVoters!)));
+    }
+
     /// <summary>The configurations on the way to a target, which the first voter leads all the time; learners after a plus.</summary>
     private static List<string> StepsTo(Member[] target, params Member[] voters)
     {

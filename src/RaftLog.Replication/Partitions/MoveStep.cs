@@ -8,6 +8,9 @@ namespace RaftLog.Replication.Partitions;
 /// <param name="Change">For <see cref="MoveStepKind.Change"/>: the change to propose.</param>
 internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationChange? Change = null)
 {
+    /// <summary>The unhealthy voters without which the step would leave no quorum; null when it does not wait for a quorum.</summary>
+    internal IReadOnlyList<Member>? AwaitedVoters { get; init; }
+
     /// <summary>
     /// Decides on the next step from a configuration that is committed and not joint. Learners come first; voters enter and leave in one joint
     /// change once every newcomer has caught up; a leader that is to go hands over before its successor removes it.
@@ -28,7 +31,13 @@ internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationCha
     {
         bool IsHealthy(Member member) => member == self || isHealthy?.Invoke(member) != false;
         var step = Plan(current, target, self, isCaughtUp, isUnreachable ?? (static _ => false));
-        return step.Change?.KeepsQuorum(current, IsHealthy) == false ? new(MoveStepKind.CatchUp) : step;
+        if (step.Change?.KeepsQuorum(current, IsHealthy) == false)
+            return new(MoveStepKind.CatchUp) { AwaitedVoters = [.. (step.Change.TargetFrom(current)?.Voters ?? []).Where(voter => !IsHealthy(voter))] };
+
+        // The Raft core makes the same check before it transfers the leadership.
+        if (step.Kind != MoveStepKind.HandOver) return step;
+        var result = ElectionQuorum.Evaluate(current, voter => IsHealthy(voter) ? VoterState.Clean : VoterState.Unavailable);
+        return result == QuorumResult.Complete ? step : step with { AwaitedVoters = [.. current.Voters.Where(voter => !IsHealthy(voter))] };
     }
 
     private static MoveStep Plan(RaftConfiguration current, IReadOnlyList<Member>? target, Member self, Func<Member, bool> isCaughtUp, Func<Member, bool> isUnreachable)

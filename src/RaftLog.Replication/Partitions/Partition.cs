@@ -250,7 +250,7 @@ public sealed class Partition : IReplicaListener
     public Task<DiscardOutcome> DiscardCorruptAsync(IReadOnlyList<CorruptRange> ranges) => Replica.Repair.DiscardAsync(ranges);
 
     /// <summary>How this replica does, as of a moment on the pump.</summary>
-    public Task<ReplicaInspection> InspectAsync() => ReplicaInspection.TakeAsync(Replica, _services);
+    public Task<ReplicaInspection> InspectAsync() => ReplicaInspection.TakeAsync(Replica, _services, _move);
 
     /// <summary>
     /// Says who should vote; null when the present members should stay, which ends a move where it is: newcomers that do not vote yet are taken

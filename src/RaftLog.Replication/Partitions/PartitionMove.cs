@@ -18,6 +18,9 @@ internal sealed class PartitionMove(RaftReplica replica, ReplicationServices ser
     /// <summary>True while this replica leads and its group's members are not those wanted.</summary>
     internal bool IsUnderWay { get; private set; }
 
+    /// <summary>See <see cref="MoveStep.AwaitedVoters"/>, as of the last tick.</summary>
+    internal IReadOnlyList<Member> AwaitedVoters { get; private set; } = [];
+
     /// <summary>There is a target only while the partition moves.</summary>
     internal bool NeedsTicks => _target is not null;
 
@@ -32,6 +35,7 @@ internal sealed class PartitionMove(RaftReplica replica, ReplicationServices ser
     {
         var step = _isTargetKnown && _node.IsLeader ? NextStep() : new MoveStep(MoveStepKind.Done);
         SetUnderWay(step.Kind != MoveStepKind.Done);
+        AwaitedVoters = step.AwaitedVoters ?? [];
         replica.Handover.LeaveTo(step.Kind == MoveStepKind.HandOver ? _target! : []);
         if (!IsUnderWay) return;
         _node.LearnerBytesPerTick = services.LearnerBytesPerTick;

@@ -12,15 +12,18 @@ namespace RaftLog.Replication.Partitions;
 /// <param name="Moves">How many partitions share what this broker may send to learners.</param>
 public sealed record ReplicaInspection(bool Leads, LogIndex LastIndex, LogIndex AckableIndex, IReadOnlyList<NodeId> InSync, bool IsCatchUpHeldBack, int Moves)
 {
+    /// <summary>The brokers that a leader's reassignment waits for, because its next step would leave no quorum without them.</summary>
+    public IReadOnlyList<NodeId> AwaitedVoters { get; init; } = [];
+
     /// <summary>Any thread.</summary>
-    internal static Task<ReplicaInspection> TakeAsync(RaftReplica replica, ReplicationServices services)
+    internal static Task<ReplicaInspection> TakeAsync(RaftReplica replica, ReplicationServices services, PartitionMove move)
     {
-        var operation = new Operation(services);
+        var operation = new Operation(services, move);
         replica.Post(operation);
         return operation.Task;
     }
 
-    private sealed class Operation(ReplicationServices services) : ReplicaOperation
+    private sealed class Operation(ReplicationServices services, PartitionMove move) : ReplicaOperation
     {
         private readonly TaskCompletionSource<ReplicaInspection> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -36,7 +39,10 @@ public sealed record ReplicaInspection(bool Leads, LogIndex LastIndex, LogIndex 
             }
 
             var node = replica.Node;
-            _completion.TrySetResult(new(replica.Members.LeadsLivingMajority, node.LastIndex, node.AckableIndex, inSync, isHeldBack, services.Moves));
+            _completion.TrySetResult(new(replica.Members.LeadsLivingMajority, node.LastIndex, node.AckableIndex, inSync, isHeldBack, services.Moves)
+            {
+                AwaitedVoters = [.. move.AwaitedVoters.Select(static voter => voter.Node)],
+            });
         }
 
         internal override void Abandon(RaftReplica replica) => _completion.TrySetResult(new(false, default, default, [], false, 0));

@@ -12,6 +12,7 @@ internal static class MoveCauses
     internal static IEnumerable<Cause> Of(PartitionCase partition)
     {
         if (!partition.Image.IsMoving || partition is not { Leader: { } leader, Leading: { Led: { } led } leading }) return [];
+        if (led.AwaitedVoters is [_, ..] awaited) return [NoQuorum(partition, awaited)];
         var newcomers = partition.Image.Target.Except(partition.Image.State.Voters)
             .Where(each => !each.IsWitness || !partition.Inquiry.IsThere(each.Node.Value)) // a witness is sent no records
             .Select(static each => each.Node.Value)
@@ -19,6 +20,17 @@ internal static class MoveCauses
         return newcomers.Count > 0
             ? newcomers.Select(broker => OfNewcomer(partition, broker, (leader, leading, led)))
             : [new Cause(Severity.Info, "moving", $"{partition.Name} has nothing left to copy, and changes its voters.", [], "Wait a moment.")];
+    }
+
+    private static Cause NoQuorum(PartitionCase partition, IReadOnlyList<int> awaited)
+    {
+        // The controller's own changes, such as a new witness, cannot be cancelled.
+        var canCancel = partition.Image.IsReassigning;
+        return new Cause(
+            Severity.Warning, "moveBlocked", $"The reassignment of {partition.Name} waits for {Brokers(awaited)}: its next step would leave the partition without a quorum.",
+            [.. awaited.Select(broker => $"Broker {broker} {(partition.Inquiry.IsThere(broker) ? "is not in sync, or may have lost acknowledged records" : "is not there")}.")],
+            $"Bring {Brokers(awaited)} back in sync, and the reassignment continues.{(canCancel ? " Or cancel it." : "")}",
+            canCancel ? $"raftlog cluster moves cancel {Word(partition.Topic.Name)}" : null, awaited is [var only] ? only : null);
     }
 
     private static Cause OfNewcomer(PartitionCase partition, int broker, (int Broker, ReplicaWatch Replica, LeaderWatch Led) leader)

@@ -39,7 +39,11 @@ internal sealed record ReplicaWatch(PartitionId Partition, ReplicaFigures Figure
 /// <param name="Unread">What a consumer group has before it; null when that was not asked for, or not found in time.</param>
 /// <param name="Readers">Who has fetched, where that was asked for.</param>
 internal sealed record LeaderWatch(
-    IReadOnlyList<int> InSync, int InSyncMin, bool IsStalled, int? HeldBackMoves, OpenTransaction? Transaction, NextRecord? Unread, IReadOnlyList<ReaderTally> Readers);
+    IReadOnlyList<int> InSync, int InSyncMin, bool IsStalled, int? HeldBackMoves, OpenTransaction? Transaction, NextRecord? Unread, IReadOnlyList<ReaderTally> Readers)
+{
+    /// <summary>The brokers that a reassignment needs for a quorum. Null from a release that does not report them.</summary>
+    public IReadOnlyList<int>? AwaitedVoters { get; init; }
+}
 
 /// <summary>A transaction that is open in a partition.</summary>
 /// <param name="ProducerId">Whose.</param>

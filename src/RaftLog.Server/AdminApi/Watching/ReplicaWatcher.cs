@@ -51,7 +51,10 @@ internal sealed class ReplicaWatcher(HandlerServices services, Partition partiti
                 first.IsCatchUpHeldBack || last.IsCatchUpHeldBack ? Math.Max(1, last.Moves) : null,
                 after.Stable == _before.Stable && after.Stable < _before.HighWatermark ? await FindOpenTransactionAsync() : null,
                 _unread,
-                tap.ListReaders(partition.Id)),
+                tap.ListReaders(partition.Id))
+            {
+                AwaitedVoters = [.. last.AwaitedVoters.Select(static node => node.Value)],
+            },
         };
     }
 

@@ -1,0 +1,36 @@
+using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Tests.Clusters;
+
+namespace RaftLog.Server.Tests.AdminApi;
+
+/// <summary>A reassignment whose next step would cost the quorum.</summary>
+[Slow(SlowBecause.RealTime)]
+public sealed class WaitingReassignmentTests
+{
+    [Fact]
+    public async Task It_is_explained_and_can_be_cancelled_while_the_broker_is_still_down()
+    {
+        const string Question = "explain/partitions/orders/0?watchMs=100";
+        await using var cluster = await TestCluster.FormedAsync(3);
+        using var api = new ApiClient(cluster[1]);
+        await cluster.CreateAsync("orders", 1, 2, 3);
+        await cluster.KillAsync(2);
+        await cluster.EverywhereAsync("orders", static partition => partition.State.InSync.Length == 2);
+
+        await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, [1, 2])], true));
+        var waiting = await api.UntilAsync<Explanation<ReplicaLook>>(Question, static seen => seen.Causes.Any(IsBlocked), isWhole: false);
+        var cause = waiting.Causes.Single(IsBlocked);
+        Assert.Equal("The reassignment of orders/0 waits for broker 2: its next step would leave the partition without a quorum.", cause.Message);
+        Assert.Equal((2, "raftlog cluster moves cancel orders"), (cause.Broker, cause.Command));
+
+        var cancelled = await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, null)], true));
+        Assert.Equal(ErrorCode.None, cancelled.Single().Error);
+        await cluster.EverywhereAsync(
+            "orders", static partition => !partition.IsMoving && partition.State.Voters.SequenceEqual(partition.Assignment) && partition.Replicas.Length == 3);
+        await api.UntilAsync<Explanation<ReplicaLook>>(
+            Question, static seen => !seen.Causes.Any(IsBlocked) && seen.Figures.Any(static each => each.Role == MemberRole.Leader), isWhole: false);
+    }
+
+    private static bool IsBlocked(Cause cause) => cause.Code == "moveBlocked";
+}
