@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;
@@ -22,6 +23,7 @@ internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
     internal void ThrowOut(RaftGroupId key, RaftReplica? open, string directory, Term reportedIn)
     {
         open?.Close(keepsState: false);
+        RecordLossOfLog(key);
         environment.Checkpoint?.Forget(key, LogIndex.Zero);
         environment.Directory.MoveToTrash(directory);
         if (environment.Journal.TryGet(key, out var replica)) environment.Journal.Save(key, Emptied(replica, reportedIn));
@@ -36,5 +38,22 @@ internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
     {
         var flags = (replica.Flags & ReplicaFlags.MemoryDurability) | ReplicaFlags.Suspect | ReplicaFlags.Refilling;
         return term > replica.Term ? new JournaledReplica(term, NodeId.None, replica.ReplicaUuid, flags) : replica with { Flags = flags };
+    }
+
+    /// <summary>
+    /// Marks the replica as refilling, durably, so that a start after a crash does not report its missing log as corruption. The journal still says that it
+    /// has a log, so that such a start finds a folder that was not moved yet.
+    /// </summary>
+    private void RecordLossOfLog(RaftGroupId key)
+    {
+        environment.Journal.AddFlags(key, ReplicaFlags.Suspect | ReplicaFlags.Refilling);
+        try
+        {
+            environment.Journal.MakeDurable();
+        }
+        catch (DiskException e) when (e.Failure == DiskFailure.Full)
+        {
+            // Deleting the replica frees space. A crash before the journal catches up costs a false report of corruption, and no data.
+        }
     }
 }

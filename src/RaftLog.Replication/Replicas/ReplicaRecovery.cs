@@ -187,7 +187,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
 
     /// <summary>Listed and absent means damaged: a blank replica under an old identity would vote away what it once acknowledged.</summary>
     private static bool IsGone(RecoveredLog recovered, in JournaledReplica replica) =>
-        (replica.Flags & ReplicaFlags.HasLog) != 0
+        (replica.Flags & (ReplicaFlags.HasLog | ReplicaFlags.Refilling)) == ReplicaFlags.HasLog
         && !MayHaveLostAll(recovered, replica)
         && recovered.Log.Damage is null
         && recovered.Log.LastIndex == LogIndex.Zero

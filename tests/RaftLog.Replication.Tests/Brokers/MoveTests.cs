@@ -313,6 +313,27 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public void A_crash_while_a_replica_is_deleted_leaves_a_refilling_replica_and_no_corrupt_one()
+    {
+        using var cluster = Ready(nodes: 2, replicas: 1);
+        Fill(cluster, 10);
+        cluster.OpenOn(2);
+        SetTarget(cluster, 2);
+        cluster.RunUntil(() => cluster[2].Partition().Report is { Voters.Length: 1 }, 8000, "reassigned");
+        var report = cluster[2].Partition().Report!;
+
+        Assert.True(cluster[1].DeleteExcluded(report));
+        cluster[1].Kill();
+        cluster[1].Start();
+        Assert.Equal([TestCluster.Group()], cluster[1].Host!.ListLeftovers());
+        cluster.OpenOn(1);
+
+        Assert.Equal((PartitionHealth.Healthy, true), (cluster[1].Partition().Status.Health, cluster[1].Partition().IsRefilling));
+        Assert.True(cluster[1].DeleteExcluded(report));
+        Assert.Empty(cluster[1].Host!.ListLeftovers());
+    }
+
+    [Fact]
     public void A_replica_that_is_back_already_is_not_thrown_away_on_an_earlier_report()
     {
         using var cluster = Ready(nodes: 2, replicas: 1);
