@@ -29,9 +29,15 @@ public sealed partial class ReplicationHost
     /// <param name="id">The partition.</param>
     /// <param name="name">Its name.</param>
     /// <param name="reportedIn">The term of the leader that reported.</param>
-    /// <returns>False when there was none, open or left by an earlier run.</returns>
-    public bool DeleteExcludedWitness(RaftGroupId id, TopicPartition name, Term reportedIn)
+    /// <param name="excludedAt">
+    /// The index of the reported configuration; null to delete the witness regardless. A witness stores no configuration. If that leader or a later one has sent
+    /// it entries beyond this index, it is a member of a configuration that is not reported yet, and it stays.
+    /// </param>
+    /// <returns>False when it stays, or when there was none, open or left by an earlier run.</returns>
+    public bool DeleteExcludedWitness(RaftGroupId id, TopicPartition name, Term reportedIn, LogIndex? excludedAt = null)
     {
+        var log = excludedAt is null ? null : FindWitness(id)?.Members.DescribeLogAsync().GetAwaiter().GetResult();
+        if (log is not null && log.LastTerm >= reportedIn && log.LastIndex > excludedAt) return false;
         lock (_replaceLock)
         {
             if (_witnesses.Find(id) is null && !_witnesses.ListLeftovers().Contains(id)) return false;
@@ -44,6 +50,9 @@ public sealed partial class ReplicationHost
 
     /// <summary>Witnesses that are not open and may have left something on the disk.</summary>
     public IReadOnlyList<RaftGroupId> ListWitnessLeftovers() => _witnesses.ListLeftovers();
+
+    /// <summary>True while this broker's witness of the partition is open.</summary>
+    public bool HasWitness(RaftGroupId id) => FindWitness(id) is not null;
 
     /// <summary>True while this broker's witness of the partition is suspect or refilling.</summary>
     public bool IsWitnessSuspect(RaftGroupId id) => _witnesses.IsSuspect(id);

@@ -34,11 +34,12 @@ internal sealed class WitnessApplier(
             foreach (var partition in topic.Partitions)
             {
                 // It has nothing that could be missed, and must not vote for what the partition has left behind (ADR 0013).
-                if (partition.Survivor is { } survivor && host.Survivors.IsOutdated(topic.GroupOf(partition.Index).ForWitness, survivor.Epoch)) ThrowOut(topic, partition);
+                if (partition.Survivor is { } survivor && host.Survivors.IsOutdated(topic.GroupOf(partition.Index).ForWitness, survivor.Epoch))
+                    ThrowOut(topic, partition, excludedAt: null);
                 var isOpen = _open.ContainsKey(topic.GroupOf(partition.Index));
                 if (IsMine(partition) == isOpen) continue;
                 if (!isOpen) wanted.Add((topic, partition));
-                else if (partition.State.IsReported) ThrowOut(topic, partition);
+                else if (partition.State.IsReported) ThrowOut(topic, partition, partition.State.ConfigurationIndex);
             }
         }
 
@@ -51,13 +52,18 @@ internal sealed class WitnessApplier(
         foreach (var partition in topic.Partitions) _open.TryRemove(topic.GroupOf(partition.Index), out _);
     }
 
-    /// <summary>Once after the start: witnesses of an earlier run whose partitions have gone on without them.</summary>
+    /// <summary>
+    /// Once after the start: witnesses of an earlier run whose partitions have gone on without them. Each is opened first, since its log may show that it is a
+    /// member again.
+    /// </summary>
     internal void SweepLeftovers(MetadataImage image)
     {
         foreach (var group in host.ListWitnessLeftovers())
         {
             if (!image.TryGetPartition(group, out var partition) || IsMine(partition) || !partition.State.IsReported) continue;
-            ThrowOut(image.TopicsById[group.TopicId], partition);
+            var topic = image.TopicsById[group.TopicId];
+            Open(topic, partition);
+            ThrowOut(topic, partition, partition.State.ConfigurationIndex);
         }
     }
 
@@ -68,11 +74,11 @@ internal sealed class WitnessApplier(
         _open[group] = true;
     });
 
-    private void ThrowOut(TopicImage topic, PartitionImage partition) => tryIt(topic, partition.Index, () =>
+    private void ThrowOut(TopicImage topic, PartitionImage partition, LogIndex? excludedAt) => tryIt(topic, partition.Index, () =>
     {
         var group = topic.GroupOf(partition.Index);
-        host.DeleteExcludedWitness(group, NameOf(topic, partition), partition.State.LeaderEpoch);
-        _open.TryRemove(group, out _);
+        host.DeleteExcludedWitness(group, NameOf(topic, partition), partition.State.LeaderEpoch, excludedAt);
+        if (!host.HasWitness(group)) _open.TryRemove(group, out _);
     });
 
     private static TopicPartition NameOf(TopicImage topic, PartitionImage partition) => new(topic.Name, partition.Index);

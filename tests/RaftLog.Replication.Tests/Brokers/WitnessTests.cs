@@ -276,6 +276,51 @@ public sealed class WitnessTests
     }
 
     [Fact]
+    public void A_witness_that_joined_after_a_report_is_not_deleted_on_that_report_and_can_vote()
+    {
+        using var cluster = new TestCluster();
+        cluster.Open(0, null, 1, 2);
+        cluster.RunUntil(() => cluster[1].Partition().Report is not null, 3000, "a report");
+        var early = cluster[1].Partition().Report!;
+        Member[] target = [cluster[1].Member, cluster[2].Member, cluster[3].Witness];
+        cluster[3].OpenWitness(0, cluster.Voters());
+        cluster[1].Partition().SetTarget([.. target]);
+        cluster.RunUntil(() => IsDone(cluster, target), 5000, "the witness votes");
+        cluster.Run(200);
+        cluster[1].Kill(isNoticed: true);
+
+        Assert.False(DeleteWitness(cluster[3], early));
+
+        cluster.RunUntil(() => cluster.Leader() == cluster[2], 3000, "the other copy leads");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_witness_that_was_removed_under_load_is_deleted(bool isCounting)
+    {
+        using var cluster = Ready();
+        Produce(cluster);
+        var leader = cluster.Leader()!;
+        if (isCounting) cluster[3 - leader.Id.Value].Kill(isNoticed: true);
+        cluster.Run(1000);
+
+        // The leader appends behind the configuration before its own disk lets that commit.
+        leader.Partition().SetTarget([leader.Member]);
+        for (var i = 0; i < 500 && leader.Partition().Report!.Voters.Length > 1; i++)
+        {
+            leader.Partition().Produce(cluster.Batch(), AckLevel.None, null, 0);
+            leader.FlushOne();
+            leader.Flushes = false;
+            cluster.Run(10);
+            leader.Flushes = true;
+        }
+
+        Assert.Single(leader.Partition().Report!.Voters);
+        Assert.True(DeleteWitness(cluster[3], leader.Partition().Report!));
+    }
+
+    [Fact]
     public void A_witness_is_in_no_list_of_partitions_and_goes_with_its_topic()
     {
         using var cluster = Ready();
@@ -292,6 +337,9 @@ public sealed class WitnessTests
         Assert.DoesNotContain(cluster[3].Disk.ListDirectories(""), name => name.StartsWith("orders", StringComparison.Ordinal));
         Assert.Empty(cluster[3].Disk.ListDirectories(DataDirectory.TrashDirectory));
     }
+
+    private static bool DeleteWitness(TestNode node, PartitionReport report) =>
+        node.Host!.DeleteExcludedWitness(report.Group, new TopicPartition("orders", 0), report.Term, report.ConfigurationIndex);
 
     private static bool IsDone(TestCluster cluster, Member[] voters) => cluster.Leader() is { } leader
         && leader.Partition().Replica.Node.CommittedConfiguration.Equals(RaftConfiguration.Create(voters));
