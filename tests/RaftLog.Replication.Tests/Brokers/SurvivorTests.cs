@@ -1,5 +1,6 @@
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Tests.Transactions;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;
@@ -36,6 +37,30 @@ public class SurvivorTests
         cluster.RunUntil(() => cluster[1].Partition().Report is { Voters.Length: 3, InSync.Length: 3 }, 30_000, "three replicas");
         cluster.RunUntil(() => cluster.Nodes.All(static n => n.Partition().Status.HighWatermark.Value == 6), 5000, "all have all records");
         Assert.All([cluster[2], cluster[3]], static n => Assert.Single(n.Disk.ListDirectories(DataDirectory.QuarantineDirectory)));
+    }
+
+    [Theory]
+    [InlineData(false, true, "")]
+    [InlineData(true, false, "7@0")]
+    public void A_transaction_whose_marker_the_survivor_lacks_gets_the_outcome_of_the_producer_s_next_one(bool commitsFirst, bool commitsNext, string aborted)
+    {
+        using var cluster = WithRecords(0);
+        var before = new TransactionSteps(cluster[1].Partition(), () => cluster.Run(20));
+        before.Write(7, 0);
+        cluster.CutBoth(1, 3);
+        Assert.Equal(ProduceStatus.Ok, before.End(7, commitsFirst).Status);
+        cluster[1].Kill();
+        cluster[2].Kill();
+        Assert.True(cluster[3].Host!.Survivors.GoOnAlone(TestCluster.Group(), Orders, Restart));
+        Open(cluster, 3);
+        cluster.RunUntil(() => cluster[3].Partition().Status.CanServe, 2000, "the survivor leads");
+        var after = new TransactionSteps(cluster[3].Partition(), () => cluster.Run(20));
+        Assert.Equal((0, 1), after.Ends);
+
+        after.Write(7, 1);
+        after.End(7, commitsNext, timeMs: 2);
+
+        Assert.Equal((ReadStatus.Ok, 3, aborted), after.Read(0));
     }
 
     [Fact]
