@@ -179,6 +179,21 @@ public class UncleanElectionTests
     }
 
     [Fact]
+    public void A_partition_whose_only_replica_was_wiped_is_neither_recreated_nor_elected_empty()
+    {
+        _controller.Run(_controller.Machine.DecideCreateTopics([_controller.Assigned("single", [1])], false));
+        _controller.Report(1, "single", 0, epoch: 1, [1]);
+        _controller.Run(_controller.Machine.DecideFenceBroker(new NodeId(1), fenced: true));
+        _controller.Run(_controller.Machine.DecideRegisterBroker(Controller.Broker(1, uuid: 9) with { FormatLevelMax = ClusterFeatures.SurvivorsLevel }));
+
+        var result = _controller.Machine.DecideUncleanElection([("single", 0)], ReplicaSurvey.None).Result.Single();
+
+        Assert.False(_controller.Partition("single").IsPlacedOn(_controller.Identity(1)));
+        Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
+        Assert.EndsWith("no live broker has a sound log of it.", result.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Unknown_partitions_are_named_and_a_partition_named_twice_has_one_survivor()
     {
         var decision = _controller.Machine.DecideUncleanElection([("u", 0), ("t", 5), ("t", 0), ("t", 0)], new([Log(5)], []));
