@@ -79,7 +79,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             Logger = _logger,
         };
         _retentionInterval = environment.Options.RetentionInterval.Ticks;
-        _producerLimits = new ProducerLimits((long)environment.Options.ProducerExpiration.TotalMilliseconds);
+        _producerLimits = new ProducerLimits((long)environment.Options.ProducerExpiration.TotalMilliseconds) { AbortedMax = environment.Options.AbortedTransactionsMax };
         Deadlines = new DeadlineWheel(environment.Time);
         Doubt = new DirectoryDoubt(environment.Journal, _replaceLock, AllReplicas);
         _excluded = new ExcludedReplicas(environment);

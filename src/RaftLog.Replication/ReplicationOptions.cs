@@ -78,6 +78,9 @@ public sealed record ReplicationOptions
     /// <summary>How long a partition remembers an idempotent producer it hears nothing of (<c>producer.id.expiration.ms</c>).</summary>
     public TimeSpan ProducerExpiration { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>How many aborted transactions a partition keeps in memory and in a snapshot: 2 MiB. Older ones are found in the log.</summary>
+    internal int AbortedTransactionsMax { get; init; } = 65_536;
+
     /// <summary>Alters what the core is given, for simulations with small windows.</summary>
     internal Func<RaftOptions, RaftOptions> TuneRaft { get; init; } = static options => options;
 

@@ -4,7 +4,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>The aborted transactions whose records a log may still hold, in the order of their markers (KP-54).</summary>
+/// <summary>The newest aborted transactions whose records a log may still hold, in the order of their markers (KP-54). <see cref="AbortedScan"/> finds the older ones.</summary>
 /// <remarks>
 /// Immutable, so that a reader judges its batches by what was known before it read them, whatever is trimmed or compacted meanwhile. Successive
 /// histories share one array, and so only the newest may be added to.
@@ -16,11 +16,14 @@ internal sealed class AbortedHistory
     private readonly Row[] _rows;
     private readonly int _start;
 
-    private AbortedHistory(Row[] rows, int start, int count) => (_rows, _start, Count) = (rows, start, count);
+    private AbortedHistory(Row[] rows, int start, int count, Offset completeFrom) => (_rows, _start, Count, CompleteFrom) = (rows, start, count, completeFrom);
 
-    internal static AbortedHistory Empty { get; } = new([], 0, 0);
+    internal static AbortedHistory Empty { get; } = new([], 0, 0, Offset.Zero);
 
     internal int Count { get; }
+
+    /// <summary>Transactions that end before this offset were evicted, though their records may still be read. Zero when there are none.</summary>
+    internal Offset CompleteFrom { get; }
 
     /// <summary>What <see cref="WriteTo"/> writes, in bytes.</summary>
     internal long SnapshotBytes => (long)Count * RowBytes;
@@ -33,21 +36,29 @@ internal sealed class AbortedHistory
     {
         var (rows, start) = _start + Count < _rows.Length ? (_rows, _start) : (CopyWithRoom(Rows), 0);
         rows[start + Count] = new Row(aborted, stableAfter);
-        return new AbortedHistory(rows, start, Count + 1);
+        return new AbortedHistory(rows, start, Count + 1, CompleteFrom);
     }
 
-    /// <summary>Without those that end before <paramref name="offset"/>.</summary>
-    internal AbortedHistory From(Offset offset)
+    /// <summary>A history of these transactions alone, for one read.</summary>
+    internal static AbortedHistory Of(IEnumerable<AbortedTransaction> transactions)
     {
-        if (Count == 0 || Rows[0].Aborted.LastOffset >= offset) return this;
-        var gone = CountEndingBefore(offset);
-        var left = Count - gone;
-        return left < _rows.Length / 4 ? new AbortedHistory(CopyWithRoom(Rows[gone..]), 0, left) : new AbortedHistory(_rows, _start + gone, left);
+        Row[] rows = [.. transactions.OrderBy(static each => each.LastOffset.Value).Select(static each => new Row(each, Offset.Zero))];
+        return new AbortedHistory(rows, 0, rows.Length, Offset.Zero);
     }
 
-    /// <summary>Those that reach into the offsets from <paramref name="from"/> (inclusive) to <paramref name="end"/> (exclusive).</summary>
+    /// <summary>Without those that end before <paramref name="offset"/>, below which no aborted record is readable.</summary>
+    internal AbortedHistory From(Offset offset) => Cut(offset, CompleteFrom > offset ? CompleteFrom : Offset.Zero);
+
+    /// <summary>Without those that end before <paramref name="offset"/>, whose records stay readable.</summary>
+    internal AbortedHistory EvictBefore(Offset offset) => Cut(offset, Offset.Max(CompleteFrom, offset));
+
+    /// <summary>Evicts all but the newest <paramref name="countMax"/>.</summary>
+    internal AbortedHistory KeepNewest(int countMax) => Count <= countMax ? this : EvictBefore(Rows[Count - countMax - 1].Aborted.LastOffset + 1);
+
+    /// <summary>Those that reach into the offsets from <paramref name="from"/> (inclusive, at least <see cref="CompleteFrom"/>) to <paramref name="end"/> (exclusive).</summary>
     internal AbortedTransactions Between(Offset from, Offset end)
     {
+        Invariant.Check(from >= CompleteFrom);
         List<AbortedTransaction>? found = null;
         foreach (ref readonly var row in Rows[CountEndingBefore(from)..])
         {
@@ -79,7 +90,7 @@ internal sealed class AbortedHistory
         var rows = new Row[input.Length / RowBytes];
         for (var i = 0; i < rows.Length; i++, input = input[RowBytes..])
             rows[i] = new Row(new AbortedTransaction(BinaryPrimitives.ReadInt64LittleEndian(input), OffsetAt(input, 8), OffsetAt(input, 16)), OffsetAt(input, 24));
-        return new AbortedHistory(rows, 0, rows.Length);
+        return new AbortedHistory(rows, 0, rows.Length, Offset.Zero);
     }
 
     private static Offset OffsetAt(ReadOnlySpan<byte> row, int position) => new(BinaryPrimitives.ReadInt64LittleEndian(row[position..]));
@@ -89,6 +100,16 @@ internal sealed class AbortedHistory
         var copy = new Row[rows.Length + (rows.Length / 2) + 4];
         rows.CopyTo(copy);
         return copy;
+    }
+
+    private AbortedHistory Cut(Offset offset, Offset completeFrom)
+    {
+        if (completeFrom == CompleteFrom && (Count == 0 || Rows[0].Aborted.LastOffset >= offset)) return this;
+        var gone = CountEndingBefore(offset);
+        var left = Count - gone;
+        return left < _rows.Length / 4
+            ? new AbortedHistory(CopyWithRoom(Rows[gone..]), 0, left, completeFrom)
+            : new AbortedHistory(_rows, _start + gone, left, completeFrom);
     }
 
     private int CountEndingBefore(Offset offset)

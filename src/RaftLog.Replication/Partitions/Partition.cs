@@ -170,8 +170,12 @@ public sealed class Partition : IReplicaListener
         return outcome.Task;
     }
 
-    /// <inheritdoc cref="PartitionStatus.AbortedBetween"/>
-    public AbortedTransactions AbortedBetween(Offset from, Offset end) => Status.AbortedBetween(from, end);
+    /// <summary>
+    /// The aborted transactions that reach into a range of stable offsets; <paramref name="end"/> is exclusive. Blocks if the oldest have to be found in the log.
+    /// </summary>
+    /// <exception cref="StorageFailedException">The disk refused a read.</exception>
+    /// <exception cref="LogCorruptException">The outcome of a transaction is lost.</exception>
+    public AbortedTransactions AbortedBetween(Offset from, Offset end) => _reader.AbortedBetween(from, end);
 
     /// <summary>Says that compaction has removed this replica's aborted records below <paramref name="before"/>, from disk and memory, for good.</summary>
     public void ForgetAborted(Offset before) => _producers.ForgetAborted(before);
@@ -377,6 +381,7 @@ public sealed class Partition : IReplicaListener
         HighWatermark = Replica.HighWatermark,
         LastStableOffset = _state.Transactions.LastStableOffset,
         Aborted = _state.Transactions.StableAborted,
+        CompactionEnd = _state.CompactionEnd,
         Undecided = _state.Transactions.Undecided,
         LogEndOffset = _log.EndOffset,
     };

@@ -7,12 +7,31 @@ namespace RaftLog.Replication.Partitions;
 /// <summary>Reads batches: from memory at the tail, from the segments on a thread that may block. Any thread.</summary>
 internal sealed class PartitionReader(Partition partition, PartitionLog log, ReplicationServices services)
 {
+    private AbortedScan Scan => field ??= new AbortedScan(partition, log);
+
     /// <summary>See <see cref="Partition.Read"/>.</summary>
     internal PartitionRead Read(Offset from, int bytesMax, bool atLeastOne, bool onlyStable)
     {
         var status = partition.Status;
         if (!IsWithin(status, from, onlyStable, out var end, out var read)) return read;
-        if (onlyStable && FindUndecided(status, from, ref end) is not null) return new PartitionRead(ReadStatus.NotInMemory, status, null);
+        return onlyStable && (FindUndecided(status, from, ref end) is not null || IsEvicted(status, from))
+            ? new PartitionRead(ReadStatus.NotInMemory, status, null)
+            : ReadTail(status, from, end, bytesMax, atLeastOne);
+    }
+
+    /// <summary>See <see cref="Partition.AbortedBetween"/>.</summary>
+    internal AbortedTransactions AbortedBetween(Offset from, Offset end)
+    {
+        var status = partition.Status;
+        if (!IsEvicted(status, from)) return status.AbortedBetween(from, end);
+        var found = Scan.Run(status, from, end, partition.CompactionHorizon);
+        return found.Loss is { } loss ? throw new LogCorruptException(loss) : new AbortedTransactions(found.Aborted);
+    }
+
+    private static bool IsEvicted(in PartitionStatus status, Offset from) => from < status.Aborted?.CompleteFrom;
+
+    private PartitionRead ReadTail(in PartitionStatus status, Offset from, Offset end, int bytesMax, bool atLeastOne)
+    {
         var batches = new BatchLease();
         switch (log.TryReadTail(from, end, bytesMax, atLeastOne, batches))
         {
@@ -33,6 +52,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         var batches = new BatchLease();
         try
         {
+            if (onlyStable && IsEvicted(status, from)) return ReadEvicted(status, from, end, bytesMax, atLeastOne, batches);
             return log.Read(from, end, bytesMax, atLeastOne, batches) switch
             {
                 LogReadStatus.Hit => new PartitionRead(ReadStatus.Ok, status, batches),
@@ -56,6 +76,31 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             // If another replica has the records, a retry of the client finds them repaired, or finds a new leader.
             var isLost = (partition.Replica.Care.IsOnlyCopy || partition.Replica.Repair.IsLost(e.Damage)) && e.Damage.HidesRecords;
             return new PartitionRead(isLost ? ReadStatus.Damaged : ReadStatus.StorageError, status, null) { EndOfDamage = e.Damage.EndOffset };
+        }
+    }
+
+    /// <summary>A read_committed read below the aborted history. The status that it returns has the aborted transactions of its batches.</summary>
+    private PartitionRead ReadEvicted(in PartitionStatus status, Offset from, Offset end, int bytesMax, bool atLeastOne, BatchLease batches)
+    {
+        while (true)
+        {
+            var horizon = partition.CompactionHorizon;
+            var outcome = log.TryReadTail(from, end, bytesMax, atLeastOne, batches);
+            if (outcome == LogReadStatus.NotInMemory) outcome = log.Read(from, end, bytesMax, atLeastOne, batches);
+            if (outcome != LogReadStatus.Hit) return new PartitionRead(outcome == LogReadStatus.BelowStart ? ReadStatus.OffsetOutOfRange : ReadStatus.Ok, status, null);
+            var first = batches.FirstOffset;
+            var found = Scan.Run(status, first, batches.EndOffset, horizon, batches);
+
+            // Retention or compaction may have removed a marker between the read and the scan.
+            var isCurrent = horizon == partition.CompactionHorizon && log.FirstOffset <= first;
+            if (isCurrent && found.Loss is null) return new PartitionRead(ReadStatus.Ok, status with { Aborted = AbortedHistory.Of(found.Aborted) }, batches);
+            batches.Dispose();
+            if (!isCurrent || found.Loss is not { } loss) continue;
+
+            // The records before the first undecided transaction can be served.
+            if (found.DecidedEnd > first && found.DecidedEnd < end) end = found.DecidedEnd;
+            else if (loss.Kind == DamageKind.Missing) return new PartitionRead(ReadStatus.Damaged, status, null) { EndOfDamage = loss.EndOffset };
+            else throw new LogCorruptException(loss);
         }
     }
 

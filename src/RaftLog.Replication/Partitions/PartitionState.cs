@@ -31,7 +31,7 @@ internal sealed class PartitionState : IReplicatedState
     internal PartitionState(ProducerLimits producerLimits)
     {
         Producers = new ProducerTable(producerLimits);
-        Transactions = new PartitionTransactions(Producers);
+        Transactions = new PartitionTransactions(Producers, producerLimits.AbortedMax);
     }
 
     /// <summary>The producers, with everything appended so far.</summary>
@@ -122,7 +122,7 @@ internal sealed class PartitionState : IReplicatedState
         {
             BeginSection(output, TransactionsSection, Transactions.Aborted.SnapshotBytes);
             Transactions.Aborted.WriteTo(output);
-            foreach (var range in Transactions.Undecided)
+            foreach (var range in Transactions.StoredRanges())
             {
                 BeginSection(output, UndecidedSection, UndecidedRange.Bytes);
                 range.WriteTo(output);

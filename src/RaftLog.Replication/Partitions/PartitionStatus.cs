@@ -47,12 +47,15 @@ public readonly record struct PartitionStatus
     /// <summary>True when this replica leads and takes writes.</summary>
     public bool IsWritable => IsLeader && Health == PartitionHealth.Healthy;
 
-    /// <summary>Complete from <see cref="LogStartOffset"/> to <see cref="LastStableOffset"/>; null in a status that no partition made.</summary>
+    /// <summary>Complete from <see cref="AbortedHistory.CompleteFrom"/> to <see cref="LastStableOffset"/>; null in a status that no partition made.</summary>
     internal AbortedHistory? Aborted { get; init; }
 
     /// <summary>What is not served with read_committed, in order; null likewise.</summary>
     internal UndecidedRange[]? Undecided { get; init; }
 
-    /// <summary>The aborted transactions that reach into a range of stable offsets; <paramref name="end"/> is exclusive.</summary>
+    /// <summary>Compaction may have removed records below this offset.</summary>
+    internal Offset CompactionEnd { get; init; }
+
+    /// <summary>The aborted transactions that reach into the batches of the read_committed read that returned this status; <paramref name="end"/> is exclusive.</summary>
     public AbortedTransactions AbortedBetween(Offset from, Offset end) => Aborted?.Between(from, end) ?? AbortedTransactions.None;
 }

@@ -8,8 +8,14 @@ namespace RaftLog.Replication.Partitions;
 /// <see cref="ProducerTable"/>. For the pump only.
 /// </summary>
 /// <remarks>Replay judges nothing: the leader did before it appended, and every marker in the log ends what its producer has open.</remarks>
-internal sealed class PartitionTransactions(ProducerTable producers)
+internal sealed class PartitionTransactions(ProducerTable producers, int abortedMax)
 {
+    /// <summary>
+    /// A snapshot stores the evicted part of the history as an undecided range that starts here. Release 0.1.0 can read that, and rejects read_committed
+    /// fetches in the range instead of serving aborted records.
+    /// </summary>
+    private static readonly Offset EvictedRangeStart = new(-1);
+
     /// <summary>Markers that a truncation may still take back, each with how far the log is stable without it.</summary>
     private readonly Queue<(Offset Marker, Offset StableBefore)> _uncommittedEnds = new();
 
@@ -58,7 +64,15 @@ internal sealed class PartitionTransactions(ProducerTable producers)
         while (producers.FirstInTransaction is { } producer) End(producer, offset, isAborted: false);
     }
 
-    internal void AddUndecided(UndecidedRange range) => Undecided = [.. Undecided, range];
+    /// <summary>The ranges that a snapshot stores. One of them may stand for the evicted part of <see cref="Aborted"/>.</summary>
+    internal UndecidedRange[] StoredRanges() => Aborted.CompleteFrom == Offset.Zero ? Undecided : [new(EvictedRangeStart, Aborted.CompleteFrom), .. Undecided];
+
+    /// <summary>Takes in an undecided range, or one of <see cref="StoredRanges"/>.</summary>
+    internal void AddUndecided(UndecidedRange range)
+    {
+        if (range.FirstOffset == EvictedRangeStart) Aborted = Aborted.EvictBefore(range.EndOffset);
+        else Undecided = [.. Undecided, range];
+    }
 
     /// <summary>
     /// Takes a leader's word that the log is stable below <paramref name="end"/>. A replica that began from a snapshot may know of a transaction there
@@ -97,13 +111,14 @@ internal sealed class PartitionTransactions(ProducerTable producers)
     }
 
     /// <summary>After <see cref="Clear"/>, for a snapshot of a log that has had transactions.</summary>
-    internal void Restore(LogIndex lastIndex, ReadOnlySpan<byte> aborted) => (_restoredIndex, Aborted) = (lastIndex, AbortedHistory.Read(aborted));
+    internal void Restore(LogIndex lastIndex, ReadOnlySpan<byte> aborted) => (_restoredIndex, Aborted) = (lastIndex, AbortedHistory.Read(aborted).KeepNewest(abortedMax));
 
     private void End(RememberedProducer producer, Offset lastOffset, bool isAborted)
     {
         var firstOffset = producer.TransactionFirstOffset;
         _uncommittedEnds.Enqueue((lastOffset, producers.FirstOpenOffset ?? firstOffset));
         producers.EndTransaction(producer);
-        if (isAborted) Aborted = Aborted.Add(new AbortedTransaction(producer.Id, firstOffset, lastOffset), producers.FirstOpenOffset ?? lastOffset + 1);
+        if (!isAborted) return;
+        Aborted = Aborted.Add(new AbortedTransaction(producer.Id, firstOffset, lastOffset), producers.FirstOpenOffset ?? lastOffset + 1).KeepNewest(abortedMax);
     }
 }

@@ -23,6 +23,9 @@ internal sealed class ProducerLimits(long expirationMs)
     private long _expirationMs = expirationMs;
     private volatile bool _isCrowded;
 
+    /// <summary>See <see cref="ReplicationOptions.AbortedTransactionsMax"/>.</summary>
+    internal int AbortedMax { get; init; } = int.MaxValue;
+
     /// <summary>How long a producer may be silent (<c>producer.id.expiration.ms</c>).</summary>
     internal long ExpirationMs
     {

@@ -17,7 +17,12 @@ public sealed class CompactedPartitionTests : IDisposable
         Compaction = new() { MaxLagMs = 200, DeleteRetentionMs = DeleteRetentionMs },
     };
 
-    private readonly TestCluster _cluster = new(options: new() { CareInterval = TimeSpan.FromMilliseconds(100), Cleaner = new() { Interval = TimeSpan.Zero } });
+    private readonly TestCluster _cluster = new(options: new()
+    {
+        CareInterval = TimeSpan.FromMilliseconds(100),
+        Cleaner = new() { Interval = TimeSpan.Zero },
+        AbortedTransactionsMax = 1,
+    });
 
     private Partition Leader => _cluster.Leader()!.Partition();
 
@@ -204,6 +209,24 @@ public sealed class CompactedPartitionTests : IDisposable
         End(ControlRecordType.Commit);
 
         AllComeToHold("0:a=1 3:b=2 5:c=1 6:marker");
+    }
+
+    [Fact]
+    public void Records_of_aborted_transactions_that_the_history_has_evicted_go_and_replace_nothing()
+    {
+        Open(new PartitionSettings());
+        Write("a=1");
+        for (var sequence = 0; sequence < 4; sequence++)
+        {
+            Write(sequence == 1 ? "b=1" : "a=2", Producer(sequence) with { IsTransactional = true });
+            _cluster.Run(10);
+            End(sequence == 1 ? ControlRecordType.Commit : ControlRecordType.Abort);
+        }
+
+        Assert.Equal(new Offset(7), Leader.Status.Aborted!.CompleteFrom);
+        Configure(Compacted);
+
+        AllComeToHold("0:a=1 3:b=1 4:marker 8:marker");
     }
 
     [Fact]

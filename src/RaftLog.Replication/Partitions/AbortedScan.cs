@@ -1,0 +1,164 @@
+using System.Collections.Concurrent;
+using RaftLog.Primitives;
+using RaftLog.Records;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Partitions;
+
+/// <summary>
+/// Finds the aborted transactions that the <see cref="AbortedHistory"/> has evicted, by reading the log: a batch has the outcome of its producer's next
+/// marker. Any thread but the pump; blocks.
+/// </summary>
+internal sealed class AbortedScan(Partition partition, PartitionLog log)
+{
+    private const int ReadBytes = 256 << 10;
+    private const int RememberedMax = 1024;
+
+    /// <summary>Transactions that outlasted a scanned range, by producer. Without them each fetch within a long transaction would read up to its marker.</summary>
+    private readonly ConcurrentDictionary<long, Outcome> _remembered = [];
+
+    private Offset FirstOffset => log.FirstOffset;
+
+    /// <summary>
+    /// Finds the aborted transactions that reach into a range of stable offsets. The result does not cover offsets that retention removes meanwhile.
+    /// </summary>
+    /// <param name="status">Taken before the range's batches were read.</param>
+    /// <param name="from">The range's start (inclusive).</param>
+    /// <param name="end">The range's end (exclusive).</param>
+    /// <param name="horizon">The compaction horizon. Below it there are no aborted records, and markers may be gone.</param>
+    /// <param name="batches">The range's batches if the caller has read them. They are not read again, since compaction may have removed the aborted ones by now.</param>
+    /// <exception cref="StorageFailedException">The disk refused a read.</exception>
+    internal Result Run(in PartitionStatus status, Offset from, Offset end, Offset horizon, BatchLease? batches = null)
+    {
+        var history = status.Aborted ?? AbortedHistory.Empty;
+        var pass = new Pass(this, Offset.Max(from, horizon), end, Offset.Min(history.CompleteFrom, status.HighWatermark));
+        if (batches is not null) pass.Visit(batches);
+        pass.Run();
+        pass.Found.AddRange(history.Between(Offset.Max(from, history.CompleteFrom), end));
+        return new Result(pass.Found, pass.Loss is null ? end : pass.Open.Values.Append(pass.Next).Min(), pass.Loss);
+    }
+
+    private LogReadStatus Read(Offset from, Offset end, BatchLease into) => log.TryReadTail(from, end, ReadBytes, atLeastOne: true, into) switch
+    {
+        LogReadStatus.NotInMemory => log.Read(from, end, ReadBytes, atLeastOne: true, into),
+        var status => status,
+    };
+
+    /// <summary>Null when compaction accounts for the offsets that are missing.</summary>
+    private LogDamage? FindLoss(Offset from, Offset end) => end <= from || end <= partition.Status.CompactionEnd
+        ? null
+        : new LogDamage(DamageKind.Missing, log.Directory, 0, LogIndex.Zero, $"offsets {from} to {end - 1} are missing, and may have held the marker of a transaction")
+        {
+            Offset = from,
+            EndOffset = end,
+        };
+
+    private void Remember(long producerId, Outcome outcome)
+    {
+        if (_remembered.Count >= RememberedMax) _remembered.Clear();
+        _remembered[producerId] = outcome;
+    }
+
+    /// <param name="Aborted">The aborted transactions. One that began before the range has its first offset within the range.</param>
+    /// <param name="DecidedEnd">The list is complete below this offset: the range's end, unless there is a loss.</param>
+    /// <param name="Loss">Corrupt or missing offsets that may have held the marker of a transaction in the range; null for none.</param>
+    internal readonly record struct Result(List<AbortedTransaction> Aborted, Offset DecidedEnd, LogDamage? Loss);
+
+    /// <param name="From">Starting at this offset, the producer has no marker before <paramref name="End"/>.</param>
+    /// <param name="End">The offset of its marker, or the limit of a scan that found none.</param>
+    /// <param name="IsAborted">The marker's type; null when none was found.</param>
+    private readonly record struct Outcome(Offset From, Offset End, bool? IsAborted);
+
+    /// <summary>Reads the range, and beyond it until its transactions have ended or <paramref name="limit"/> is reached, where the history takes over.</summary>
+    private sealed class Pass(AbortedScan scan, Offset from, Offset end, Offset limit)
+    {
+        internal Offset Next { get; private set; } = from;
+
+        internal List<AbortedTransaction> Found { get; } = [];
+
+        /// <summary>The first offset of each transaction in the range whose marker is still to come, by producer.</summary>
+        internal Dictionary<long, Offset> Open { get; } = [];
+
+        internal LogDamage? Loss { get; private set; }
+
+        private bool WantsMore => Loss is null && Next < limit && (Next < end || Open.Count > 0);
+
+        internal void Run()
+        {
+            while (WantsMore) ReadMore(Next < end ? Offset.Min(end, limit) : limit);
+            if (Loss is not null) return;
+            foreach (var (producerId, first) in Open) scan.Remember(producerId, new Outcome(first, limit, IsAborted: null));
+        }
+
+        internal void Visit(BatchLease batches)
+        {
+            for (var i = 0; i < batches.Batches.Count && WantsMore; i++) Visit(batches.Batches[i].Span);
+            if (Next >= end && Loss is null) EndRemembered();
+        }
+
+        private void ReadMore(Offset readEnd)
+        {
+            using var batches = new BatchLease();
+            try
+            {
+                var status = scan.Read(Next, readEnd, batches);
+                if (status == LogReadStatus.BelowStart) Next = Offset.Max(Next + 1, scan.FirstOffset);
+                else if (status != LogReadStatus.Hit) SkipTo(readEnd);
+            }
+            catch (LogCorruptException e)
+            {
+                if (Open.Count > 0 || e.Damage.EndOffset <= Next) Loss = e.Damage;
+                else Next = e.Damage.EndOffset;
+            }
+
+            Visit(batches);
+        }
+
+        private void Visit(ReadOnlySpan<byte> batch)
+        {
+            var header = new RecordBatchHeader(batch);
+            if (header.LastOffset < Next) return;
+
+            // An empty batch stands for offsets that were removed.
+            SkipTo(header.RecordsCount > 0 ? header.BaseOffset : header.LastOffset + 1);
+            if (Loss is not null || header.RecordsCount == 0) return;
+            Next = header.LastOffset + 1;
+            if (!header.IsControl)
+            {
+                if (header.IsTransactional && header.BaseOffset < end) Open.TryAdd(header.ProducerId, header.BaseOffset);
+            }
+            else if (ControlBatch.TryRead(batch, out var marker))
+            {
+                Ended(marker.ProducerId, header.BaseOffset, marker.Type == ControlRecordType.Abort);
+            }
+        }
+
+        private void Ended(long producerId, Offset marker, bool isAborted)
+        {
+            var wasOpen = Open.Remove(producerId, out var first);
+
+            // An abort marker whose records precede the range is listed too: librdkafka expects an entry for each marker.
+            if (isAborted && (wasOpen || marker < end)) Found.Add(new AbortedTransaction(producerId, wasOpen ? first : marker, marker));
+            if (wasOpen && marker >= end) scan.Remember(producerId, new Outcome(first, marker, isAborted));
+        }
+
+        private void SkipTo(Offset offset)
+        {
+            if (Open.Count > 0) Loss = scan.FindLoss(Next, offset);
+            Next = Offset.Max(Next, offset);
+        }
+
+        private void EndRemembered()
+        {
+            foreach (var (producerId, first) in Open)
+            {
+                if (!scan._remembered.TryGetValue(producerId, out var known) || first < known.From || first >= known.End) continue;
+
+                // The history has evicted more since, perhaps this very transaction.
+                if (known.IsAborted is null && known.End < limit) continue;
+                Open.Remove(producerId);
+                if (known.IsAborted == true && known.End < limit) Found.Add(new AbortedTransaction(producerId, first, known.End));
+            }
+        }
+    }
+}
