@@ -29,9 +29,9 @@ public static class ElectionQuorum
             var state = stateOf(voter);
             if (state != VoterState.Unavailable) votes.Granted++;
             if (state == VoterState.Clean) votes.Clean++;
-            if (state == VoterState.Suspect && !voter.IsWitness) votes.SuspectCopies++;
-            if (state is VoterState.Refilling or VoterState.RefillingAhead) votes.Refilling++;
-            if (state == VoterState.RefillingAhead && !voter.IsWitness) votes.IsRefillingCopyAhead = true;
+            if (state is VoterState.Suspect or VoterState.RefillingWithFloor && !voter.IsWitness) votes.CheckingCopies++;
+            if (state is VoterState.Refilling or VoterState.RefillingAhead or VoterState.RefillingWithFloor) votes.Refilling++;
+            if (state == (voter.IsWitness ? VoterState.WitnessAhead : VoterState.RefillingAhead)) votes.IsAnyAhead = true;
         }
 
         return votes;
@@ -43,9 +43,9 @@ public static class ElectionQuorum
         public int Voters;
         public int Granted;
         public int Clean;
-        public int SuspectCopies;
+        public int CheckingCopies;
         public int Refilling;
-        public bool IsRefillingCopyAhead;
+        public bool IsAnyAhead;
 
         public readonly bool IsUnanimous => Granted == Voters;
 
@@ -53,10 +53,10 @@ public static class ElectionQuorum
         public readonly bool IsComplete => Clean >= Quorum.MajorityOf(Voters) || (IsUnanimous && OverlapsEveryMajority(Clean));
 
         /// <summary>
-        /// True when every majority has a voter that compared its log with the candidate's. Otherwise a majority that forgot a membership
-        /// change could elect a candidate whose configuration the group has left.
+        /// True when every majority has a voter that checked the candidate's log, and no voter knows of entries that it lacks. Otherwise a majority
+        /// that forgot a membership change could elect a candidate whose configuration the group has left.
         /// </summary>
-        public readonly bool CanSpareRefilling => !IsRefillingCopyAhead && OverlapsEveryMajority(Clean + SuspectCopies);
+        public readonly bool CanSpareRefilling => !IsAnyAhead && OverlapsEveryMajority(Clean + CheckingCopies);
 
         private readonly bool OverlapsEveryMajority(int count) => count + Quorum.MajorityOf(Voters) > Voters;
     }

@@ -18,7 +18,11 @@ internal sealed class ElectionRules(ReplicaState state)
         state.Role != RaftRole.Leader && !state.IsWitness && state.Willingness != Willingness.Unwilling
         && state.Installing is null && state.MayStand && state.Membership.MayStand(state.Self);
 
-    private VoterState OwnState => state.IsSuspect ? VoterState.Suspect : VoterState.Clean;
+    private bool HasFloor => state.ElectionFloor is not null;
+
+    private VoterState OwnState => state.IsRefilling ? (HasFloor ? VoterState.RefillingWithFloor : VoterState.Refilling)
+        : state.IsSuspect ? VoterState.Suspect
+        : VoterState.Clean;
 
     public void Tick()
     {
@@ -66,7 +70,7 @@ internal sealed class ElectionRules(ReplicaState state)
     public void OnPreVoteRequest(in RaftMessage message)
     {
         // A higher term in the request is not adopted: a pre-vote changes nothing (thesis §9.6).
-        var granted = message.CampaignTerm > state.Term && !state.IsLoyal && state.MayVoteFor(message) && MayLead(message);
+        var granted = message.CampaignTerm > state.Term && !state.IsLoyal && MayLead(message);
         Answer(message, RaftMessageKind.PreVoteResponse, granted);
     }
 
@@ -76,7 +80,7 @@ internal sealed class ElectionRules(ReplicaState state)
         var free = state.Vote.IsNone ? state.Leader.Node.IsNone : state.Vote == candidate.Node && state.VoteReplica == candidate.ReplicaUuid;
 
         // Membership is not asked: the voter may not have seen the configuration that makes the candidate a voter (trap 15).
-        var granted = message.Term == state.Term && free && state.MayVoteFor(message) && MayLead(message);
+        var granted = message.Term == state.Term && free && MayLead(message);
         if (granted) state.GrantVote(candidate);
         Answer(message, RaftMessageKind.VoteResponse, granted);
     }
@@ -153,17 +157,24 @@ internal sealed class ElectionRules(ReplicaState state)
 
     /// <summary>
     /// A witness cannot give anybody the entries that it knows of and the candidate lacks. It agrees with a doubt, as a suspect does: its vote counts only
-    /// when all are heard and agree, and then no copy has them. A refilling replica cannot campaign with a better log, so it leaves the
-    /// comparison to the candidate.
+    /// when all are heard and agree, and then no copy has them. A refilling replica without a floor may be unable to win with its better
+    /// log, so it leaves the comparison to the candidate.
     /// </summary>
-    private bool MayLead(in RaftMessage request) => state.IsWitness || state.IsRefilling || IsUpToDate(request);
+    private bool MayLead(in RaftMessage request) =>
+        state.Supports(new LogPosition(request.LastTerm, request.LastIndex)) && (state.IsWitness || (state.IsRefilling && !HasFloor) || IsUpToDate(request));
 
     private VoterState StateOf(in RaftMessage response)
     {
-        if (!response.Rejected) return !response.Suspect ? VoterState.Clean : response.Urgent ? VoterState.Suspect : VoterState.Outdated;
-        if (!response.Urgent) return VoterState.Unavailable;
-        var isAhead = (response.LastTerm.Value, response.LastIndex.Value).CompareTo((state.Log.LastTerm.Value, state.Log.LastIndex.Value)) > 0;
-        return isAhead ? VoterState.RefillingAhead : VoterState.Refilling;
+        var isAhead = !state.LastPosition.Reaches(new LogPosition(response.LastTerm, response.LastIndex));
+        return response switch
+        {
+            { Rejected: true, Urgent: false } => VoterState.Unavailable,
+            { Rejected: true, Suspect: false } => VoterState.RefillingWithFloor,
+            { Rejected: true } => isAhead ? VoterState.RefillingAhead : VoterState.Refilling,
+            { Suspect: false } => VoterState.Clean,
+            _ when isAhead => VoterState.WitnessAhead,
+            _ => response.Urgent ? VoterState.Suspect : VoterState.Outdated,
+        };
     }
 
     /// <summary>Raft §5.4.1: the candidate's last entry has a later term, or the same and is not before ours.</summary>
@@ -178,8 +189,8 @@ internal sealed class ElectionRules(ReplicaState state)
 
             // A candidate of 0.1.0 would count a refilling voter as a suspect, which is unsafe. It takes this form for a rejection (ADR 0028).
             Rejected = !granted || state.IsRefilling,
-            Urgent = granted && (state.IsRefilling || (state.IsSuspect && !state.HasMissedConfiguration)),
-            Suspect = state.IsSuspect || (granted && !IsUpToDate(request)),
+            Urgent = granted && (state.IsRefilling || (state.IsSuspect && (HasFloor || !state.HasMissedConfiguration))),
+            Suspect = state.IsRefilling ? !HasFloor : state.IsSuspect || (granted && !IsUpToDate(request)),
             LastIndex = state.Log.LastIndex,
             LastTerm = state.Log.LastTerm,
         });

@@ -102,7 +102,8 @@ public readonly record struct RaftMessage
     /// <summary>
     /// Vote request: the leader asked for this campaign, so stickiness does not apply. AppendEntries: answer at once, do not wait for
     /// the flush. A rejected AppendEntriesResponse: the sender does not take the leadership it was handed; when it was handed none, it asks for an entry.
-    /// A rejected vote or pre-vote: the sender is being refilled, and grants the vote as <see cref="VoterState.Refilling"/>.
+    /// A rejected vote or pre-vote: the sender is being refilled, and grants the vote as <see cref="VoterState.Refilling"/>, or as
+    /// <see cref="VoterState.RefillingWithFloor"/> if <see cref="Suspect"/> is not set.
     /// A suspect's granted vote or pre-vote: the sender is not <see cref="VoterState.Outdated"/>.
     /// </summary>
     public bool Urgent { get; init; }

@@ -102,8 +102,11 @@ public sealed class RaftNode
     /// <summary>True while its log, which was lost, is filled again; the driver keeps this across restarts too.</summary>
     public bool IsRefilling => _state.IsRefilling;
 
-    /// <summary>True while <see cref="RestoredState.MissedConfiguration"/> keeps this replica from campaigning.</summary>
+    /// <summary>True while <see cref="RestoredState.MissedConfiguration"/> applies to this replica.</summary>
     public bool HasMissedConfiguration => _state.HasMissedConfiguration;
+
+    /// <summary>The <see cref="RestoredState.ElectionFloor"/> for reopening this replica in the same process.</summary>
+    public LogPosition? ElectionFloor => _state.ElectionFloor;
 
     /// <summary>
     /// True for a leader that only won because every voter was heard and no clean majority exists: acknowledged entries may be missing, and

@@ -27,7 +27,10 @@ internal sealed class ReplicaState
         CommitIndex = ValidatedIndex = restored.CommitIndex;
         if (restored.IsSuspect || restored.IsRefilling) FallUnderSuspicion();
         IsRefilling = restored.IsRefilling;
-        _missedConfiguration = restored.MissedConfiguration;
+        ElectionFloor = restored.ElectionFloor;
+
+        // Even if the voters are the same again, the log lacks the configurations in between, and a candidate may have one of those.
+        _missedConfiguration = restored.MissedConfiguration ?? (IsSuspect && !IsRefilling && Log.LastIndex < ElectionFloor?.Index ? ElectionFloor.Value.Index : null);
         Snapshot = restored.Snapshot;
 
         // Trap 9: a log that is ahead of the term on record means that the record was lost, and a vote with it.
@@ -77,13 +80,18 @@ internal sealed class ReplicaState
     /// <summary>True when this replica may have lost entries it acknowledged.</summary>
     public bool IsSuspect { get; private set; }
 
-    /// <summary>True while its log is filled again, and may be older than any configuration that still counts: it does not campaign.</summary>
+    /// <summary>True while its log is filled again, and may be older than any configuration that still counts.</summary>
     public bool IsRefilling { get; private set; }
 
     public bool HasMissedConfiguration => _missedConfiguration is not null;
 
-    /// <summary>False while the configuration in force here may be one that the group has left behind.</summary>
-    public bool MayStand => !IsRefilling && !HasMissedConfiguration;
+    /// <summary>See <see cref="RestoredState.ElectionFloor"/>. It rises with the first commit of each term, and with each committed membership change.</summary>
+    public LogPosition? ElectionFloor { get; private set; }
+
+    public LogPosition LastPosition => new(Log.LastTerm, Log.LastIndex);
+
+    /// <summary>False while this log is known to lack the group's configuration, or is an empty one that is being refilled.</summary>
+    public bool MayStand => Supports(LastPosition) && !(IsRefilling && Log.LastIndex == LogIndex.Zero) && (ElectionFloor is not null || !HasMissedConfiguration);
 
     /// <summary>Names this suspicion, so that only an answer to it can lift it; 0 when there is none.</summary>
     public long SuspectNonce { get; private set; }
@@ -242,7 +250,9 @@ internal sealed class ReplicaState
         Invariant.Check(index <= Log.LastIndex);
         CommitIndex = index;
         if (ValidatedIndex < index) ValidatedIndex = index;
+        var settled = Membership.SettledIndex;
         Membership.Committed(index);
+        if (Membership.SettledIndex != settled || ElectionFloor?.Term < Term) RaiseFloor(new LogPosition(Log.TermAt(index), index));
         ReconsiderOwnSuspicion();
     }
 
@@ -265,7 +275,11 @@ internal sealed class ReplicaState
     public void JudgeAge(RaftConfiguration configuration, LogIndex index, LogIndex commitIndex)
     {
         if (IsWitness) return;
-        if (IsSuspect && Role == RaftRole.Follower && !Leader.Node.IsNone && commitIndex >= index && !configuration.IsVoter(Leader)) IsRefilling = true;
+        if (!IsSuspect || Role != RaftRole.Follower || Leader.Node.IsNone || commitIndex < index || configuration.IsVoter(Leader)) return;
+        IsRefilling = true;
+
+        // The floor predates the change that made this leader a voter. Every log with an entry of its term has that change.
+        if (ElectionFloor is { } floor && LastPosition.Reaches(floor)) RaiseFloor(new LogPosition(Term, LogIndex.Zero));
     }
 
     /// <summary>A positive number that no other incarnation of this replica uses, and no message that is still on its way.</summary>
@@ -273,8 +287,9 @@ internal sealed class ReplicaState
 
     public void LiftSuspicion() => (IsSuspect, IsRefilling, _missedConfiguration, SuspectNonce) = (false, false, null, 0);
 
-    /// <summary>False for a candidate that may not know all who vote, as far as this replica can tell.</summary>
-    public bool MayVoteFor(in RaftMessage candidate) => !(candidate.LastIndex < _missedConfiguration);
+    /// <summary>False for a log that lacks a membership change which this replica may have acknowledged and forgotten.</summary>
+    public bool Supports(LogPosition log) =>
+        !(IsRefilling || HasMissedConfiguration) || (ElectionFloor is { } floor ? log.Reaches(floor) : !(log.Index < _missedConfiguration));
 
     /// <summary>A leader holds all that was ever committed (Raft §5.4.3): with an own-term commit and its log acknowledged as a whole it is clean.</summary>
     public void ReconsiderOwnSuspicion()
@@ -291,6 +306,7 @@ internal sealed class ReplicaState
         CommitIndex = snapshot.LastIndex;
         ValidatedIndex = snapshot.LastIndex;
         Snapshot = snapshot;
+        RaiseFloor(new LogPosition(snapshot.LastTerm, snapshot.LastIndex));
     }
 
     public void RestartElectionTimer(bool newTimeout)
@@ -322,6 +338,11 @@ internal sealed class ReplicaState
         Invariant.Check(IsTermDurable && Durable.Vote == Self.Node);
         Invariant.Check(Leader == Self);
         Invariant.Check(Log.LastTerm == Term);
+    }
+
+    private void RaiseFloor(LogPosition position)
+    {
+        if (ElectionFloor is { } floor && position.Reaches(floor)) ElectionFloor = position;
     }
 
     private void ForgetLeader(Member leader)

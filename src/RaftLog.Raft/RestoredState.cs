@@ -41,13 +41,19 @@ public sealed record RestoredState
 
     /// <summary>
     /// True when a leader has to refill this replica's log: the log was lost or set aside, or was being refilled at the last stop. Until then the replica is
-    /// suspect and does not campaign, because its configuration may be one that the group left long ago. <see cref="ElectionQuorum"/> says when its vote counts.
+    /// suspect, and its configuration may be one that the group left long ago. <see cref="ElectionQuorum"/> says when its vote counts.
     /// </summary>
     public bool IsRefilling { get; init; }
 
     /// <summary>
     /// The entry by which others have become voters, as they have reported it, when this suspect's log does not know of it; null when it knows all. Until it is
-    /// filled, the replica does not stand for election, and votes only for candidates whose logs reach that entry.
+    /// filled, the replica supports only logs that reach <see cref="ElectionFloor"/>, or this index if there is no floor.
     /// </summary>
     public LogIndex? MissedConfiguration { get; init; }
+
+    /// <summary>
+    /// The last reported leader epoch and configuration index, from a record outside this log; null when there is none. A log that reaches this position
+    /// contains that configuration. A replica that may have forgotten a membership change compares candidates, itself included, with it (ADR 0028).
+    /// </summary>
+    public LogPosition? ElectionFloor { get; init; }
 }

@@ -9,7 +9,7 @@ public enum VoterState
     /// <summary>It has every entry that it ever acknowledged, and the candidate's log is at least as up to date.</summary>
     Clean,
 
-    /// <summary>It may have lost entries that it acknowledged, or it is a witness that knows of entries which the candidate lacks.</summary>
+    /// <summary>It may have lost entries that it acknowledged.</summary>
     Suspect,
 
     /// <summary>It is suspect, and may have forgotten a membership change too.</summary>
@@ -20,4 +20,10 @@ public enum VoterState
 
     /// <summary>It is being refilled, and already holds entries that the candidate lacks.</summary>
     RefillingAhead,
+
+    /// <summary>It is being refilled, and has checked the candidate's log against its own and against its <see cref="RestoredState.ElectionFloor"/>.</summary>
+    RefillingWithFloor,
+
+    /// <summary>It is a witness that knows of entries which the candidate lacks.</summary>
+    WitnessAhead,
 }

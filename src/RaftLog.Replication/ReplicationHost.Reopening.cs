@@ -79,6 +79,7 @@ public sealed partial class ReplicationHost
         var recovery = new ReplicaRecovery(_environment, _logger)
         {
             Reported = old.Replica.Care.KnownMembers,
+            ElectionFloor = old.Replica.Node.ElectionFloor,
             Failed = damage is null ? old.Replica.Care.LastOpenLog : null,
         };
         var fresh = Open(recovery, old.Id, old.Name, old.InitialVoters, old.Settings, damage, out _);

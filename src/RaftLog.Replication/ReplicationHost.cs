@@ -201,13 +201,19 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <param name="settings">The topic's configuration.</param>
     /// <param name="reported">The members that a leader has reported, for a log that is damaged and cannot say who they are; null when nobody has.</param>
     /// <param name="reportedIndex">The entry that made them members: a log that knows of a later change is believed; null when that is not known.</param>
+    /// <param name="electionFloor">The epoch of the leader that reported, with that index; see <see cref="RestoredState.ElectionFloor"/>.</param>
     public Partition OpenPartition(
         RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters, PartitionSettings settings, RaftConfiguration? reported = null,
-        LogIndex? reportedIndex = null)
+        LogIndex? reportedIndex = null, LogPosition? electionFloor = null)
     {
         ArgumentNullException.ThrowIfNull(settings);
         var doubt = Doubt.Latest;
-        var recovery = new ReplicaRecovery(_environment, _logger) { DistrustsNew = Doubt.IsForgetful, Reported = ReportedMembers.Of(reported, reportedIndex) };
+        var recovery = new ReplicaRecovery(_environment, _logger)
+        {
+            DistrustsNew = Doubt.IsForgetful,
+            Reported = ReportedMembers.Of(reported, reportedIndex),
+            ElectionFloor = electionFloor,
+        };
         var partition = Open(recovery, id, name, voters, settings, damage: null, out var isFirstOfNew);
         Invariant.Check(_partitions.TryAdd(id, partition));
         _byName[name] = partition;

@@ -6,9 +6,10 @@ namespace RaftLog.Raft.Tests;
 /// <summary>The table of ADR 0028, and its safety argument for every state of up to five voters.</summary>
 public class ElectionQuorumTests
 {
-    private const string Letters = "-CSORA";
+    private const string Letters = "-CSORAFW";
 
-    /// <summary>One letter for each voter: Clean, Suspect, Outdated, Refilling, refilling and Ahead, or a dash for no vote. A witness is in lower case.</summary>
+    /// <summary>One letter for each voter: Clean, Suspect, Outdated, Refilling, refilling and Ahead, refilling with a Floor, Witness ahead, or a dash for no vote.</summary>
+    /// <remarks>A witness is in lower case.</remarks>
     [Theory]
     [InlineData("CC-", QuorumResult.Complete)]
     [InlineData("CS-", QuorumResult.None)]
@@ -26,6 +27,11 @@ public class ElectionQuorumTests
     [InlineData("CSr", QuorumResult.BestRemaining)]
     [InlineData("CSa", QuorumResult.BestRemaining)]
     [InlineData("CRs", QuorumResult.None)]
+    [InlineData("CFF", QuorumResult.BestRemaining)]
+    [InlineData("CF-", QuorumResult.None)]
+    [InlineData("CFs", QuorumResult.BestRemaining)]
+    [InlineData("CFw", QuorumResult.None)]
+    [InlineData("CSw", QuorumResult.BestRemaining)]
     [InlineData("R", QuorumResult.None)]
     public void Voters_in_these_states_give_this_result(string states, QuorumResult expected) => Assert.Equal(expected, Evaluate(states));
 
@@ -48,7 +54,7 @@ public class ElectionQuorumTests
         {
             var result = Evaluate(states);
             if (result == QuorumResult.None) continue;
-            var vouching = result == QuorumResult.Complete ? "C" : states.AsSpan().ContainsAny('R', 'A') ? "CS" : "CSO";
+            var vouching = result == QuorumResult.Complete ? "C" : states.AsSpan().ContainsAny("RAF") ? "CSF" : "CSOW";
             Assert.True(2 * states.Count(static state => state != '-') > states.Length, $"{states} elects without a majority");
             Assert.True(2 * states.Count(state => !vouching.Contains(state, StringComparison.Ordinal)) <= states.Length, $"{states} gives {result}");
         }

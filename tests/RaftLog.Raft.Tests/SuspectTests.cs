@@ -6,6 +6,8 @@ namespace RaftLog.Raft.Tests;
 /// <summary>Replicas that may have lost what they acknowledged: memory durability and a new boot, or a disk that lied (trap 20, D5).</summary>
 public class SuspectTests
 {
+    private static readonly LogPosition FirstEntry = new(new Term(1), new LogIndex(1));
+
     [Fact]
     public void Trap_20_a_follower_that_lost_an_acknowledged_tail_is_found_out_and_refilled()
     {
@@ -119,7 +121,7 @@ public class SuspectTests
     }
 
     [Fact]
-    public void A_refilling_replica_does_not_campaign()
+    public void A_refilling_replica_does_not_elect_itself()
     {
         // Its log, while it is filled, brings back configurations of long ago: here one in which it is the only voter.
         var cluster = new TestCluster(1).Elect(1);
@@ -132,8 +134,10 @@ public class SuspectTests
         Assert.True(cluster[1].Node.IsSuspect);
     }
 
-    [Fact]
-    public void A_log_that_went_back_to_before_its_leader_voted_does_not_stand_alone()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_log_that_went_back_to_before_its_leader_voted_does_not_stand_alone(bool hasStaleFloor)
     {
         var cluster = new TestCluster(voters: 1, strangers: 2).Elect(1);
         cluster[1].Node.ProposeConfiguration(new() { AddVoters = [TestCluster.MemberOf(2), TestCluster.MemberOf(3)] }, appendTimeMs: 0);
@@ -142,7 +146,7 @@ public class SuspectTests
         cluster.Tick(120);
         Assert.NotNull(cluster.Leader);
         cluster[1].Log.LoseFrom(new LogIndex(2));
-        cluster[1].IsSuspectOnRestart = true;
+        (cluster[1].IsSuspectOnRestart, cluster[1].ElectionFloorOnRestart) = (true, hasStaleFloor ? FirstEntry : null);
         cluster.Restart(1);
         Assert.Equal("voters(1)", cluster[1].Node.Configuration.ToString());
 
@@ -203,23 +207,105 @@ public class SuspectTests
         Assert.False(cluster[1].Node.IsRefilling);
     }
 
-    [Fact]
-    public void A_refilling_majority_does_not_elect_a_replica_that_missed_a_membership_change()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_refilling_majority_does_not_elect_a_replica_that_missed_a_membership_change(bool hasFloor)
     {
         var cluster = new TestCluster(voters: 3, strangers: 2).Elect(2);
         cluster.Isolate(1);
         cluster[2].Node.ProposeConfiguration(new() { AddVoters = [TestCluster.MemberOf(4), TestCluster.MemberOf(5)] }, appendTimeMs: 0);
         cluster.Tick(8);
         Assert.Equal("voters(1,2,3,4,5)", cluster[4].Node.Configuration.ToString());
+        var floor = hasFloor ? new LogPosition(cluster[2].Node.Term, cluster[2].Node.ConfigurationIndex) : (LogPosition?)null;
         foreach (var id in (int[])[2, 3, 4, 5]) cluster.Crash(id);
         cluster.Network.Clear();
-        RestartEmpty(cluster, 2);
-        RestartEmpty(cluster, 3);
+        RestartEmpty(cluster, 2, floor);
+        RestartEmpty(cluster, 3, floor);
 
         cluster.Heal();
         cluster.Tick(120);
 
         Assert.Null(cluster.Leader);
+    }
+
+    [Fact]
+    public void A_refilling_majority_elects_the_replica_that_reaches_its_floor()
+    {
+        var cluster = Restarted(suspects: [], down: [2, 3]);
+        RestartEmpty(cluster, 2, FirstEntry);
+        RestartEmpty(cluster, 3, FirstEntry);
+
+        cluster.Tick(120);
+
+        Assert.True(cluster[1].Node.ElectedBySuspects);
+        Assert.Equal(["a", "b"], cluster[3].AppliedTexts());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_refilling_voter_with_the_best_log_is_elected(bool hasFloor)
+    {
+        var cluster = Restarted(suspects: [1, 2], down: [1, 2, 3]);
+        cluster[1].Log.LoseFrom(new LogIndex(2));
+        cluster[2].Log.LoseFrom(new LogIndex(2));
+        (cluster[3].IsRefillingOnRestart, cluster[3].ElectionFloorOnRestart) = (true, hasFloor ? FirstEntry : null);
+        foreach (var id in (int[])[1, 2, 3]) cluster.Restart(id);
+
+        cluster.Tick(120);
+
+        Assert.True(cluster[3].Node.IsLeader);
+        Assert.Equal(["a", "b"], cluster[1].AppliedTexts());
+        Assert.All(cluster.Replicas, replica => Assert.False(replica.Node.IsSuspect));
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void An_outdated_and_a_refilling_voter_elect_a_log_only_if_it_reaches_the_term_of_their_floor(int term, bool isElected)
+    {
+        var cluster = Restarted(suspects: [2], down: [2, 3]);
+        var floor = new LogPosition(new Term(term), new LogIndex(2));
+        cluster[2].Log.LoseFrom(new LogIndex(2));
+        (cluster[2].MissedConfigurationOnRestart, cluster[2].ElectionFloorOnRestart) = (floor.Index, floor);
+        cluster.Restart(2);
+        RestartEmpty(cluster, 3, floor);
+
+        cluster.Tick(120);
+
+        Assert.Equal(isElected, cluster.Leader is not null);
+    }
+
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(4, false)]
+    public void Suspects_whose_logs_end_before_the_reported_configuration_elect_no_leader(long configurationIndex, bool isElected)
+    {
+        var cluster = Restarted(suspects: [1, 2, 3], down: [1, 2, 3]);
+        foreach (var id in (int[])[1, 2, 3])
+        {
+            cluster[id].ElectionFloorOnRestart = FirstEntry with { Index = new LogIndex(configurationIndex) };
+            cluster.Restart(id);
+        }
+
+        cluster.Tick(120);
+
+        Assert.Equal(isElected, cluster.Leader is not null);
+    }
+
+    [Fact]
+    public void The_floor_rises_with_a_committed_membership_change()
+    {
+        var cluster = Restarted(suspects: [], down: [3]);
+        RestartEmpty(cluster, 3, FirstEntry);
+        cluster.Tick(120);
+        var leader = cluster.Leader!.Node;
+
+        leader.ProposeConfiguration(new() { AddLearners = [TestCluster.MemberOf(4)] }, appendTimeMs: 0);
+        cluster.Tick(8);
+
+        Assert.Equal(new LogPosition(leader.Term, leader.ConfigurationIndex), cluster[3].Node.ElectionFloor);
     }
 
     [Fact]
@@ -313,8 +399,9 @@ public class SuspectTests
         Assert.Throws<InvariantBrokenException>(() => cluster.Append(2, 3, term: 3, prev: (2, 1), commit: 2, 3));
     }
 
-    private static void RestartEmpty(TestCluster cluster, int id)
+    private static void RestartEmpty(TestCluster cluster, int id, LogPosition? floor = null)
     {
+        cluster[id].ElectionFloorOnRestart = floor;
         cluster[id].Log.LoseFrom(new LogIndex(1));
         cluster[id].IsRefillingOnRestart = true;
         cluster.Restart(id);

@@ -8,29 +8,38 @@ public static class ElectionForecast
 {
     /// <summary>True when one of the replicas can win an ordinary election.</summary>
     /// <param name="logs">The replicas and witnesses that respond. A voter that is not among them does not vote.</param>
-    /// <param name="reportedConfiguration">The index of the newest configuration that the metadata has.</param>
-    public static bool Elects(IReadOnlyCollection<ReplicaLog> logs, LogIndex reportedConfiguration) =>
-        logs.Any(candidate => CanWin(candidate, logs, reportedConfiguration));
+    /// <param name="reported">The partition's state in the metadata, which gives the election floor.</param>
+    public static bool Elects(IReadOnlyCollection<ReplicaLog> logs, PartitionState reported) =>
+        logs.Any(candidate => CanWin(candidate, logs, FloorOf(reported)));
 
-    private static bool CanWin(ReplicaLog candidate, IReadOnlyCollection<ReplicaLog> logs, LogIndex reportedConfiguration)
+    /// <summary>See <see cref="RestoredState.ElectionFloor"/>.</summary>
+    public static LogPosition FloorOf(PartitionState reported)
     {
-        if (!Votes(candidate) || candidate.IsRefilling || candidate.HasMissedConfiguration || candidate.Replica.IsWitness) return false;
+        ArgumentNullException.ThrowIfNull(reported);
+        return new LogPosition(reported.IsReported ? reported.LeaderEpoch : Term.Zero, reported.ConfigurationIndex);
+    }
+
+    private static bool CanWin(ReplicaLog candidate, IReadOnlyCollection<ReplicaLog> logs, LogPosition floor)
+    {
+        if (candidate.Replica.IsWitness || (candidate.IsRefilling && candidate.LastIndex == LogIndex.Zero) || StateOf(candidate) == VoterState.Unavailable) return false;
         var configuration = new RaftConfiguration { Voters = [.. candidate.Voters.Select(MemberOf)], OutgoingVoters = [.. candidate.OutgoingVoters.Select(MemberOf)] };
         return configuration.IsVoter(MemberOf(candidate.Replica))
             && ElectionQuorum.Evaluate(configuration, voter => StateOf(logs.FirstOrDefault(log => MemberOf(log.Replica) == voter))) != QuorumResult.None;
 
         VoterState StateOf(ReplicaLog? voter)
         {
-            if (voter is null || !Votes(voter) || (voter.HasMissedConfiguration && candidate.LastIndex < reportedConfiguration)) return VoterState.Unavailable;
-            var isAhead = voter.LastTerm > candidate.LastTerm || (voter.LastTerm == candidate.LastTerm && voter.LastIndex > candidate.LastIndex);
-            if (voter.IsRefilling) return isAhead ? VoterState.RefillingAhead : VoterState.Refilling;
+            if (voter is null || !Votes(voter)) return VoterState.Unavailable;
+            var isAhead = !EndOf(candidate).Reaches(EndOf(voter));
 
-            // A witness votes for a candidate that lacks its entries, but as a suspect (ADR 0012).
-            if (isAhead) return voter.Replica.IsWitness ? VoterState.Suspect : VoterState.Unavailable;
-            if (voter.HasMissedConfiguration) return VoterState.Outdated;
-            return voter.IsSuspect ? VoterState.Suspect : VoterState.Clean;
+            // A witness has no floor, and also votes for a candidate that lacks its entries (ADR 0012).
+            if (voter.Replica.IsWitness && voter.IsRefilling) return isAhead ? VoterState.RefillingAhead : VoterState.Refilling;
+            if (isAhead) return voter.Replica.IsWitness ? VoterState.WitnessAhead : VoterState.Unavailable;
+            if ((voter.IsRefilling || voter.HasMissedConfiguration) && !EndOf(candidate).Reaches(floor)) return VoterState.Unavailable;
+            return voter.IsRefilling ? VoterState.RefillingWithFloor : voter.IsSuspect ? VoterState.Suspect : VoterState.Clean;
         }
     }
+
+    private static LogPosition EndOf(ReplicaLog log) => new(log.LastTerm, log.LastIndex);
 
     private static bool Votes(ReplicaLog log) => !log.IsDamaged && !log.IsClosed;
 

@@ -22,6 +22,9 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     /// <summary>The members that a leader has reported, or that were in force a moment ago: for a log that cannot say who they are.</summary>
     internal ReportedMembers? Reported { get; init; }
 
+    /// <summary>See <see cref="RestoredState.ElectionFloor"/>.</summary>
+    internal LogPosition? ElectionFloor { get; init; }
+
     /// <summary>True for a witness, which a broker keeps apart from any copy of the same partition.</summary>
     internal bool IsWitness { get; init; }
 
@@ -243,6 +246,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             IsSuspect = isDamaged || isRefilled || missed is not null || IsSuspect(replica.Flags, recovered, inForce),
             IsRefilling = isRefilled || (replica.Flags & ReplicaFlags.Refilling) != 0,
             MissedConfiguration = missed,
+            ElectionFloor = ElectionFloor,
         };
     }
 

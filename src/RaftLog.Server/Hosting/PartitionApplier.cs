@@ -397,7 +397,8 @@ internal sealed class PartitionApplier
             [.. partition.FirstVoters.Select(v => new Member(v.Node, v.NodeUuid))],
             PartitionSettingsOf(image, topic),
             partition.State.IsReported ? new RaftConfiguration { Voters = MembersOf(partition.State.Voters), Learners = MembersOf(partition.State.Learners) } : null,
-            partition.State.ConfigurationIndex);
+            partition.State.ConfigurationIndex,
+            ElectionForecast.FloorOf(partition.State));
     }
 
     private static Member[] MembersOf(ImmutableArray<ReplicaIdentity> replicas) => [.. replicas.Select(static replica => new Member(replica.Node, replica.NodeUuid))];

@@ -46,6 +46,8 @@ internal sealed class TestReplica
 
     public LogIndex? MissedConfigurationOnRestart { get; set; }
 
+    public LogPosition? ElectionFloorOnRestart { get; set; }
+
     public LogIndex Applied { get; private set; }
 
     public List<ReadState> Reads { get; } = [];
@@ -243,6 +245,7 @@ internal sealed class TestReplica
             IsSuspect = IsSuspectOnRestart,
             IsRefilling = IsRefillingOnRestart,
             MissedConfiguration = MissedConfigurationOnRestart,
+            ElectionFloor = ElectionFloorOnRestart,
             Snapshot = Snapshot,
         };
         return new RaftNode(_options, restored, Log, new SeededRandom(_seed));

@@ -39,7 +39,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         if (best is null) return Refuse(ErrorCode.EligibleLeadersNotAvailable, "Eligible topic partition leaders are not available: no live broker has a sound log of it.");
 
         // Refilling voters are left out: a broker of 0.1.0 does not count them, and a wrong "yes" would keep the partition offline permanently.
-        if (ElectionForecast.Elects(logs.FindAll(static log => !log.IsRefilling), partition.State.ConfigurationIndex))
+        if (ElectionForecast.Elects(logs.FindAll(static log => !log.IsRefilling), partition.State))
             return Refuse(ErrorCode.EligibleLeadersNotAvailable, "A majority of its voters is there, and elects a leader without losing records.");
         var highest = Math.Max(partition.LeaderEpoch.Value, logs.Max(static log => log.Term.Value));
 

@@ -73,7 +73,7 @@ internal sealed class NoLeaderCause
         static string BrokersOf(IEnumerable<ReplicaIdentity> voters) => Brokers(voters.Select(static voter => voter.Node.Value));
     }
 
-    private bool Elects(List<ReplicaLog> logs) => ElectionForecast.Elects(logs, _partition.Image.State.ConfigurationIndex);
+    private bool Elects(List<ReplicaLog> logs) => ElectionForecast.Elects(logs, _partition.Image.State);
 
     private string? WhyNoVote(ReplicaIdentity voter)
     {
