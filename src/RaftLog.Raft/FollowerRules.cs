@@ -103,6 +103,7 @@ internal sealed class FollowerRules(ReplicaState state)
         MatchIndex = ReceivedIndex,
         AckableIndex = AckableMatch,
         LastIndex = state.Log.LastIndex,
+        LastTerm = state.WitnessedTerm,
         Suspect = state.IsSuspect,
         SuspectNonce = state.SuspectNonce,
     };

@@ -257,6 +257,13 @@ internal sealed class LeaderRules
     /// <summary>True when the answer is one this leader's log can explain.</summary>
     private bool Acknowledge(in RaftMessage message, Progress peer)
     {
+        if (peer.IsWitness && HasOtherHistory(message))
+        {
+            // The conflict makes the witness discard its log.
+            peer.BecomeProbe(LogIndex.Min(message.MatchIndex, _state.Log.LastIndex) + 1);
+            return false;
+        }
+
         if (message.Sequence > Clock.Sequence || message.MatchIndex > _state.Log.LastIndex) return false;
         var flushedMore = peer.Acknowledge(message, Clock.Sequence);
         peer.TakeSuspicion(message, _state.Log.LastIndex);
@@ -271,6 +278,13 @@ internal sealed class LeaderRules
         if (flushedMore) CommitWhatQuorumHolds();
         return _state.Role == RaftRole.Leader;
     }
+
+    /// <summary>
+    /// A follower claims that its committed entries match without comparing them. A witness may have committed entries that every replica has lost
+    /// since, and must not acknowledge the entries that took their indexes.
+    /// </summary>
+    private bool HasOtherHistory(in RaftMessage response) => response.MatchIndex > _state.Log.LastIndex
+        || (response.LastTerm != Term.Zero && response.MatchIndex >= _state.Log.Boundary && _state.Log.TermAt(response.MatchIndex) != response.LastTerm);
 
     private void OnRejection(in RaftMessage message, Progress peer)
     {

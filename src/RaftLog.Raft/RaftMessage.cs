@@ -48,7 +48,7 @@ public readonly record struct RaftMessage
     /// </summary>
     public LogIndex LastIndex { get; init; }
 
-    /// <summary>Votes: the term of the sender's last entry.</summary>
+    /// <summary>Votes: the term of the sender's last entry. Other responses of a witness: its term at <see cref="MatchIndex"/>; 0 from 0.1.0.</summary>
     public Term LastTerm { get; init; }
 
     /// <summary>From a leader: its commit index. ReadIndexResponse: the index to read at.</summary>

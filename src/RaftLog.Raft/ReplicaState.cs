@@ -74,6 +74,9 @@ internal sealed class ReplicaState
     /// <summary>Up to here the log is known to equal that of the leader of this term: nothing beyond is acknowledged or committed.</summary>
     public LogIndex ValidatedIndex { get; private set; }
 
+    /// <summary>The term at <see cref="ValidatedIndex"/>, which a witness reports to its leader; 0 for other replicas.</summary>
+    public Term WitnessedTerm => IsWitness && Installing is null ? Log.TermAt(ValidatedIndex) : Term.Zero;
+
     /// <summary>The highest <see cref="RaftMessage.Sequence"/> of this term's leader processed here.</summary>
     public long LastSequence { get; private set; }
 

@@ -131,6 +131,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
             SnapshotOffset = received,
             SnapshotDone = done,
             MatchIndex = state.ValidatedIndex,
+            LastTerm = state.WitnessedTerm,
             AckableIndex = LogIndex.Min(state.Log.AckableIndex, state.ValidatedIndex),
             LastIndex = state.Log.LastIndex,
             Sequence = state.LastSequence,

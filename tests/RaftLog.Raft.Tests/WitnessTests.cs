@@ -229,6 +229,40 @@ public class WitnessTests
         Assert.Throws<WitnessOvertakenException>(() => cluster.Settle());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public void A_witness_that_committed_lost_entries_is_overtaken_and_acknowledges_no_others_in_their_place(int proposals)
+    {
+        var cluster = Ready();
+        var kept = cluster[1].Node.LastIndex;
+        cluster.Propose(1, "a", "b", "c");
+        cluster.Tick(30);
+        Assert.Equal(kept + 3, cluster[3].Node.CommitIndex);
+        cluster.Network.Clear();
+        foreach (var id in (int[])[1, 2])
+        {
+            cluster.Crash(id);
+            cluster[id].Log.LoseFrom(kept + 1);
+            cluster[id].IsSuspectOnRestart = true;
+            cluster.Restart(id);
+        }
+
+        for (var i = 0; i < 200 && cluster.Leader is null; i++)
+        {
+            cluster.Tick(settle: false);
+            cluster.Settle(message => message.Kind != RaftMessageKind.AppendEntries);
+        }
+
+        var leader = cluster.Leader!.Node;
+        cluster.Isolate(3 - leader.SelfId.Value);
+        cluster.Network.Clear();
+        cluster.Propose(leader.SelfId.Value, [.. Enumerable.Repeat("x", proposals)]);
+
+        Assert.Throws<WitnessOvertakenException>(() => cluster.Tick(8));
+        Assert.True(leader.CommitIndex <= kept, $"{leader.CommitIndex} is committed");
+    }
+
     [Fact]
     public void A_witness_is_no_copy_in_any_count()
     {
