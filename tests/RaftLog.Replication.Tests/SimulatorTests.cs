@@ -45,6 +45,15 @@ public sealed class SimulatorTests
     }
 
     [Fact]
+    public void The_smallest_groups_elect_a_leader_whenever_their_data_exists()
+    {
+        var outcome = ElectionScope.Search(statesMax: 10_000);
+
+        Assert.Null(outcome.Violation);
+        Assert.True(outcome is { MustElect: > 0, BestRemaining: > 0 }, outcome.ToString());
+    }
+
+    [Fact]
     public void A_seed_replays_exactly() => Assert.Equal(Cluster.Run(7, 3000).TraceHash, Cluster.Run(7, 3000).TraceHash);
 
     [Fact]

@@ -49,7 +49,7 @@ internal sealed record Arguments
                 case "--times": parsed = parsed with { Times = (int)Seed(value) }; break;
                 case "--trace": parsed = parsed with { Trace = true, Threads = 1 }; continue;
                 case "--all": parsed = parsed with { All = true }; continue;
-                default: throw new UsageException($"{args[i]}: unknown, or without its value. usage: [ci [--draw TEXT] [--states N] [--count N] | scope [--states N] | bugbank [--all | --bug NAME | --draw TEXT --count N] [--times N]] [--seeds A..B | --seed S] [--events N] [--threads N] [--trace]");
+                default: throw new UsageException($"{args[i]}: unknown, or without its value. usage: [ci [--draw TEXT] [--states N] [--count N] | scope [--states N] | elections [--states N] | bugbank [--all | --bug NAME | --draw TEXT --count N] [--times N]] [--seeds A..B | --seed S] [--events N] [--threads N] [--trace]");
             }
 
             i++;

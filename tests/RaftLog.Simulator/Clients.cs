@@ -45,7 +45,7 @@ internal sealed class Clients(
         else if (choice < 87 && leader is not null) On(leader, () => ReadByLease(leader, group));
         else if (choice < 91) On(node, () => Consume(node, group));
         else if (choice < 94 && swarm.Trims && leader is not null) On(leader, () => Trim(leader.Partitions[group]));
-        else if (leader is not null) On(leader, () => ReplaceLost(leader, group));
+        else if (leader is not null && !swarm.IsOutage) On(leader, () => ReplaceLost(leader, group));
     }
 
     /// <summary>What was answered during an event is checked after it, against what the same event committed.</summary>

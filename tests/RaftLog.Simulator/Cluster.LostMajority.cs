@@ -8,14 +8,8 @@ namespace RaftLog.Simulator;
 /// </content>
 public sealed partial class Cluster
 {
-    /// <summary>The lost machines may have held elections that nobody heard of.</summary>
-    private const int TermsLeftToTheLost = 1000;
-
     /// <summary>Machines that nobody starts.</summary>
     private readonly HashSet<Node> _away = [];
-
-    /// <summary>Who is to go on, until it has opened its groups.</summary>
-    private Node? _survivor;
 
     private void LoseMajority()
     {
@@ -26,20 +20,11 @@ public sealed partial class Cluster
         ProduceFor(3 * ElectionTimeoutMs);
         if (!_nodes.TrueForAll(static node => node.IsUp)) return;
         _world.Statistics.Sometimes("majority lost for good");
-        Term[] terms = [.. _groups.Select((_, group) => new Term(_nodes.Max(node => node.Partitions[group].Replica.Node.Term.Value) + TermsLeftToTheLost))];
-        foreach (var node in _nodes)
-        {
-            node.Crash(losesPower: false);
-            node.LastSurvivor = (survivor.Member, terms);
-            if (node == survivor) continue;
-            _away.Add(node);
-            _lost.Lose(node);
-            node.ExpectRefills();
-        }
-
-        _voters.Clear();
-        _voters.Add(survivor.Member);
-        _survivor = survivor;
+        _reassignments.Forget();
+        for (var group = 0; group < _groups.Count; group++) ChooseSurvivor(group, survivor);
+        foreach (var node in _nodes) node.Crash(losesPower: false);
+        for (var group = 0; group < _groups.Count; group++) ExpectRefills(group);
+        _away.UnionWith(_nodes.Where(node => node != survivor));
         survivor.CrashAtChange(_world.Random.Next(60));
         Start(survivor);
         if (!RunUntil(20 * ElectionTimeoutMs, () => _groups.Select((_, group) => _clients.Leader(group)).All(leader => leader == survivor)))
@@ -60,14 +45,6 @@ public sealed partial class Cluster
         }
 
         return true;
-    }
-
-    /// <summary>The survivor has opened its groups: what it lacks is given up.</summary>
-    private void GoOnFrom(Node node)
-    {
-        if (node != _survivor) return;
-        _survivor = null;
-        for (var group = 0; group < _groups.Count; group++) _invariants.GoesOnFrom(node.Partitions[group].Replica, group);
     }
 
     /// <summary>All machines become members again, and have the same records as the survivor.</summary>

@@ -21,7 +21,7 @@ public sealed partial class Cluster
     {
         for (var group = 0; group < _groups.Count; group++)
         {
-            if (!MayWaitForOperator(group) && _clients.Leader(group) is { } leader) yield return (leader, group);
+            if (!_unrecoverable.Contains(group) && _clients.Leader(group) is { } leader) yield return (leader, group);
         }
     }
 }

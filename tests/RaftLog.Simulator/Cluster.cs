@@ -1,6 +1,7 @@
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 using RaftLog.Simulator.Claims;
+using RaftLog.Simulator.Outages;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulator;
@@ -32,11 +33,15 @@ public sealed partial class Cluster
     private readonly LostMembers _lost;
     private readonly Clients _clients;
     private readonly Faults _faults;
+    private readonly Reassignments _reassignments;
 
-    private Cluster(ulong seed, TextWriter? trace)
+    /// <summary>Null except in an outage run.</summary>
+    private readonly MetadataGroup? _metadata;
+
+    private Cluster(ulong seed, TextWriter? trace, bool isOutage)
     {
-        _world = new World(seed, trace);
-        _swarm = new Swarm(seed, _world.Random);
+        _world = new World(isOutage ? ~seed : seed, trace);
+        _swarm = new Swarm(seed, _world.Random, isOutage);
         trace?.WriteLine(_swarm);
         _invariants = new Invariants(_world, _swarm, _machines) { ReplicaFailed = RestartLater };
         _network = new Network(_world, _swarm, _invariants);
@@ -48,7 +53,7 @@ public sealed partial class Cluster
 
         _nodes.AddRange(_machines.Where(machine => !machine.IsWitness));
         _voters.AddRange(_nodes.Take(_swarm.InitialVoters).Select(node => node.Member));
-        if (Witness is not null) _voters.Add(Witness.Member);
+        if (Witness is not null && _voters.Count % 2 == 0) _voters.Add(Witness.Member);
         for (var i = 0; i < _swarm.Groups; i++) _groups.Add(new RaftGroupId(new Guid(i + 1, 7, 7, [7, 7, 7, 7, 7, 7, 7, 7]), i));
         BeginHistories();
         _formation = new OneClusterIsFormed(_nodes);
@@ -57,32 +62,45 @@ public sealed partial class Cluster
         _lost.Decayed = group => _invariants.Committed[_groups[group]].MayRepeatBatches = true;
         _clients = new Clients(_world, _swarm, _nodes, _machines, _groups, _invariants, _lost);
         _invariants.LossReported = LossIsReported;
-        _faults = new Faults(_world, _swarm, _network, _machines, _lost, _clients, Down, Stop);
+        _reassignments = new Reassignments(_world, _machines, _lost);
+        _faults = new Faults(_world, _swarm, _network, _machines, _lost, _clients, _reassignments, Down, Stop);
+        if (isOutage) _metadata = new MetadataGroup(_world, _invariants, [.. _nodes.Take(3)]);
         if (_swarm.Compaction is not null) _invariants.Compaction = new(_world, _lost);
         if (_swarm.HasTransactions) _invariants.Transactions = new(_world, _swarm.Groups, _network, _nodes, _clients);
     }
 
     private Node? Witness => _machines[^1] is { IsWitness: true } witness ? witness : null;
 
-    /// <summary>Runs a seed until so many events have happened, then heals the cluster and waits for it to recover.</summary>
+    /// <summary>Runs a seed until so many events have happened, then heals the cluster and waits for it to recover. Wide seeds then run an outage.</summary>
     public static Outcome Run(ulong seed, long events, TextWriter? trace = null)
     {
-        var cluster = new Cluster(seed, trace);
-        try
+        var first = new Cluster(seed, trace, isOutage: false).Run(cluster =>
         {
             cluster.Break(events);
             cluster.Recover();
             cluster.SettleTransactions();
             cluster.LoseMajority();
-            return cluster.Outcome(null);
+        });
+        if (first.Violation is not null || seed < Swarm.FirstWideSeed) return first;
+        var second = new Cluster(seed, trace, isOutage: true).Run(static cluster => cluster.RunOutage());
+        second.Statistics.Add(first.Statistics);
+        return second with { TraceHash = first.TraceHash ^ second.TraceHash };
+    }
+
+    private Outcome Run(Action<Cluster> phases)
+    {
+        try
+        {
+            phases(this);
+            return Outcome(null);
         }
         catch (ViolationException violation)
         {
-            return cluster.Outcome(violation.Message);
+            return Outcome(violation.Message);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            return cluster.Outcome($"NothingThrows: {exception}");
+            return Outcome($"NothingThrows: {exception}");
         }
     }
 
@@ -92,7 +110,7 @@ public sealed partial class Cluster
     {
         foreach (var node in _machines)
         {
-            if (node.Id > _swarm.InitialVoters && !node.IsWitness) StartLater(node, 20_000);
+            if (node.Id > _swarm.InitialVoters && !node.IsWitness) StartLater(node, _swarm.IsOutage ? 500 : 20_000);
             else if (_swarm.FirstStartsMs > 0) StartLater(node, _swarm.FirstStartsMs);
             else Start(node);
         }
@@ -107,6 +125,7 @@ public sealed partial class Cluster
         if (_world.RunNext() is { } node)
         {
             _invariants.Check(node);
+            _metadata?.Check(node);
             _clients.CheckAnswers();
             if (node.IsDying) Bury(node);
             else if (node.IsReadyToOpen) Open(node);
@@ -155,7 +174,7 @@ public sealed partial class Cluster
     private void Open(Node node)
     {
         if (node.Forming?.Formation is { } formation) Joined(node, formation);
-        if (node.TryOpen(_groups, _voters, group => _invariants.Committed[group].Reported))
+        if (node.TryOpen(_groups, _voters, group => _invariants.Committed[group], _metadata))
         {
             for (var group = 0; group < _groups.Count; group++)
             {
@@ -163,6 +182,7 @@ public sealed partial class Cluster
             }
 
             GoOnFrom(node);
+            _reassignments.Opened(node);
             if (node.Incarnation != 1) return;
             if (node.Id > _swarm.InitialVoters && !node.IsWitness) _world.Statistics.Sometimes("replica created late");
             else if (_swarm.FirstStartsMs > 0) _world.Statistics.Sometimes("group created one by one");
@@ -256,6 +276,7 @@ public sealed partial class Cluster
     private void GiveUp(Node node, int group)
     {
         node.IsDamageExpected[group] = true;
+        if (_swarm.IsOutage) node.IsRefillExpected[group] = false;
         _lost.Lose(node, group);
     }
 
@@ -295,22 +316,12 @@ public sealed partial class Cluster
     /// <summary>Everything works from now on: within 20 election timeouts there are leaders, commits, and equal replicas.</summary>
     private void Recover()
     {
-        // What is still on its way belongs to the time before: a late TimeoutNow, say, deposes a leader as it should.
-        var settled = Math.Max(_network.LastArrival, _machines.Max(node => node.PausedUntil));
+        // What is still on its way belongs to the time before: a late TimeoutNow, say, deposes a leader as it should, and the election takes a moment.
+        var settled = Math.Max(_network.LastArrival, _machines.Max(node => node.PausedUntil)) + World.Ms(ElectionTimeoutMs);
         _network.Heal();
         _invariants.Transactions?.KillProducers();
         foreach (var node in _machines) Heal(node);
-        var acknowledged = _groups.Select((_, group) => _clients.AcknowledgementsOf(group)).ToArray();
-        var problem = "";
-        if (!RunUntil(20 * ElectionTimeoutMs, () =>
-            {
-                problem = Difference(acknowledged);
-                if (problem.Length > 0) _clients.ProduceUntilAcknowledged(acknowledged);
-                return problem.Length == 0 && _world.Now > settled;
-            }))
-        {
-            throw new ViolationException("ClusterRecovers", problem);
-        }
+        if (Converge(settled) is { } problem && (!ElectUncleanly() || (problem = Converge(settled)) is not null)) throw new ViolationException("ClusterRecovers", problem);
 
         // One whose log is damaged hands over as soon as another keeps up.
         var leaders = _groups.Select((_, group) => _clients.Leader(group) is { } leader && leader.IsDamageExpected[group] ? "" : LeaderOf(group)).ToList();
@@ -320,6 +331,21 @@ public sealed partial class Cluster
             if (leaders[group] != LeaderOf(group) && leaders[group].Length > 0 && LeaderOf(group).Length > 0)
                 throw new ViolationException("StableLeadersStay", $"group {group} led by {leaders[group]}, and with nothing wrong by {LeaderOf(group)}");
         }
+    }
+
+    /// <summary>Null when the cluster has recovered in time; otherwise the reason why not.</summary>
+    private string? Converge(long settled)
+    {
+        var acknowledged = _groups.Select((_, group) => _clients.AcknowledgementsOf(group)).ToArray();
+        var command = _metadata?.Submit() ?? 0;
+        var problem = "";
+        return RunUntil(20 * ElectionTimeoutMs, () =>
+        {
+            problem = Difference(acknowledged);
+            if (problem.Length > 0) _clients.ProduceUntilAcknowledged(acknowledged);
+            else problem = _metadata?.Difference(command) ?? "";
+            return problem.Length == 0 && _world.Now > settled;
+        }) ? null : problem;
     }
 
     private bool RunUntil(int withinMs, Func<bool> isReached)
@@ -348,8 +374,8 @@ public sealed partial class Cluster
         Start(node);
     }
 
-    /// <summary>Empty where no leader can be promised.</summary>
-    private string LeaderOf(int group) => MayWaitForOperator(group) ? ""
+    /// <summary>Empty for a group that has no log left.</summary>
+    private string LeaderOf(int group) => _unrecoverable.Contains(group) ? ""
         : _clients.Leader(group) is { } leader ? $"{leader.Id} in term {leader.Partitions[group].Replica.Node.Term}" : "nobody";
 
     private string Difference(long[] acknowledged)
@@ -357,11 +383,12 @@ public sealed partial class Cluster
         if (_machines.Find(node => !node.IsUp) is { } waiting) return $"node {waiting.Id} {(waiting.IsRunning ? "has no cluster yet" : "is down")}";
         for (var group = 0; group < _groups.Count; group++)
         {
-            if (MayWaitForOperator(group)) continue;
-            if (_clients.Leader(group) is not { } leader) return $"{_groups[group]} has no leader: {string.Join("; ", _nodes.Select(node => Describe(node, group)))}";
+            if (_unrecoverable.Contains(group)) continue;
+            if (_clients.Leader(group) is not { } leader) return Leaderless(group);
             var led = leader.Partitions[group].Replica;
             var configuration = led.Node.Configuration;
             if (configuration.IsJoint) return $"{_groups[group]} stays in a joint phase: {configuration}";
+            if (_reassignments.Unfinished(group, configuration) is { Length: > 0 } unfinished) return $"{_groups[group]} {unfinished}";
 
             // One that was removed may still be elected, commits what removes it, and goes.
             if (!configuration.IsVoter(leader.Member) || led.Health != PartitionHealth.Healthy) return $"{_groups[group]} is led by {leader.Id}, which has to hand over";
@@ -388,35 +415,14 @@ public sealed partial class Cluster
         return "";
     }
 
-    /// <summary>
-    /// In memory mode, replicas that a power cut made suspect need the word of every voter; when one of those is lost for good, somebody has
-    /// to decide what is given up (ADR 0006). A witness that begins anew has no word either, nor has a replica that was being filled when so many others fell
-    /// under suspicion that the rest are no majority.
-    /// </summary>
-    private bool MayWaitForOperator(int group)
-    {
-        if (_lost.IsWitnessAlone(group) || _invariants.Compaction?.IsOverburdened(group) == true) return true;
-        if (!_swarm.MemoryGroups[group]) return false;
-        if (Witness is { IsUp: true } witness && witness.Replicas[group].Node.IsRefilling) return true;
-        var replicas = _nodes.Where(static node => node.IsUp).Select(node => node.Partitions[group].Replica.Node).ToList();
-        if (replicas.TrueForAll(static replica => replica.IsSuspect) && replicas.Exists(static replica => replica.IsRefilling)) return true;
-        if (replicas.Exists(replica => NeedsWordOfRefilling(replica.Configuration.Voters))) return true;
-        return replicas.Exists(replica => replica.Configuration.AllMembers().Any(member => _lost.IsLost(group, member)));
-
-        bool NeedsWordOfRefilling(IReadOnlyList<Member> voters)
-        {
-            var doubted = _nodes.Where(node => node.IsUp && voters.Contains(node.Member)).Select(node => node.Partitions[group].Replica.Node)
-                .Where(static replica => replica.IsSuspect || replica.IsRefilling).ToList();
-            return doubted.Count * 2 >= voters.Count && doubted.Exists(static replica => replica.IsRefilling) && doubted.Exists(static replica => !replica.IsRefilling);
-        }
-    }
+    private string Leaderless(int group) => $"{_groups[group]} has no leader: {string.Join("; ", _machines.Select(node => Describe(node, group)))}";
 
     private string Describe(Node node, int group)
     {
         if (!node.IsUp) return $"node {node.Id} is down";
-        var core = node.Partitions[group].Replica.Node;
+        var core = node.Replicas[group].Node;
         var marks = $"{(core.IsSuspect ? " suspect" : "")}{(core.IsRefilling ? " refilling" : "")}{(_lost.IsLost(group, node.Member) ? " lost" : "")}{(node.WasWiped ? " wiped" : "")}";
-        return $"node {node.Id} {node.Partitions[group].Replica.Health} {core.Role} of term {core.Term} at {core.LastIndex}{marks} {core.Configuration}";
+        return $"node {node.Id} {node.Replicas[group].Health} {core.Role} of term {core.Term} at {core.LastIndex} of term {node.Replicas[group].Store.LastTerm}{marks} {core.Configuration}";
     }
 
     private static string Difference(Node node, Node leader, int group)

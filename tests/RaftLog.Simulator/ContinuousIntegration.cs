@@ -6,7 +6,7 @@ using RaftLog.Simulator.Scope;
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// The simulator's checks for CI: regression seeds, many other seeds, replays, the small scope and a sample of the bug bank. The arguments alone decide what runs, so
+/// The simulator's checks for CI: regression seeds, many other seeds, replays, the exhaustive searches and a sample of the bug bank. The arguments alone decide what runs, so
 /// a slow machine takes longer and reaches the same verdict.
 /// </summary>
 internal sealed class ContinuousIntegration
@@ -35,6 +35,8 @@ internal sealed class ContinuousIntegration
         run.Seeds(arguments, first);
         run.ReplaySeeds(arguments, first);
         run.SearchScope(arguments);
+        var (isGood, summary) = ScopeRun.SearchElections(arguments);
+        run.Check("elections", isGood, summary);
         run.FindBugs(arguments);
         Console.WriteLine($"{run._passed} passed, {run._failed} failed, 0 skipped");
         return run._failed == 0 ? 0 : 1;

@@ -1,11 +1,14 @@
 using RaftLog.Simulation;
+using RaftLog.Simulator.Outages;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Simulator;
 
 /// <summary>Inflicts the faults of a seed, each class as often as any other.</summary>
-internal sealed class Faults(World world, Swarm swarm, Network network, IReadOnlyList<Node> nodes, LostMembers lost, Clients clients, Action<Node, bool> goDown, Func<Node, bool> stop)
+internal sealed class Faults(
+    World world, Swarm swarm, Network network, IReadOnlyList<Node> nodes, LostMembers lost, Clients clients, Reassignments reassignments,
+    Action<Node, bool> goDown, Func<Node, bool> stop)
 {
     private const int KindsTried = 6;
     private static readonly double[] Rates = [0.05, 0.2, 0.5, 0.9];
@@ -13,7 +16,7 @@ internal sealed class Faults(World world, Swarm swarm, Network network, IReadOnl
     internal void Strike()
     {
         if (swarm.Faults.Length == 0) return;
-        if (world.Random.Chance(0.5)) ReplaceDisk();
+        if (!swarm.IsOutage && world.Random.Chance(0.5)) ReplaceDisk();
         for (var tries = 0; tries < KindsTried; tries++)
         {
             if (StrikeSomewhere(swarm.Faults[world.Random.Next(swarm.Faults.Length)])) return;
@@ -70,6 +73,9 @@ internal sealed class Faults(World world, Swarm swarm, Network network, IReadOnl
             case FaultKind.RolledBack: return RollBack(node);
             case FaultKind.ClockJump: return Jump(node);
             case FaultKind.Transfer: return clients.Transfer();
+            case FaultKind.Membership when swarm.IsOutage:
+                reassignments.Begin(world.Random.Next(swarm.Groups));
+                return true;
             case FaultKind.Membership: return clients.ChangeMembers();
             default: throw new ArgumentOutOfRangeException(nameof(kind));
         }
@@ -226,10 +232,7 @@ internal sealed class Faults(World world, Swarm swarm, Network network, IReadOnl
         lost.Lose(node, group);
         node.IsRefillExpected[group] = !node.IsDamageExpected[group];
         node.IsDamageExpected[group] = true;
-        node.Disk.IsDown = false;
-        node.Disk.DeleteDirectory(directory);
-        node.Disk.SyncDirectory("");
-        node.Disk.IsDown = true;
+        node.DeleteFolder(directory);
         return true;
     }
 

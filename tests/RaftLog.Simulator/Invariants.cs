@@ -86,7 +86,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     /// <summary>In memory mode a power cut may take from all copies what a witness still knows of; once they have a leader, it begins anew.</summary>
     private bool IsOvertaken(RaftReplica group, int at)
     {
-        if (!swarm.MemoryGroups[at] || group.Store.Damage is not { Kind: DamageKind.Overtaken }) return false;
+        if (!MayLoseEntries(at) || group.Store.Damage is not { Kind: DamageKind.Overtaken }) return false;
         world.Statistics.Sometimes("witness overtaken");
         return true;
     }
@@ -209,11 +209,20 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         LossReported?.Invoke(at, survivor.Store.EndOffset, Committed[survivor.Id].LastIndex);
     }
 
+    private bool MayLoseEntries(int group) => swarm.MemoryGroups[group] || swarm.IsOutage;
+
     private void ReportLoss(Node node, RaftReplica group, int at)
     {
         world.Statistics.Sometimes("leader elected by suspects");
-        if (!swarm.MemoryGroups[at]) throw new ViolationException("NoSuspectsWithoutMemoryMode", $"node {node.Id} {group.Id}");
-        if (Committed[group.Id].MayHaveLost(group) > 0) world.Statistics.Sometimes("unacknowledged loss reported");
+        if (!MayLoseEntries(at)) throw new ViolationException("NoSuspectsWithoutMemoryMode", $"node {node.Id} {group.Id}");
+        var committed = Committed[group.Id];
+        foreach (var voter in nodes.Where(each => each is { IsUp: true, IsWitness: false } && group.Node.Configuration.IsVoter(each.Member)))
+        {
+            if (voter.Replicas[at] is { Health: PartitionHealth.Healthy } other && other.Node.Term == group.Node.Term && committed.HeldBy(other) > committed.HeldBy(group))
+                throw new ViolationException("BestRemainingLogLeads", $"node {node.Id} leads {group.Id} without committed entries that node {voter.Id} has");
+        }
+
+        if (committed.MayHaveLost(group) > 0) world.Statistics.Sometimes("unacknowledged loss reported");
         HighWatermarks.Forget(group.Id);
         LossReported?.Invoke(at, group.Store.EndOffset, Committed[group.Id].LastIndex);
     }

@@ -49,10 +49,6 @@ internal sealed class LostMembers(IReadOnlyList<Node> nodes, Node? witness, int 
         return true;
     }
 
-    /// <summary>True when the witness knows of entries that were lost with a copy, before another copy had them: somebody has to decide.</summary>
-    internal bool IsWitnessAlone(int group) =>
-        witness is not null && _lost.Any(lost => lost.Group == group && !lost.Member.IsWitness) && !HasCopyOfAll(group, except: null);
-
     /// <param name="node">The node that is to lose its replica.</param>
     /// <param name="group">The group.</param>
     /// <param name="isRefilled">True when a leader will refill the replica under its old identity, which a group of two voters survives too.</param>
@@ -117,7 +113,7 @@ internal sealed class LostMembers(IReadOnlyList<Node> nodes, Node? witness, int 
     private static RaftConfiguration[] InForce(RaftNode core) => [core.Configuration, core.CommittedConfiguration];
 
     /// <summary>True when a copy that may lead has everything that the witness knows of.</summary>
-    private bool HasCopyOfAll(int group, Node? except)
+    private bool HasCopyOfAll(int group, Node except)
     {
         var (term, index) = witness!.DurableEnd(group);
         return nodes.Any(node => node != except && !IsLost(group, node.Member) && IsVoter(node, group)

@@ -3,6 +3,8 @@ using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Simulation;
+using RaftLog.Simulator.Claims;
+using RaftLog.Simulator.Outages;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -13,8 +15,6 @@ namespace RaftLog.Simulator;
 /// <summary>One simulated machine: its disk, and the broker's replication layer that runs on it, once per incarnation.</summary>
 internal sealed class Node
 {
-    private const int TickMs = 50;
-
     /// <summary>An election timeout without the margin, as the core counts a lease.</summary>
     private const int LeaseTicks = 10;
 
@@ -61,8 +61,8 @@ internal sealed class Node
 
     internal int Incarnation { get; private set; }
 
-    /// <summary>Who has gone on alone with the groups, and in which term of each (ADR 0013); null as long as nobody has.</summary>
-    internal (Member Survivor, Term[] Terms)? LastSurvivor { get; set; }
+    /// <summary>The result of each group's last unclean election (ADR 0013).</summary>
+    internal Dictionary<int, (Member Survivor, Term Term)> LastSurvivors { get; } = [];
 
     /// <summary>What the process calls this incarnation to others.</summary>
     internal Guid IncarnationId => new(Id, (short)Incarnation, (short)(Incarnation >> 16), [1, 1, 1, 1, 1, 1, 1, 1]);
@@ -179,10 +179,10 @@ internal sealed class Node
     /// <summary>Opens the groups, which new replicas begin with these voters. False as for <see cref="TryStart"/>.</summary>
     /// <param name="groups">The groups.</param>
     /// <param name="voters">Whom they begin with.</param>
-    /// <param name="reported">What the cluster's metadata say of a group's members.</param>
-    internal bool TryOpen(
-        IReadOnlyList<RaftGroupId> groups, IReadOnlyList<Member> voters, Func<RaftGroupId, (LogIndex Index, RaftConfiguration Configuration)?> reported) =>
-        Try(() => Open(groups, voters, reported));
+    /// <param name="history">Gives the members of a group that the cluster's metadata would have.</param>
+    /// <param name="metadata">Null in a run without a metadata group.</param>
+    internal bool TryOpen(IReadOnlyList<RaftGroupId> groups, IReadOnlyList<Member> voters, Func<RaftGroupId, CommittedPrefixesAgree> history, MetadataGroup? metadata) =>
+        Try(() => Open(groups, voters, history, metadata));
 
     private bool Try(Action start)
     {
@@ -317,14 +317,30 @@ internal sealed class Node
         ExpectRefills();
     }
 
-    /// <summary>What its replicas have promised counts no more: each is to be filled up again.</summary>
-    internal void ExpectRefills()
+    /// <summary>The disk is replaced by a file-by-file copy of itself, while the node is down.</summary>
+    internal void MoveToCopy()
     {
-        Array.Fill(IsDamageExpected, true);
-        Array.Fill(IsRefillExpected, true);
-        Array.Clear(_durable);
-        Array.Clear(_suspectAtStop);
+        Disk = Disk.Copy();
+        ExpectRefills();
     }
+
+    internal void LoseFolders(List<string> folders)
+    {
+        folders.ForEach(DeleteFolder);
+        if (folders.Count > 0) ExpectRefills();
+    }
+
+    /// <summary>While the node is down.</summary>
+    internal void DeleteFolder(string folder)
+    {
+        Disk.IsDown = false;
+        Disk.DeleteDirectory(folder);
+        Disk.SyncDirectory("");
+        Disk.IsDown = true;
+    }
+
+    /// <summary>The replica's acknowledgements count no more: a leader has to refill it.</summary>
+    internal void ExpectRefill(int group) => (IsDamageExpected[group], IsRefillExpected[group], _durable[group], _suspectAtStop[group]) = (true, true, default, null);
 
     /// <summary>What its disk says of how the cluster was, or is being, formed, also while the node is down.</summary>
     internal Formation? KeptFormation()
@@ -341,13 +357,14 @@ internal sealed class Node
     internal bool HasDirectory(int group) => Disk.ListDirectories("").Any(name => name.StartsWith($"t-{group}.", StringComparison.Ordinal));
 
     /// <summary>True when the journal says durably that there is a log, so that none can only mean that it was lost.</summary>
-    internal bool IsLogOnRecord(int group) => (FlagsOnRecord(group) & ReplicaFlags.HasLog) != 0;
+    internal bool IsLogOnRecord(int group) => IsLogOnRecord(Replicas[group].Store.Group);
+
+    internal bool IsLogOnRecord(RaftGroupId group) => (FlagsOnRecord(group) & ReplicaFlags.HasLog) != 0;
 
     /// <summary>True as long as the next start takes the replica for one that is being refilled, or may have lost something.</summary>
-    internal bool IsRefillOnRecord(int group) => (FlagsOnRecord(group) & (ReplicaFlags.Refilling | ReplicaFlags.Suspect)) != 0;
+    internal bool IsRefillOnRecord(int group) => (FlagsOnRecord(Replicas[group].Store.Group) & (ReplicaFlags.Refilling | ReplicaFlags.Suspect)) != 0;
 
-    private ReplicaFlags FlagsOnRecord(int group) =>
-        JournalRecovery.Run(Disk, StateJournal.Path, _uuid).States.GetValueOrDefault(Replicas[group].Store.Group).Flags;
+    private ReplicaFlags FlagsOnRecord(RaftGroupId group) => JournalRecovery.Run(Disk, StateJournal.Path, _uuid).States.GetValueOrDefault(group).Flags;
 
     internal void Deliver(RaftGroupId group, in RaftMessage message, LogEntry[] entries)
     {
@@ -362,6 +379,11 @@ internal sealed class Node
         message.Chunk?.Release();
     }
 
+    private void ExpectRefills()
+    {
+        for (var group = 0; group < _swarm.Groups; group++) ExpectRefill(group);
+    }
+
     private (SimulatedDisk Disk, Guid Uuid) NewCopy() =>
         (new SimulatedDisk(_world.Random.NextUInt64()), new Guid(Id, (short)_copies++, 0, [1, 2, 3, 4, 5, 6, 7, 8]));
 
@@ -369,7 +391,7 @@ internal sealed class Node
     {
         Incarnation++;
         _failedSyncsAtStart = Disk.Counters.FailedSyncs;
-        _clock = new NodeClock(_world, this, _clockRate, World.Ms(TickMs));
+        _clock = new NodeClock(_world, this, _clockRate, World.Ms(BrokerSettings.TickMs));
         _directory = DataDirectory.Open(Disk, new DataDirectoryOptions
         {
             Location = "simulated",
@@ -383,8 +405,7 @@ internal sealed class Node
         Forming = new Forming(_directory, _swarm.InitialVoters, _network.CallsOf(this), _clock, Errors, _world.NewClusterId);
     }
 
-    private void Open(
-        IReadOnlyList<RaftGroupId> groups, IReadOnlyList<Member> voters, Func<RaftGroupId, (LogIndex Index, RaftConfiguration Configuration)?> reported)
+    private void Open(IReadOnlyList<RaftGroupId> groups, IReadOnlyList<Member> voters, Func<RaftGroupId, CommittedPrefixesAgree> history, MetadataGroup? metadata)
     {
         Forming?.RequireCluster();
         var directory = _directory!;
@@ -407,17 +428,18 @@ internal sealed class Node
             Random = new Chance(_world.Random.Fork()),
             Time = _clock!,
             Loggers = Errors,
-            Options = _swarm.Compaction?.Apply(Options()) ?? Options(),
+            Options = BrokerSettings.Replication(_swarm),
             Checkpoint = _checkpoint,
             Checkpoints = checkpoints,
         });
         var age = DistrustACopy(Host, journal);
         Host.SetPeers([.. Enumerable.Range(1, _swarm.Machines).Select(id => new NodeId(id))]);
-        for (var i = 0; i < groups.Count && LastSurvivor is { } last; i++) Follow(groups[i], new TopicPartition("t", i), last.Survivor, last.Terms[i]);
+        metadata?.Open(this, Host);
+        foreach (var (i, last) in LastSurvivors) Follow(groups[i], new TopicPartition("t", i), last.Survivor, last.Term);
         Partition[] opened = [.. groups.Take(IsWitness ? 0 : groups.Count).Select(OpenPartition)];
         if (IsWitness)
         {
-            for (var i = 0; i < groups.Count; i++) Host.OpenWitness(groups[i], new TopicPartition("t", i), voters);
+            for (var i = 0; i < groups.Count; i++) Host.OpenWitness(groups[i], new TopicPartition("t", i), FirstVoters(i));
         }
 
         age.Settle();
@@ -426,17 +448,21 @@ internal sealed class Node
 
         Partition OpenPartition(RaftGroupId id, int i)
         {
-            var members = reported(id);
-            var settings = _swarm.Compaction?.Apply(Settings(i)) ?? Settings(i);
-            return Host.OpenPartition(id, new TopicPartition("t", i), voters, settings, members?.Configuration, members?.Index);
+            var (members, floor) = (history(id).Reported, history(id).ElectionFloor);
+            if (LastSurvivors.TryGetValue(i, out var last) && floor.Term < last.Term) floor = new LogPosition(last.Term, LogIndex.Zero);
+            var settings = BrokerSettings.Partition(_swarm, i);
+            return Host.OpenPartition(id, new TopicPartition("t", i), FirstVoters(i), settings, members?.Configuration, members?.Index, floor);
         }
+
+        IReadOnlyList<Member> FirstVoters(int i) => LastSurvivors.TryGetValue(i, out var last) ? [last.Survivor] : voters;
     }
 
-    /// <summary>As the broker does before it opens a replica. Nobody comes back before the survivor leads.</summary>
+    /// <summary>As the broker does before it opens a replica.</summary>
     private void Follow(RaftGroupId group, TopicPartition name, Member survivor, Term term)
     {
         if (survivor == Member) Host!.Survivors.GoOnAlone(group, name, term);
-        else Host!.Survivors.Follow(group, name, term, isLed: true, isWanted: true);
+        else if (!IsWitness) Host!.Survivors.Follow(group, name, term, isLed: true, isWanted: true);
+        else if (Host!.Survivors.IsOutdated(group.ForWitness, term)) Host.DeleteExcludedWitness(group, name, term);
     }
 
     private RaftReplica? FindOpen(RaftGroupId group, out Partition? partition)
@@ -459,36 +485,6 @@ internal sealed class Node
         if (found.Count > 0) _world.Statistics.Sometimes("checkpoint used");
         return found;
     }
-
-    private ReplicationOptions Options() => new()
-    {
-        CheckpointInterval = TimeSpan.FromSeconds(1),
-        ClosesInParallel = false,
-        DrainRoundsMax = int.MaxValue,
-        TickInterval = TimeSpan.FromMilliseconds(TickMs),
-        FreeDiskBytesMin = 0,
-        CareInterval = TimeSpan.FromSeconds(2),
-        SleepAfter = TimeSpan.FromMilliseconds(_swarm.SleepAfterMs),
-        StateIntervalBytes = _swarm.StateIntervalBytes,
-
-        // Retries after a jump of the clock by years are still retries; what Kafka calls producer.id.expiration.ms is not the point here.
-        ProducerExpiration = TimeSpan.FromDays(200_000),
-        TuneRaft = options => options with
-        {
-            MaxInflightMessages = _swarm.MaxInflight,
-            MaxAppendBytes = _swarm.MaxAppendBytes,
-            SnapshotChunkBytes = _swarm.ChunkBytes,
-        },
-    };
-
-    private PartitionSettings Settings(int group) => new()
-    {
-        SegmentBytes = _swarm.SegmentBytes,
-        IndexIntervalBytes = 512,
-        MinInSyncReplicas = _swarm.MinInSync,
-        SyncsBeforeAck = !_swarm.MemoryGroups[group],
-        RetentionMs = 365L * 24 * 3600 * 1000,
-    };
 
     /// <summary>As the broker does: after a power cut, replicas that acknowledge from memory are suspect on record before the new boot is.</summary>
     private static void DistrustAfterPowerCut(DataDirectory directory, StateJournal journal)

@@ -17,6 +17,7 @@ internal static class Points
         "verification overtaken by a marker", "committed record read", "aborted record dropped",
         "log compacted", "tombstone gone", "gap committed", "shortened batch committed", "copy left behind by compaction",
         "committed by a witness's word", "witness overtaken",
+        "all brokers restored from copies", "reassignment to a broker that is down", "metadata leader elected by suspects", "unclean election", "no log left",
         "stopped in order", "stop cut short", "stopped with unsynced entries", "checkpoint used", "start cut short", "unreadable end given back", "crash in a flush", "crash lost what was not flushed", "crash while starting", "all down at once", "unacknowledged loss reported",
         "message to a node that is down", "message across incarnations", "clock jumped by years",
     ];

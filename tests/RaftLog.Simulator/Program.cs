@@ -7,6 +7,7 @@ try
     {
         ["ci", .. var rest] => ContinuousIntegration.Run(Arguments.Parse(rest)),
         ["scope", .. var rest] => ScopeRun.Run(Arguments.Parse(rest)),
+        ["elections", .. var rest] => ScopeRun.RunElections(Arguments.Parse(rest)),
         ["bugbank", .. var rest] => BugBankRun.Run(rest),
         _ => SeedRun.Run(Arguments.Parse(args)),
     };

@@ -13,5 +13,20 @@ internal static class RegressionSeeds
 
         // A joint configuration needs the vote of a refilling replica.
         (1848843629000111, 20_000),
+
+        // Nothing is committed or reported yet, and the vote of a refilling replica is needed.
+        (1000093, 300), (1000425, 300),
+
+        // The only copy of an entry that the witness acknowledged is corrupt, so the group needs the operator.
+        (1000673, 300),
+
+        // A witness has committed entries that all replicas have lost, and the new leader's log is shorter.
+        (1000776, 300),
+
+        // A restored disk has forgotten its vote, and votes again in a unanimous election of the same term.
+        (3000060, 300), (3001012, 300), (3001088, 300), (3001169, 300), (3001481, 300),
+
+        // The last late message starts an election just as the cluster has converged.
+        (3000848, 300),
     ];
 }

@@ -3,7 +3,7 @@ using RaftLog.Simulator.Scope;
 
 namespace RaftLog.Simulator;
 
-/// <summary>The exhaustive search on the command line.</summary>
+/// <summary>The exhaustive searches on the command line.</summary>
 internal static class ScopeRun
 {
     internal static int Run(Arguments arguments)
@@ -17,5 +17,22 @@ internal static class ScopeRun
         var isGood = outcome.Violation is null && outcome.Commits > 0 && (outcome.TwoLeaders > 0 || !outcome.IsComplete);
         Console.WriteLine(isGood ? "1 passed, 0 failed, 0 skipped" : "0 passed, 1 failed, 0 skipped");
         return isGood ? 0 : 1;
+    }
+
+    internal static int RunElections(Arguments arguments)
+    {
+        var (isGood, summary) = SearchElections(arguments);
+        Console.WriteLine($"{(isGood ? "" : "FAIL ")}elections: {summary}");
+        Console.WriteLine(isGood ? "1 passed, 0 failed, 0 skipped" : "0 passed, 1 failed, 0 skipped");
+        return isGood ? 0 : 1;
+    }
+
+    internal static (bool IsGood, string Summary) SearchElections(Arguments arguments)
+    {
+        var before = Environment.CpuUsage.TotalTime;
+        var outcome = ElectionScope.Search(arguments.States);
+        return (outcome is { Violation: null, MustElect: > 0, BestRemaining: > 0 },
+            $"{outcome.States} states of {(outcome.IsComplete ? "all " : "")}{outcome.Histories} histories in {(Environment.CpuUsage.TotalTime - before).TotalSeconds:F1} s of CPU time, "
+            + $"{outcome.MustElect} must elect, {outcome.BestRemaining} report a possible loss; {outcome.Violation ?? "no violation"}");
     }
 }

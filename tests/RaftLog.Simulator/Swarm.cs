@@ -9,10 +9,14 @@ internal sealed class Swarm
     /// <summary>Seeds below it, which tests and the bank name, have plain topics only. From here on they take turns at what else a topic can have.</summary>
     internal const ulong FirstWideSeed = 1_000_000;
 
-    internal Swarm(ulong seed, DeterministicRandom random)
+    /// <summary>An outage run strikes the disks itself.</summary>
+    private static readonly FaultKind[] DiskFaults = [FaultKind.FailedSync, FaultKind.FullDisk, FaultKind.BitRot, FaultKind.LostLog, FaultKind.Wipe, FaultKind.RolledBack];
+
+    internal Swarm(ulong seed, DeterministicRandom random, bool isOutage)
     {
-        HasTransactions = seed >= FirstWideSeed && seed % 2 == 0;
-        int[] sizes = [1, 2, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7];
+        IsOutage = isOutage;
+        HasTransactions = !isOutage && seed >= FirstWideSeed && seed % 2 == 0;
+        int[] sizes = isOutage ? [2, 3, 3, 3, 4] : [1, 2, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7];
         Nodes = sizes[random.Next(sizes.Length)];
         IsWide = seed >= FirstWideSeed;
         LosesLogsOfPairs = IsWide && seed % 8 < 4;
@@ -43,7 +47,14 @@ internal sealed class Swarm
 
         // More copies than have to be up for a commit: only there it matters that a witness is none.
         if (HasWitness && random.Chance(0.5)) MinInSync = (InitialVoters / 2) + 1;
-        if (seed < FirstWideSeed || seed % 4 < 2) return;
+        if (isOutage)
+        {
+            (Groups, InitialVoters, Forms, MinInSync, FirstStartsMs) = (Math.Min(Groups, 2), Math.Min(Nodes, 2 + random.Next(2)), false, 1, 0);
+            (MemoryGroups, HasWitness, FaultIntervalMs, OperationIntervalMs) = (MemoryGroups[..Groups], random.Chance(0.6), 100 + random.Next(600), 40 + random.Next(80));
+            Faults = [.. Faults.Except(DiskFaults), FaultKind.Membership, FaultKind.Membership, FaultKind.Membership, FaultKind.Transfer];
+        }
+
+        if (isOutage || seed < FirstWideSeed || seed % 4 < 2) return;
         Compaction = new CompactionSwarm(random);
 
         // Trims leave little to compact.
@@ -52,6 +63,9 @@ internal sealed class Swarm
 
     /// <summary>True from <see cref="FirstWideSeed"/> on.</summary>
     internal bool IsWide { get; }
+
+    /// <summary>True for the second run of a wide seed, in which any number of disks fail at once.</summary>
+    internal bool IsOutage { get; }
 
     /// <summary>One of two voters may lose its log. Only some seeds have this fault, because it changes the course of the seeds that tests name.</summary>
     internal bool LosesLogsOfPairs { get; }
@@ -120,7 +134,7 @@ internal sealed class Swarm
     internal bool Forms { get; }
 
     public override string ToString() =>
-        $"{Nodes} nodes, {InitialVoters} voters, {Groups} groups ({MemoryGroups.Count(memory => memory)} in memory){(Forms ? ", forming" : "")}{(HasWitness ? ", a witness" : "")}, segments {SegmentBytes}, "
+        $"{(IsOutage ? "outage, " : "")}{Nodes} nodes, {InitialVoters} voters, {Groups} groups ({MemoryGroups.Count(memory => memory)} in memory){(Forms ? ", forming" : "")}{(HasWitness ? ", a witness" : "")}, segments {SegmentBytes}, "
         + $"{(HasTransactions ? "transactions, " : "")}{(Compaction is null ? "" : "compaction, ")}min.insync {MinInSync}, faults every {FaultIntervalMs} ms: {string.Join(", ", Faults.Distinct())}";
 
     /// <summary>Some seldom find anything to strike, and would be too rare. Where they find nothing another class takes their place.</summary>

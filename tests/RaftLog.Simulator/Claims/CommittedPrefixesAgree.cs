@@ -59,14 +59,13 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     }
 
     /// <summary>
-    /// A leader was elected that says that acknowledged entries may be gone, which only replicas that acknowledge from memory may do: what its
+    /// A leader was elected that says that acknowledged entries may be gone, which takes memory mode or an outage: what its
     /// log does not hold is forgotten here too. Returns how much that is.
     /// </summary>
     internal int MayHaveLost(RaftReplica group)
     {
         var log = group.Store;
-        var kept = LogIndex.Min(LastIndex, log.LastIndex);
-        while (kept >= log.FirstIndex && _ghost[(int)kept.Value - 1] is { IsKnown: true } ghost && log.TermAt(kept) != ghost.Term) kept -= 1;
+        var kept = HeldBy(group);
         var gone = (int)(LastIndex - kept);
         if (gone == 0) return 0;
         Compaction?.GiveUp();
@@ -88,6 +87,15 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         _unseenEnd = Offset.Min(_unseenEnd, log.EndOffset);
         AcknowledgedIndex = LogIndex.Min(AcknowledgedIndex, kept);
         return gone;
+    }
+
+    /// <summary>The last committed entry that a replica's log has.</summary>
+    internal LogIndex HeldBy(RaftReplica replica)
+    {
+        var log = replica.Store;
+        var held = LogIndex.Min(LastIndex, log.LastIndex);
+        while (held >= log.FirstIndex && _ghost[(int)held.Value - 1] is { IsKnown: true } ghost && log.TermAt(held) != ghost.Term) held -= 1;
+        return held;
     }
 
     /// <summary>The group goes on from this replica alone, whatever its voters were. Returns how much is forgotten, as <see cref="MayHaveLost"/>.</summary>
@@ -144,6 +152,13 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
 
     /// <summary>Who belongs to the group, and by which entry, as leaders have reported it; null before the first change.</summary>
     internal (LogIndex Index, RaftConfiguration Configuration)? Reported => _configurations.Count > 1 ? _configurations[^1] : null;
+
+    /// <summary>The last committed configuration.</summary>
+    internal RaftConfiguration Configuration => _configurations[^1].Configuration;
+
+    /// <summary>The leader epoch and configuration index that the metadata would have.</summary>
+    internal LogPosition ElectionFloor =>
+        _ghost.FindLastIndex(static ghost => ghost.IsKnown) is >= 0 and var last ? new LogPosition(_ghost[last].Term, _configurations[^1].Index) : default;
 
     /// <summary>The configuration committed last at or before an index, as a replica of a term has to know it; null when one may have been missed.</summary>
     internal RaftConfiguration? ConfigurationAt(Term term, LogIndex index)

@@ -21,12 +21,12 @@ internal sealed class OneLeaderPerTerm
 
 /// <summary>
 /// A replica gives its vote of a term to one candidate, whatever crashes in between, and a leader has the votes of a majority of its
-/// configuration. Kept outside the nodes, by what they send. A suspect may have forgotten its vote, which is why another one of it does not count.
+/// configuration. Kept outside the nodes, by what they send. A suspect may have forgotten its vote, so its second vote counts only in a unanimous election.
 /// </summary>
 internal sealed class OneGrantPerTerm
 {
     private readonly Dictionary<(RaftGroupId, Member, Term), Member> _grants = [];
-    private readonly HashSet<(RaftGroupId, Member, Term)> _suspects = [];
+    private readonly HashSet<((RaftGroupId, Member, Term) Vote, Member Candidate)> _suspectGrants = [];
 
     internal void Elected(RaftGroupId group, Node leader, RaftNode core)
     {
@@ -41,9 +41,10 @@ internal sealed class OneGrantPerTerm
         foreach (var voter in voters)
         {
             var key = (group, voter, core.Term);
-            var isGranted = voter == leader || (_grants.TryGetValue(key, out var candidate) && candidate == leader);
+            var isSuspect = _suspectGrants.Contains((key, leader));
+            var isGranted = isSuspect || voter == leader || (_grants.TryGetValue(key, out var candidate) && candidate == leader);
             if (isGranted) granted++;
-            if (isGranted && !_suspects.Contains(key)) clean++;
+            if (isGranted && !isSuspect) clean++;
         }
 
         var isUnanimous = granted == voters.Count;
@@ -57,8 +58,9 @@ internal sealed class OneGrantPerTerm
         var voter = new Member(message.From, message.FromReplica);
         var candidate = message.Kind == RaftMessageKind.VoteRequest ? voter : new Member(message.To, message.ToReplica);
         var key = (group, voter, message.CampaignTerm);
-        if (message.Suspect) _suspects.Add(key);
-        if (_grants.TryAdd(key, candidate) || _grants[key] == candidate || message.Suspect) return;
+        var isSuspect = message.Suspect || message.Rejected;
+        if (isSuspect) _suspectGrants.Add((key, candidate));
+        if (_grants.TryAdd(key, candidate) || _grants[key] == candidate || isSuspect) return;
         throw new ViolationException(nameof(OneGrantPerTerm), $"node {message.From} votes for {candidate} after {_grants[key]} in term {message.CampaignTerm}");
     }
 }

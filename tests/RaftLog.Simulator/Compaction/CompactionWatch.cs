@@ -11,10 +11,6 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
 
     private readonly Dictionary<(int Node, int Group), (Partition Partition, CompactionProgress Progress, bool Serves)> _checked = [];
     private readonly Dictionary<(int Node, int Group), long> _dueAt = [];
-    private readonly HashSet<int> _overburdened = [];
-
-    /// <summary>True when a copy was left behind that the group could not spare: more than a minority is damaged, so no leader is promised.</summary>
-    internal bool IsOverburdened(int group) => _overburdened.Contains(group);
 
     /// <summary>
     /// A copy that was left behind counts as one that has rotted. So does one that was to compact records which its group has lost since, as memory mode allows.
@@ -25,7 +21,6 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
         var isOvertaken = isInMemory && replica.Store.Damage is { Kind: Storage.Log.DamageKind.Overtaken };
         if (node.IsBeyondRepair(group) || !(replica.Origin.IsLeftBehind || isOvertaken)) return;
         world.Statistics.Sometimes("copy left behind by compaction");
-        if (!lost.IsLost(group, node.Member) && !lost.MayLose(node, group)) _overburdened.Add(group);
         lost.Lose(node, group);
         (node.IsDamageExpected[group], node.IsRefillExpected[group]) = (true, false);
     }

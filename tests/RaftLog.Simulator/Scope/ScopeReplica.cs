@@ -104,11 +104,6 @@ internal sealed class ScopeReplica
             Configuration = _members,
             AckableIndex = Log.LastIndex,
             CommitIndex = LogIndex.Zero,
-        }, Log, new NoChance());
-    }
-
-    private sealed class NoChance : IRandom
-    {
-        public int Next(int exclusiveMax) => 0;
+        }, Log, NoChance.Instance);
     }
 }
