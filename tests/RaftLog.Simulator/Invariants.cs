@@ -231,7 +231,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private void CheckQuorum(Node node, RaftNode core, int at, in Seen seen)
     {
         var since = world.Now - QuorumWindow;
-        if (seen.LedSince > since || seen.ConfiguredAt > since || node.PausedUntil > since || core.IsAsleep || node.Partitions[at].Replica.Health == PartitionHealth.Failed) return;
+        if (seen.LedSince > since || seen.ConfiguredAt > since || node.TicksResumeAt > since || core.IsAsleep || node.Partitions[at].Replica.Health == PartitionHealth.Failed) return;
         if (IsHeard(node, core.Configuration.Voters, at, since) && IsHeard(node, core.Configuration.OutgoingVoters, at, since)) return;
         throw new ViolationException("LeadersHaveQuorum", $"node {node.Id} leads group {at} in term {core.Term} without its quorum of {core.Configuration}, heard at {string.Join(", ", nodes.Select(peer => node.HeardAt(at, peer.Member.Node) / World.Ms(1)))} ms");
     }

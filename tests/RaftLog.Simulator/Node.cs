@@ -69,6 +69,9 @@ internal sealed class Node
 
     internal long PausedUntil { get; set; }
 
+    /// <summary>The planned end of the last pause. Ticks that were put off wait until then, even if healing ends the pause earlier.</summary>
+    internal long TicksResumeAt { get; private set; }
+
     /// <summary>Until then every flush takes long.</summary>
     internal long SlowUntil { get; set; }
 
@@ -216,7 +219,7 @@ internal sealed class Node
         Disk.IsDown = true;
         Incarnation++;
         (Host, Partitions, Replicas, Forming, _clock, _workers, _directory, _journal, _checkpoint) = (null, [], [], null, null, null, null, null, null);
-        PausedUntil = 0;
+        PausedUntil = TicksResumeAt = 0;
     }
 
     /// <summary>
@@ -278,7 +281,7 @@ internal sealed class Node
     /// <summary>A process that stands still frees nothing and notices nothing.</summary>
     internal void Pause(long duration)
     {
-        PausedUntil = Math.Max(PausedUntil, _world.Now + duration);
+        PausedUntil = TicksResumeAt = Math.Max(PausedUntil, _world.Now + duration);
         if (FullDiskUntil >= _world.Now) FullDiskUntil += duration;
     }
 

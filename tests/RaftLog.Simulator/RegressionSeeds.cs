@@ -28,5 +28,8 @@ internal static class RegressionSeeds
 
         // The last late message starts an election just as the cluster has converged.
         (3000848, 300),
+
+        // Healing ends a long pause of a leader, whose ticks stay put off.
+        (2000157, 300),
     ];
 }
