@@ -27,11 +27,13 @@ internal sealed class ReplicaState
         CommitIndex = ValidatedIndex = restored.CommitIndex;
         if (restored.IsSuspect || restored.IsRefilling) FallUnderSuspicion();
         IsRefilling = restored.IsRefilling;
+        Snapshot = restored.Snapshot;
         ElectionFloor = restored.ElectionFloor;
+        _missedConfiguration = restored.MissedConfiguration;
 
         // Even if the voters are the same again, the log lacks the configurations in between, and a candidate may have one of those.
-        _missedConfiguration = restored.MissedConfiguration ?? (IsSuspect && !IsRefilling && Log.LastIndex < ElectionFloor?.Index ? ElectionFloor.Value.Index : null);
-        Snapshot = restored.Snapshot;
+        if (IsSuspect && !IsRefilling && ElectionFloor is { } floor && Membership.CurrentIndex < floor.Index && !LastPosition.Reaches(floor))
+            _missedConfiguration ??= floor.Index;
 
         // Trap 9: a log that is ahead of the term on record means that the record was lost, and a vote with it.
         if (Term < Log.LastTerm) throw new InvalidHardStateException(Term, Log.LastTerm);

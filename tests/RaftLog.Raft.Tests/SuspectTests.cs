@@ -278,14 +278,16 @@ public class SuspectTests
     }
 
     [Theory]
-    [InlineData(3, true)]
-    [InlineData(4, false)]
-    public void Suspects_whose_logs_end_before_the_reported_configuration_elect_no_leader(long configurationIndex, bool isElected)
+    [InlineData(1, 3, true)]
+    [InlineData(1, 4, false)]
+    [InlineData(2, 2, false)]
+    [InlineData(2, 0, true)]
+    public void Suspects_whose_logs_lack_the_reported_configuration_elect_no_leader(int epoch, long configurationIndex, bool isElected)
     {
         var cluster = Restarted(suspects: [1, 2, 3], down: [1, 2, 3]);
         foreach (var id in (int[])[1, 2, 3])
         {
-            cluster[id].ElectionFloorOnRestart = FirstEntry with { Index = new LogIndex(configurationIndex) };
+            cluster[id].ElectionFloorOnRestart = new LogPosition(new Term(epoch), new LogIndex(configurationIndex));
             cluster.Restart(id);
         }
 
