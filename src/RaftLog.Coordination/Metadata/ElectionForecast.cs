@@ -9,11 +9,11 @@ public static class ElectionForecast
     /// <summary>True when one of the replicas can win an ordinary election.</summary>
     /// <param name="logs">The replicas and witnesses that respond. A voter that is not among them does not vote.</param>
     /// <param name="reported">The partition's state in the metadata, which gives the election floor.</param>
-    public static bool Elects(IReadOnlyCollection<ReplicaLog> logs, PartitionState reported) =>
+    public static bool Elects(IReadOnlyCollection<ReplicaLog> logs, ReportedState reported) =>
         logs.Any(candidate => CanWin(candidate, logs, FloorOf(reported)));
 
     /// <summary>See <see cref="RestoredState.ElectionFloor"/>.</summary>
-    public static LogPosition FloorOf(PartitionState reported)
+    public static LogPosition FloorOf(ReportedState reported)
     {
         ArgumentNullException.ThrowIfNull(reported);
         return new LogPosition(reported.IsReported ? reported.LeaderEpoch : Term.Zero, reported.ConfigurationIndex);
@@ -21,7 +21,8 @@ public static class ElectionForecast
 
     private static bool CanWin(ReplicaLog candidate, IReadOnlyCollection<ReplicaLog> logs, LogPosition floor)
     {
-        if (candidate.Replica.IsWitness || (candidate.IsRefilling && candidate.LastIndex == LogIndex.Zero) || StateOf(candidate) == VoterState.Unavailable) return false;
+        if (candidate.Replica.IsWitness || candidate.HasMissedConfiguration || StateOf(candidate) == VoterState.Unavailable) return false;
+        if (candidate.IsRefilling && candidate.LastIndex == LogIndex.Zero) return false;
         var configuration = new RaftConfiguration { Voters = [.. candidate.Voters.Select(MemberOf)], OutgoingVoters = [.. candidate.OutgoingVoters.Select(MemberOf)] };
         return configuration.IsVoter(MemberOf(candidate.Replica))
             && ElectionQuorum.Evaluate(configuration, voter => StateOf(logs.FirstOrDefault(log => MemberOf(log.Replica) == voter))) != QuorumResult.None;

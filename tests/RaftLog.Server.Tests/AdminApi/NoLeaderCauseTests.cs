@@ -20,14 +20,16 @@ public sealed class NoLeaderCauseTests
     [InlineData("C R", "noElection", "They must reach each other")]
     [InlineData("C S R", "noElection", "They must reach each other")]
     [InlineData("C S Rw", "noElection", "They must reach each other")]
+    [InlineData("C R R", "noElection", "They must reach each other")]
+    [InlineData("C O R", "noElection", "They must reach each other")]
     [InlineData("C P D", "noElection", "They must reach each other")]
     [InlineData("C D D", "noMajority", "Bring back 1 of brokers 2 and 3:")]
     [InlineData("S D D", "noMajority", "Bring back brokers 2 and 3:")]
     [InlineData("C S D", "noMajority", "Bring back broker 3:")]
     [InlineData("C D Rw", "noMajority", "Bring back broker 2:")]
     [InlineData("C D Cw+", "noMajority", "Bring back broker 2:")]
-    [InlineData("C R R", "noMajority", "Waiting does not help.")]
-    [InlineData("C O R", "noMajority", "Waiting does not help.")]
+    [InlineData("C R Cw+", "noMajority", "Waiting does not help.")]
+    [InlineData("O O O", "noMajority", "Waiting does not help.")]
     public void The_cause_and_the_advice_follow_the_states_of_the_voters(string states, string code, string advice)
     {
         var cause = Explain(states.Split(' '));

@@ -90,8 +90,8 @@ internal sealed class NoLeaderCause
     private string DescribeVote(ReplicaLog log) => log switch
     {
         _ when !_reported.Contains(log) => log.IsSuspect ? "may have lost records, and does not report whether it can vote" : "is there, and does not report whether it can vote",
-        { IsRefilling: true } => "lost its log and is refilling: it cannot lead, and its vote counts only when all voters vote",
-        { HasMissedConfiguration: true } => "missed a membership change: it cannot lead, and its vote counts only when all voters vote",
+        { IsRefilling: true } => "lost its log and is refilling: its vote counts only when all voters vote",
+        { HasMissedConfiguration: true } => "missed a membership change: its vote counts only when all voters vote",
         { IsSuspect: true } => "may have lost acknowledged records: its vote counts only when all voters vote",
         { Replica.IsWitness: true } when IsAheadOfReplicas(log) =>
             "is a witness of records that no running replica has: its vote counts only when all voters vote",
@@ -112,11 +112,11 @@ internal sealed class NoLeaderCause
     private ReplicaLog AssumeClean(ReplicaIdentity voter)
     {
         var longest = _reported.MaxBy(static log => (log.LastTerm.Value, log.LastIndex.Value));
-        var reportedIndex = _partition.Image.State.ConfigurationIndex;
+        var floor = ElectionForecast.FloorOf(_partition.Image.State);
         return new ReplicaLog(_partition.Id.Group, voter)
         {
-            LastTerm = longest?.LastTerm ?? default,
-            LastIndex = longest is not null && longest.LastIndex > reportedIndex ? longest.LastIndex : reportedIndex,
+            LastTerm = longest is not null && longest.LastTerm > floor.Term ? longest.LastTerm : floor.Term,
+            LastIndex = longest is not null && longest.LastIndex > floor.Index ? longest.LastIndex : floor.Index,
             Voters = _current?.Voters ?? _partition.Image.State.Voters,
             OutgoingVoters = _current?.OutgoingVoters ?? [],
         };
