@@ -80,6 +80,7 @@ public sealed partial class Cluster
             cluster.Recover();
             cluster.SettleTransactions();
             cluster.LoseMajority();
+            if (cluster._swarm.IsWide) cluster.CorruptEveryReplica();
         });
         if (first.Violation is not null || seed < Swarm.FirstWideSeed) return first;
         var second = new Cluster(seed, trace, isOutage: true).Run(static cluster => cluster.RunOutage());
@@ -103,6 +104,9 @@ public sealed partial class Cluster
             return Outcome($"NothingThrows: {exception}");
         }
     }
+
+    private void CorruptEveryReplica() => new CorruptionHeals(_world, _nodes, _clients, _lost, _faults)
+        .Check(_groups.ConvertAll(group => _invariants.Committed[group]), node => Down(node, losesPower: false), RunUntil, Converge);
 
     private Outcome Outcome(string? violation) => new(violation is null ? null : $"{violation} [{_swarm}]", _world.TraceHash, _world.Statistics);
 

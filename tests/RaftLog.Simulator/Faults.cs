@@ -280,7 +280,7 @@ internal sealed class Faults(
     /// <param name="disk">The disk.</param>
     /// <param name="path">A segment.</param>
     /// <param name="provenUpTo">Later entries prove nothing: they may be lost themselves. Null for no such bound.</param>
-    private (long Position, long Length, EntryKind Kind, LogIndex LastIndex)? Flushed(SimulatedDisk disk, string path, LogIndex? provenUpTo)
+    internal (long Position, long Length, EntryKind Kind, LogIndex LastIndex)? Flushed(SimulatedDisk disk, string path, LogIndex? provenUpTo)
     {
         using var file = disk.Open(path, DiskOpenMode.Read);
         var entries = new List<(long Position, EntryHeader Header)>();

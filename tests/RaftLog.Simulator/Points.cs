@@ -12,7 +12,7 @@ internal static class Points
         "configuration committed", "joint configuration", "two voters changed at once", "learner added", "learner promoted", "voter removed",
         "lost member replaced", "lost log refilled", "disk rolled back", "log that went back filled up", "replica created late", "group created one by one",
         "cluster formed", "cluster formed after a restart", "forming went on after a restart", "look without an answer", "wiped node joined as a stranger",
-        "leader fell asleep", "leader woke", "suspect replica", "suspicion lifted", "replica damaged", "damage found by a reader", "decay without a spare copy", "replica failed by a sync", "failed replica opened again", "damaged replica opened again", "disk full", "room again",
+        "leader fell asleep", "leader woke", "suspect replica", "suspicion lifted", "replica damaged", "damage found by a reader", "decay without a spare copy", "every replica corrupt and repaired", "replica failed by a sync", "failed replica opened again", "damaged replica opened again", "disk full", "room again",
         "transaction committed", "transaction aborted", "transaction timed out", "markers inherited", "repeated marker recognised", "coordinator fenced",
         "verification overtaken by a marker", "committed record read", "aborted record dropped",
         "log compacted", "tombstone gone", "gap committed", "shortened batch committed", "copy left behind by compaction",
