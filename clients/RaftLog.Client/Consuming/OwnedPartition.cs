@@ -1,8 +1,11 @@
+using RaftLog.Client.Reading;
+
 namespace RaftLog.Client.Consuming;
 
 /// <summary>A partition that a consumer has.</summary>
 internal sealed class OwnedPartition
 {
+    private readonly FetchRotation _rotation = new();
     private volatile Passage _passage;
     private volatile bool _isPaused;
     private volatile bool _isGone;
@@ -36,6 +39,8 @@ internal sealed class OwnedPartition
 
     /// <summary>What the coordinator has stored last; -1 when it has nothing.</summary>
     internal long Committed { get; set; }
+
+    internal PartitionCursor NewCursor(long offset) => new(Id.Partition, offset, long.MaxValue) { Rotation = _rotation };
 
     /// <summary>Reads on from an offset.</summary>
     internal void MoveTo(long offset)

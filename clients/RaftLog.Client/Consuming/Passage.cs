@@ -16,7 +16,7 @@ internal sealed class Passage(OwnedPartition partition, long start)
     internal OwnedPartition Partition => partition;
 
     /// <summary>How far it is fetched. Another object after a <see cref="Rewind"/>, so that a fetch that was under way brings nothing.</summary>
-    internal PartitionCursor Cursor { get; private set; } = new(partition.Id.Partition, start, long.MaxValue);
+    internal PartitionCursor Cursor { get; private set; } = partition.NewCursor(start);
 
     /// <summary>Which of its batches are in transactions. Only for who reads; others get it with a batch.</summary>
     internal BatchClaims Claims => field ??= new BatchClaims(this, Proven);
@@ -82,5 +82,5 @@ internal sealed class Passage(OwnedPartition partition, long start)
     }
 
     /// <summary>Fetches again from an offset on.</summary>
-    internal void Rewind(long offset) => Cursor = new PartitionCursor(partition.Id.Partition, offset, long.MaxValue);
+    internal void Rewind(long offset) => Cursor = partition.NewCursor(offset);
 }

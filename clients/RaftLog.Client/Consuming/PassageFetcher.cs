@@ -109,7 +109,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         foreach (var (leader, parts) in idle)
         {
             if (_fetches.Exists(f => f.Leader == leader)) continue;
-            Part[] all = [.. parts];
+            Part[] all = [.. parts.OrderBy(static p => p.Cursor.Rotation.Place)];
             _fetches.Add(new Fetch<Part>(leader, all, FetchAsync(leader, all, ct)));
         }
     }
@@ -117,20 +117,8 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     private async Task<Answer<FetchResponse>> FetchAsync(BrokerAddress leader, Part[] parts, CancellationToken ct)
     {
         var limits = settings.Limits;
-        var request = limits.NewRequest();
-        foreach (var topic in parts.GroupBy(static p => p.Passage.Partition.Id.Topic))
-        {
-            var row = new FetchRequest.FetchTopic { Topic = topic.Key };
-            foreach (var (_, cursor) in topic)
-            {
-                cursor.IsFetching = true;
-                row.Partitions.Add(new FetchRequest.FetchPartition
-                { Partition = cursor.Partition, FetchOffset = cursor.Next, PartitionMaxBytes = limits.PartitionBytesMax });
-            }
-
-            request.Topics.Add(row);
-        }
-
+        foreach (var (_, cursor) in parts) cursor.IsFetching = true;
+        var request = limits.NewRequest(parts.Select(static p => (p.Passage.Partition.Id.Topic, p.Cursor)));
         TopicPartition[] partitions = [.. parts.Select(static p => p.Passage.Partition.Id.Name)];
         return await _leaders.AskAsync<FetchRequest, FetchResponse>(leader, partitions, request, limits.WaitMax, ct).ConfigureAwait(false);
     }

@@ -17,6 +17,9 @@ internal sealed class PartitionCursor(int partition, long next, long end)
 
     internal bool IsAtEnd => Next >= end;
 
+    /// <summary>Shared by the successive cursors of a partition.</summary>
+    internal FetchRotation Rotation { get; init; } = new();
+
     /// <summary>True while a fetch for it is under way.</summary>
     internal bool IsFetching { get; set; }
 
@@ -25,6 +28,7 @@ internal sealed class PartitionCursor(int partition, long next, long end)
     internal Problem? Take(FetchResponse.PartitionData answer, List<FetchedBatch> batches, BrokerAddress leader)
     {
         var records = answer.Records.Bytes;
+        if (RecordBatch.ReadFrame(records.Span, out _) == OperationStatus.Done) Rotation.MoveToEnd();
         var aborted = answer.AbortedTransactions is { Count: > 0 } transactions ? new AbortedBatches(transactions) : null;
 
         // The last batch may be cut off.

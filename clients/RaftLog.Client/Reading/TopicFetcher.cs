@@ -111,8 +111,9 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
 
     private void StartFetch(ClusterView view, BrokerAddress leader, CancellationToken ct)
     {
-        PartitionCursor[] cursors = [.. _cursors.Where(c =>
-            !c.IsAtEnd && !c.IsFetching && view.TryGetLeader(new TopicPartition(topic, c.Partition), out var its) && its == leader)];
+        PartitionCursor[] cursors = [.. _cursors
+            .Where(c => !c.IsAtEnd && !c.IsFetching && view.TryGetLeader(new TopicPartition(topic, c.Partition), out var its) && its == leader)
+            .OrderBy(static c => c.Rotation.Place)];
         _fetches.Add(new Fetch<PartitionCursor>(leader, cursors, FetchAsync(leader, cursors, ct)));
     }
 
@@ -143,16 +144,8 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
 
     private async Task<Answer<FetchResponse>> FetchAsync(BrokerAddress leader, PartitionCursor[] cursors, CancellationToken ct)
     {
-        var row = new FetchRequest.FetchTopic { Topic = topic };
-        foreach (var cursor in cursors)
-        {
-            cursor.IsFetching = true;
-            row.Partitions.Add(new FetchRequest.FetchPartition
-            { Partition = cursor.Partition, FetchOffset = cursor.Next, PartitionMaxBytes = limits.PartitionBytesMax });
-        }
-
-        var request = limits.NewRequest();
-        request.Topics.Add(row);
+        foreach (var cursor in cursors) cursor.IsFetching = true;
+        var request = limits.NewRequest(cursors.Select(c => (topic, c)));
         TopicPartition[] partitions = [.. cursors.Select(c => new TopicPartition(topic, c.Partition))];
         return await _leaders.AskAsync<FetchRequest, FetchResponse>(leader, partitions, request, limits.WaitMax, ct).ConfigureAwait(false);
     }

@@ -184,6 +184,18 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         Assert.Equal(ErrorCode.OffsetOutOfRange, failure.ErrorCode);
     }
 
+    [Fact]
+    public async Task Partitions_take_turns_when_a_response_holds_one_batch()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(3, [0, 1]);
+        await using var reader = client.CreateReader<string, int>(topic, new() { FetchBytesMax = 1 });
+
+        var records = await reader.ReadAsync(Position.Earliest, Position.End, Ct).ToListAsync(Ct);
+
+        Assert.Equal([0, 0, 0, 1, 1, 1], records.Select(static r => r.Value));
+    }
+
     private static Position At(long offset) => Position.AtOffsets(new Dictionary<int, long> { [0] = offset });
 
     /// <summary>A topic with the numbers up to <see cref="Records"/>, in batches of about 25.</summary>

@@ -1,0 +1,40 @@
+using RaftLog.Client.Tests.Brokers;
+
+namespace RaftLog.Client.Tests.Consuming;
+
+/// <summary>Every partition makes progress, no record is skipped, and each partition has one owner.</summary>
+public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClassic)
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Partitions_of_all_topics_take_turns_when_a_response_holds_one_batch()
+    {
+        await using var client = broker.Connect();
+        string[] topics = [await client.CreateFilledAsync(2, [0, 1, 2]), await client.CreateFilledAsync(2, [0, 1, 2])];
+        await using var consumer = client.CreateConsumer(Options(topics[0]) with { Topics = topics, FetchBytesMax = 1 });
+
+        var records = await consumer.ReadAsync(Ct).Take(8).ToListAsync(Ct);
+
+        Assert.Equal([0, 0, 0, 0, 1, 1, 1, 1], records.Select(static r => r.Value));
+    }
+
+    private ConsumerOptions<string, int> Options(string topic) => new()
+    {
+        GroupId = topic,
+        Topics = [topic],
+        AlterGroup = g => g with { IsClassic = isClassic, SessionTimeout = TimeSpan.FromSeconds(5) },
+    };
+}
+
+public class ConsumerProgressTestsOnRaftLog(RaftLogBroker broker) : ConsumerProgressTests(broker, isClassic: false), IClassFixture<RaftLogBroker>;
+
+public class ClassicConsumerProgressTestsOnRaftLog(RaftLogBroker broker) : ConsumerProgressTests(broker, isClassic: true), IClassFixture<RaftLogBroker>;
+
+[Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
+public class ConsumerProgressTestsOnKafka(KafkaBroker broker) : ConsumerProgressTests(broker, isClassic: false);
+
+[Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
+public class ClassicConsumerProgressTestsOnKafka(KafkaBroker broker) : ConsumerProgressTests(broker, isClassic: true);
