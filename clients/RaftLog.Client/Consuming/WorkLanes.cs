@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using RaftLog.Client.Producing;
 
 namespace RaftLog.Client.Consuming;
 
@@ -94,6 +95,8 @@ internal sealed class WorkLanes<TKey, TValue>
 
     private async Task WorkAsync(Lane lane)
     {
+        // A handler's flush then reports the handler's records, whichever of its methods enqueued them.
+        FlushScope.Current = new FlushScope();
         while (await lane.Queue.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
         {
             while (lane.Queue.Reader.TryRead(out var work))

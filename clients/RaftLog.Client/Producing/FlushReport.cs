@@ -1,30 +1,122 @@
+using System.Runtime.CompilerServices;
+
 namespace RaftLog.Client.Producing;
 
-/// <summary>What a flush has to say about records whose callers did not wait. Thread-safe.</summary>
+/// <summary>Collects the failures of enqueued records, and decides which flushes report them. Thread-safe.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>The next flush in the record's <see cref="FlushScope"/> reports a failure, even if another flush has reported it before.</item>
+/// <item>Unless that flush is already running, the next flush of any caller reports it too: a program may enqueue in one task and flush in another.</item>
+/// <item>If the record or a running flush has no scope, that flush reports it: the record may be its caller's.</item>
+/// </list>
+/// </remarks>
 internal sealed class FlushReport
 {
-    private RaftLogException? _first;
-    private long _records;
+    /// <summary>
+    /// New scopes between two flushes. A scope ends with the async method that began it, so without a limit a helper method that enqueues one record would
+    /// allocate for each record.
+    /// </summary>
+    private const int NewScopesMax = 4096;
 
-    /// <summary>Notes a failure; the first one since the last flush counts.</summary>
+    private readonly Lock _gate = new();
+    private readonly List<Flush> _running = [];
+    private readonly Dictionary<FlushScope, Failures> _unreported = [];
+    private readonly ConditionalWeakTable<FlushScope, Failures> _reportedElsewhere = [];
+    private int _newScopes;
+
+    /// <summary>The caller's scope, begun if need be. An async method between the caller and this call would discard a new scope.</summary>
+    internal FlushScope EnterScope()
+    {
+        if (FlushScope.Current is { } scope)
+        {
+            if (scope.EndedBy is { } other && other != this) scope.EndedBy = null;
+            return scope;
+        }
+
+        if (Volatile.Read(ref _newScopes) >= NewScopesMax) return FlushScope.Unknown;
+        Interlocked.Increment(ref _newScopes);
+        return FlushScope.Current = new FlushScope { EndedBy = this };
+    }
+
+    /// <summary>Notes the failure of a batch's enqueued records.</summary>
     internal void Note(ProducerBatch batch, RaftLogException failure)
     {
-        if (!batch.HasEnqueued) return;
-        Interlocked.Add(ref _records, batch.Count);
-        Interlocked.CompareExchange(ref _first, failure, null);
+        lock (_gate)
+        {
+            foreach (var (scope, records) in batch.CountByScope())
+            {
+                _unreported[scope] = new Failures(records, failure).After(_unreported.GetValueOrDefault(scope));
+                foreach (var flush in _running)
+                {
+                    if (flush.Scope == scope || flush.Scope is null || scope == FlushScope.Unknown) flush.Witnessed ??= failure;
+                }
+            }
+        }
     }
 
-    /// <summary>Throws what was noted, once.</summary>
+    /// <summary>Runs a flush in the caller's scope. Not async, for the same reason as <see cref="EnterScope"/>.</summary>
     /// <exception cref="RaftLogException">A record could not be delivered.</exception>
-    internal void ThrowIfFailed()
+    internal Task FlushAsync(Func<CancellationToken, Task> settle, CancellationToken ct)
     {
-        var (records, first) = Take();
-        if (first is null) return;
-        throw records > 1
-            ? first.And($"That is the first of {records} records that were not delivered. To know which, await the Delivery of each.")
-            : first.ForAnother();
+        var flush = new Flush(FlushScope.Current);
+
+        // Tasks that the caller starts later get scopes of their own.
+        if (flush.Scope?.EndedBy == this) FlushScope.Current = null;
+        Volatile.Write(ref _newScopes, 0);
+        return RunAsync(flush, settle, ct);
     }
 
-    /// <summary>What was noted since the last time: how many records, and why the first of them failed.</summary>
-    internal (long Records, RaftLogException? First) Take() => (Interlocked.Exchange(ref _records, 0), Interlocked.Exchange(ref _first, null));
+    /// <summary>Removes the failures that no flush has reported, and that no running flush of their scope is about to report.</summary>
+    internal Failures? TakeUnreported() => Take(own: null);
+
+    private async Task RunAsync(Flush flush, Func<CancellationToken, Task> settle, CancellationToken ct)
+    {
+        Failures? failures;
+        lock (_gate) _running.Add(flush);
+        try
+        {
+            await settle(ct).ConfigureAwait(false);
+            failures = Take(flush.Scope);
+        }
+        finally
+        {
+            lock (_gate) _running.Remove(flush);
+        }
+
+        if (failures is { Records: > 1 })
+            throw failures.First.And($"That is the first of {failures.Records} records that were not delivered. To know which, await the Delivery of each.");
+        if ((failures?.First ?? flush.Witnessed) is { } failure) throw failure.ForAnother();
+    }
+
+    private Failures? Take(FlushScope? own)
+    {
+        lock (_gate)
+        {
+            Failures? all = null;
+            if (own is not null && _reportedElsewhere.TryGetValue(own, out all)) _reportedElsewhere.Remove(own);
+            foreach (var (scope, failures) in _unreported)
+            {
+                if (scope != own && _running.Exists(f => f.Scope == scope)) continue;
+                _unreported.Remove(scope);
+                all = failures.After(all);
+                if (scope != own) _reportedElsewhere.AddOrUpdate(scope, failures.After(_reportedElsewhere.TryGetValue(scope, out var earlier) ? earlier : null));
+            }
+
+            return all;
+        }
+    }
+
+    /// <summary>A number of failed records, and the first failure.</summary>
+    internal sealed record Failures(long Records, RaftLogException First)
+    {
+        internal Failures After(Failures? earlier) => earlier is null ? this : earlier with { Records = earlier.Records + Records };
+    }
+
+    private sealed class Flush(FlushScope? scope)
+    {
+        internal FlushScope? Scope => scope;
+
+        /// <summary>The first failure during the flush that may concern its caller.</summary>
+        internal RaftLogException? Witnessed { get; set; }
+    }
 }

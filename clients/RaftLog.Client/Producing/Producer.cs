@@ -67,6 +67,11 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
         Writer.EnqueueAsync(topic, key, value, options, ct);
 
     /// <summary>Sends all that was enqueued before the call, without linger, and waits for the answers.</summary>
+    /// <remarks>
+    /// On a shared producer, a failure is reported to the method or handler that enqueued the record, even if another caller's flush has reported it first.
+    /// Outside handlers this requires that the flushing method, or one of its callers, has called <see cref="EnqueueAsync"/> itself, and that at most 4,096
+    /// method calls have begun to enqueue since the producer's last flush. Otherwise await each <see cref="Delivery"/>.
+    /// </remarks>
     /// <param name="ct">Ends the wait; the records stay on their way.</param>
     /// <exception cref="RaftLogException">A record that was enqueued since the last flush could not be delivered. It is the first such failure, and counts the others.</exception>
     public Task FlushAsync(CancellationToken ct = default) => _session?.FlushAsync(ct) ?? Writer.Records.FlushAsync(ct);

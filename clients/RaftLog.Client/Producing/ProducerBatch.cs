@@ -10,6 +10,9 @@ internal sealed class ProducerBatch
 {
     private readonly TopicPartition _partition;
     private readonly int _first;
+
+    /// <summary>The index at which each run of records with the same scope begins. The halves of a batch share the list.</summary>
+    private readonly List<(int Index, FlushScope? Scope)> _runs;
     private RecordBatchBuilder? _records;
     private Payload? _bytes;
     private bool _isHalf;
@@ -17,11 +20,12 @@ internal sealed class ProducerBatch
 
     /// <summary>A batch to be opened.</summary>
     internal ProducerBatch(TopicPartition partition)
-        : this(partition, new Receipt(partition), first: 0)
+        : this(partition, new Receipt(partition), first: 0, runs: [])
     {
     }
 
-    private ProducerBatch(TopicPartition partition, Receipt receipt, int first) => (_partition, Receipt, _first) = (partition, receipt, first);
+    private ProducerBatch(TopicPartition partition, Receipt receipt, int first, List<(int Index, FlushScope? Scope)> runs) =>
+        (_partition, Receipt, _first, _runs) = (partition, receipt, first, runs);
 
     internal Receipt Receipt { get; private set; }
 
@@ -32,9 +36,6 @@ internal sealed class ProducerBatch
 
     /// <summary>What its records took from the memory budget.</summary>
     internal long ChargedBytes { get; private set; }
-
-    /// <summary>True when the callers of some records do not wait for the answer, so that a flush has to speak for them.</summary>
-    internal bool HasEnqueued { get; private set; }
 
     /// <summary>True when somebody flushes: it leaves without waiting for more records.</summary>
     internal bool IsUrgent { get; set; }
@@ -65,7 +66,8 @@ internal sealed class ProducerBatch
     {
         (_records, OpenedAt, _isSealed) = (records, openedAt, false);
         (Count, ChargedBytes, PassedBy, Number) = (0, 0, 0, null);
-        HasEnqueued = IsUrgent = MayBeWritten = IsOver = false;
+        IsUrgent = MayBeWritten = IsOver = false;
+        _runs.Clear();
     }
 
     /// <summary>Adds a record and returns its place.</summary>
@@ -73,9 +75,9 @@ internal sealed class ProducerBatch
     {
         _records!.Append(timestampMs, record.Key, record.Value, headers); // open
         ChargedBytes += chargedBytes;
+        if (Count == 0 || _runs[^1].Scope != record.Scope) _runs.Add((Count, record.Scope));
         if (send is null)
         {
-            HasEnqueued = true;
             Receipt.Hold();
         }
         else
@@ -85,6 +87,17 @@ internal sealed class ProducerBatch
         }
 
         return Count++;
+    }
+
+    /// <summary>Counts the enqueued records, whose callers rely on a flush. A scope may occur several times.</summary>
+    internal IEnumerable<(FlushScope Scope, int Records)> CountByScope()
+    {
+        for (var i = 0; i < _runs.Count; i++)
+        {
+            var end = Math.Min(i + 1 < _runs.Count ? _runs[i + 1].Index : int.MaxValue, _first + Count);
+            var records = end - Math.Max(_runs[i].Index, _first);
+            if (records > 0 && _runs[i].Scope is { } scope) yield return (scope, records);
+        }
     }
 
     /// <summary>Compresses the records. Only the one who closed the batch calls this, and nobody sends it before.</summary>
@@ -158,11 +171,10 @@ internal sealed class ProducerBatch
     {
         var builder = new RecordBatchBuilder(options);
         for (var i = 0; i < count && records.MoveNext(); i++) builder.AppendCopy(records.Current, i, baseTimestamp + records.Current.TimestampDelta);
-        return new ProducerBatch(_partition, Receipt, _first + from)
+        return new ProducerBatch(_partition, Receipt, _first + from, _runs)
         {
             OpenedAt = OpenedAt,
             Count = count,
-            HasEnqueued = HasEnqueued,
             IsOver = IsOver,
             Number = Number?.Plus(from),
             _bytes = builder.ToPayload(pool),

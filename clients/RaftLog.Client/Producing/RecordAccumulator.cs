@@ -74,11 +74,10 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     }
 
     /// <summary>Sends everything that was added before, and waits for the answers.</summary>
-    internal async Task FlushAsync(CancellationToken ct)
-    {
-        await SettleAsync(ct).ConfigureAwait(false);
-        _report.ThrowIfFailed();
-    }
+    internal Task FlushAsync(CancellationToken ct) => _report.FlushAsync(SettleAsync, ct);
+
+    /// <inheritdoc cref="FlushReport.EnterScope"/>
+    internal FlushScope EnterScope() => _report.EnterScope();
 
     /// <summary>As <see cref="FlushAsync"/>, but leaves what failed to be told by the next flush or at the end.</summary>
     internal async Task SettleAsync(CancellationToken ct)
@@ -183,7 +182,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         await settling.ConfigureAwait(false);
 
         // Who wants to know flushes, or awaits the deliveries: a dispose that throws hides the exception it was called for.
-        if (_report.Take() is { First: { } first } lost) ProducerLog.Undelivered(ProducerLog.Of(_client), lost.Records, first.Message);
+        if (_report.TakeUnreported() is { } lost) ProducerLog.Undelivered(ProducerLog.Of(_client), lost.Records, lost.First.Message);
         _sender.Dispose();
         _client.Forget(this);
     }

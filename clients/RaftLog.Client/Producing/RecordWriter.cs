@@ -13,10 +13,13 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
             ? SendTracedAsync(topic, key, value, isTombstone, options, ct)
             : SendUntracedAsync(topic, key, value, isTombstone, options, ct);
 
-    internal ValueTask<Delivery> EnqueueAsync(string topic, TKey key, TValue value, in RecordOptions options, CancellationToken ct) =>
-        ProducerTelemetry.IsTraced
-            ? EnqueueTracedAsync(topic, key, value, options, ct)
-            : AddAsync(topic, key, value, isTombstone: false, options, send: null, ct);
+    internal ValueTask<Delivery> EnqueueAsync(string topic, TKey key, TValue value, in RecordOptions options, CancellationToken ct)
+    {
+        var scope = transaction is null ? records.EnterScope() : null;
+        return ProducerTelemetry.IsTraced
+            ? EnqueueTracedAsync(topic, key, value, options, scope, ct)
+            : AddAsync(topic, key, value, isTombstone: false, options, send: null, scope, ct);
+    }
 
     private static async ValueTask<RecordMetadata> SendLaterAsync(ValueTask<Delivery> adding, PendingSend send, ValueTask<RecordMetadata> result)
     {
@@ -39,7 +42,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         var result = send.WaitAsync(ct);
         try
         {
-            var adding = AddAsync(topic, key, value, isTombstone, options, send, ct);
+            var adding = AddAsync(topic, key, value, isTombstone, options, send, scope: null, ct);
             return adding.IsCompletedSuccessfully ? result : SendLaterAsync(adding, send, result);
         }
         catch
@@ -65,12 +68,12 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         }
     }
 
-    private async ValueTask<Delivery> EnqueueTracedAsync(string topic, TKey key, TValue value, RecordOptions options, CancellationToken ct)
+    private async ValueTask<Delivery> EnqueueTracedAsync(string topic, TKey key, TValue value, RecordOptions options, FlushScope? scope, CancellationToken ct)
     {
         using var span = ProducerTelemetry.BeginCreate(topic, records.ClientId);
         try
         {
-            return await AddAsync(topic, key, value, isTombstone: false, TraceContext.AddTo(options, span), send: null, ct).ConfigureAwait(false);
+            return await AddAsync(topic, key, value, isTombstone: false, TraceContext.AddTo(options, span), send: null, scope, ct).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -80,12 +83,13 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
     }
 
     private ValueTask<Delivery> AddAsync(
-        string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, PendingSend? send, CancellationToken ct)
+        string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, PendingSend? send, FlushScope? scope, CancellationToken ct)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ct.ThrowIfCancellationRequested();
         transaction?.ThrowUnlessOpen();
         var record = records.Rent();
+        record.Scope = scope;
         try
         {
             record.Write(topic, key, keys, value, isTombstone, values);

@@ -18,6 +18,9 @@ internal sealed class SerializedRecord
 
     internal int Length => _bytes.WrittenCount;
 
+    /// <summary>The scope whose flush reports a failure; null if the caller awaits the result, or a transaction reports it.</summary>
+    internal FlushScope? Scope { get; set; }
+
     /// <summary>Takes a key and a value.</summary>
     /// <exception cref="Exception">Whatever a serializer throws.</exception>
     internal void Write<TKey, TValue>(string topic, TKey key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values)

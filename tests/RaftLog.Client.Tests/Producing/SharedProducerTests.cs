@@ -1,0 +1,96 @@
+using RaftLog.Client.Tests.Brokers;
+using RaftLog.Protocol;
+
+namespace RaftLog.Client.Tests.Producing;
+
+/// <summary>A producer with many callers, and with topics that other clients change.</summary>
+public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
+{
+    private static readonly byte[] Small = new byte[10];
+    private static readonly byte[] TooLarge = new byte[5000];
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_flush_reports_its_callers_failure_although_another_flush_came_first()
+    {
+        await using var client = broker.Connect();
+        var topic = await CreateTopicAsync(client);
+        await using var producer = client.CreateProducer<string, byte[]>();
+        await producer.EnqueueAsync(topic, "k", Small, ct: Ct);
+        await producer.FlushAsync(Ct);
+        var (enqueued, flushed) = (new TaskCompletionSource(), new TaskCompletionSource());
+
+        var sender = SendAsync();
+        await enqueued.Task;
+        await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
+        flushed.SetResult();
+
+        Assert.Equal(ErrorCode.MessageTooLarge, (await Assert.ThrowsAsync<RaftLogException>(() => sender)).ErrorCode);
+        await producer.FlushAsync(Ct);
+
+        async Task SendAsync()
+        {
+            await producer.EnqueueAsync(topic, "k", TooLarge, ct: Ct);
+            enqueued.SetResult();
+            await flushed.Task;
+            await producer.FlushAsync(Ct);
+        }
+    }
+
+    [Fact]
+    public async Task Of_concurrent_flushes_only_that_of_the_failed_records_caller_throws()
+    {
+        await using var client = broker.Connect();
+        var topic = await CreateTopicAsync(client);
+        await using var producer = client.CreateProducer<string, byte[]>();
+        broker.Door.Plan(ApiKey.Produce, Fault.HoldAnswer);
+
+        Task[] callers = [SendAsync(Small), SendAsync(TooLarge), SendAsync(TooLarge), SendAsync(Small)];
+        broker.Door.LetGo();
+        await Task.WhenAll(callers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        Assert.Equal([false, true, true, false], callers.Select(static c => c.IsFaulted));
+
+        async Task SendAsync(byte[] value)
+        {
+            await producer.EnqueueAsync(topic, "k", value, ct: Ct);
+            await producer.FlushAsync(Ct);
+        }
+    }
+
+    [Fact]
+    public async Task A_handlers_flush_reports_what_its_helper_method_enqueued()
+    {
+        await using var client = broker.Connect();
+        var (input, output) = (await client.CreateFilledAsync(1, [0]), await CreateTopicAsync(client));
+        await using var producer = client.CreateProducer<string, byte[]>();
+        await using var consumer = client.CreateConsumer<string, int>(new() { GroupId = input, Topics = [input] });
+        var (enqueued, flushed) = (new TaskCompletionSource(), new TaskCompletionSource());
+
+        var running = consumer.RunAsync(
+            async (_, ct) =>
+            {
+                await EnqueueAsync();
+                enqueued.SetResult();
+                await flushed.Task;
+                await producer.FlushAsync(ct);
+                Assert.Fail("The flush succeeded.");
+            },
+            ct: Ct);
+        await enqueued.Task;
+        await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
+        flushed.SetResult();
+
+        await Assert.ThrowsAsync<RaftLogException>(() => running);
+
+        async Task EnqueueAsync() => await producer.EnqueueAsync(output, "k", TooLarge, ct: Ct);
+    }
+
+    private static async Task<string> CreateTopicAsync(RaftLogClient client)
+    {
+        var topic = BrokerUnderTest.NewTopic();
+        await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1, Config = { ["max.message.bytes"] = "3000" } }, ct: Ct);
+        return topic;
+    }
+}
