@@ -29,6 +29,9 @@ internal sealed record Problem(ErrorCode Code, string? Where = null, string? Det
     /// <summary>What to tell when each partition is needed and several failed: one that cannot get better by itself is enough.</summary>
     internal static Problem? OfPartitions(Problem? earlier, Problem? later) => later is null || earlier is { IsRetriable: false } ? earlier : later;
 
+    /// <summary>Programs get one code for an unknown topic, whether the request had its name or its id.</summary>
+    internal static ErrorCode ByName(ErrorCode code) => code is ErrorCode.UnknownTopicId or ErrorCode.InconsistentTopicId ? ErrorCode.UnknownTopicOrPartition : code;
+
     /// <summary>What a leader says about one partition.</summary>
     internal static Problem At(TopicPartition partition, ErrorCode code, string leader) =>
         new(code, leader, $"Partition {partition.Topic}-{partition.Partition}: {code.DefaultMessage()}");

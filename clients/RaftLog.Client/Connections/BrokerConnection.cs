@@ -99,7 +99,7 @@ internal sealed partial class BrokerConnection : IDisposable
     internal void Send(PendingCall call)
     {
         Invariant.Check(_versions is not null);
-        if (!_versions.TryChoose(call.Api, out var version, out var problem, call.VersionMax))
+        if (!_versions.TryChoose(call.Api, out var version, out var problem, Math.Min(call.VersionMax, OfferedVersions.VersionMaxOf(call.Request))))
         {
             call.Fail(new Problem(ErrorCode.UnsupportedVersion, _address.ToString(), problem), mayHaveArrived: false);
             return;

@@ -37,15 +37,23 @@ internal sealed class OfferedVersions
         return false;
     }
 
+    /// <summary>The newest version for a request that may lack topic ids, as with brokers that have none.</summary>
+    internal static short VersionMaxOf(IWireMessage request) => request switch
+    {
+        FetchRequest fetch when fetch.Topics.Exists(static t => t.TopicId == Guid.Empty) => 12,
+        OffsetCommitRequest commit when commit.Topics.Exists(static t => t.TopicId == Guid.Empty) => 9,
+        _ => short.MaxValue,
+    };
+
     /// <summary>Later versions of some APIs name topics by their id, where this client has their names.</summary>
     private static VersionRange Known(ApiKey api)
     {
         var versions = MessageTable.Get(api).Versions;
         return api switch
         {
-            ApiKey.Produce or ApiKey.Fetch => versions with { Highest = 12 },
+            ApiKey.Produce => versions with { Highest = 12 },
+            ApiKey.Fetch => versions with { Highest = 13 },
             ApiKey.DeleteTopics => versions with { Highest = 5 },
-            ApiKey.OffsetCommit => versions with { Highest = 9 },
 
             // Later ones take several groups at once, in other fields.
             ApiKey.OffsetFetch => versions with { Highest = 7 },

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Connections;
+using RaftLog.Client.Metadata;
 using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Consuming;
@@ -30,6 +31,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <summary>Replaced as a whole, by who is inside.</summary>
     private volatile IReadOnlyDictionary<TopicPartition, OwnedPartition> _owned = new Dictionary<TopicPartition, OwnedPartition>();
     private GroupTarget? _reached;
+    private ClusterView? _checkedView;
     private Task? _committing;
     private int _readers;
 
@@ -96,6 +98,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
                 var news = _news.Next;
                 _membership.Resume();
+                CheckTopicIds();
                 await ReachTargetAsync(ct).ConfigureAwait(false);
                 if (_offsets.IsTransactional) await TakeBackAsync(ct).ConfigureAwait(false);
                 if (_fetcher.TryTake(out var batch)) return batch;
@@ -267,6 +270,19 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
     }
 
+    /// <summary>Has the partitions of a recreated topic revoked and assigned again, so that they start at the new topic's offsets.</summary>
+    private void CheckTopicIds()
+    {
+        var view = _client.Metadata.View;
+        if (ReferenceEquals(view, _checkedView)) return;
+        _checkedView = view;
+        if (_owned.Values.Any(IsRecreated)) _reached = null;
+    }
+
+    /// <summary>Only for partitions that are assigned by name. A coordinator that assigns by id changes the target itself.</summary>
+    private bool IsRecreated(OwnedPartition partition) =>
+        partition.Id.TopicId == Guid.Empty && _client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
+
     private ValueTask ReachTargetAsync(CancellationToken ct) => HasNews ? ReachAsync(_membership.Pursue(), ct) : ValueTask.CompletedTask;
 
     /// <summary>Each step leaves things in order, so that the next call goes on after one that failed or was cancelled.</summary>
@@ -280,7 +296,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
         else
         {
-            OwnedPartition[] unwanted = [.. _owned.Values.Where(p => !target.Partitions.Contains(p.Id))];
+            OwnedPartition[] unwanted = [.. _owned.Values.Where(p => !target.Partitions.Contains(p.Id) || IsRecreated(p))];
             if (unwanted.Length > 0)
             {
                 try

@@ -32,13 +32,14 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         foreach (var topic in partitions.GroupBy(static p => p.Topic))
         {
             // Who leads them is asked soon, and only topics that somebody has looked up have leaders.
-            await client.Metadata.GetTopicAsync(topic.Key, mayCreate: false, ct).ConfigureAwait(false);
+            var view = await client.Metadata.GetTopicAsync(topic.Key, mayCreate: false, ct).ConfigureAwait(false);
             var isNew = topic.Where(p => committed.GetValueOrDefault(p.Name, -1) < 0).Select(static p => p.Partition).ToList();
             var starts = isNew.Count == 0 ? [] : await OffsetLookup.FindAsync(client, topic.Key, startAt, ct, isNew, isolation).ConfigureAwait(false);
             foreach (var partition in topic)
             {
                 var known = committed.GetValueOrDefault(partition.Name, -1);
-                started.Add(new OwnedPartition(partition, known >= 0 ? known : starts[partition.Partition], known));
+                var topicId = partition.TopicId == Guid.Empty ? view.Id : partition.TopicId;
+                started.Add(new OwnedPartition(partition, topicId, known >= 0 ? known : starts[partition.Partition], known));
             }
         }
 
@@ -55,7 +56,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         {
             while (true)
             {
-                var due = partitions.Where(p => !p.IsGone && (!IsTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Passage.Proven))
+                var due = partitions.Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Passage.Proven))
                     .Where(static p => p.Offset != p.Partition.Committed).ToList();
                 if (due.Count == 0) return;
                 var stamp = membership.Stamp;
@@ -82,7 +83,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     internal TxnOffsetCommitRequest? RequestFor(IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets)
     {
         // In this order: a member gets a later stamp only after it has let go, and the coordinator would take that one for any partition.
-        if (membership.Stamp is not { } stamp || membership.Target.IsLost || offsets.Any(static o => o.Partition.IsGone)) return null;
+        if (membership.Stamp is not { } stamp || membership.Target.IsLost || offsets.Any(o => !MayCommit(o.Partition))) return null;
         var request = new TxnOffsetCommitRequest
         { GroupId = GroupId, MemberId = stamp.MemberId, GenerationId = stamp.Epoch, GroupInstanceId = stamp.Epoch < 0 ? null : settings.InstanceId };
         foreach (var topic in offsets.GroupBy(static o => o.Partition.Id.Topic))
@@ -100,6 +101,9 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     internal static bool IsBetweenEpochs(ErrorCode code) =>
         code is ErrorCode.StaleMemberEpoch or ErrorCode.IllegalGeneration or ErrorCode.RebalanceInProgress;
 
+    /// <summary>A commit by name would store the offset of a deleted topic for its successor, whose first records would then be skipped.</summary>
+    private bool MayCommit(OwnedPartition partition) => !partition.IsGone && !client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
+
     private bool IsTooLate(ErrorCode code, MemberStamp? stamp) =>
         code is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId
         || (stamp != MemberStamp.NoMember && code is ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch or ErrorCode.FencedInstanceId)
@@ -115,9 +119,10 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             GroupInstanceId = stamp.Epoch < 0 ? null : settings.InstanceId,
             Topics =
             [
-                .. due.GroupBy(static p => p.Partition.Id.Topic).Select(static t => new OffsetCommitRequest.Topic
+                .. due.GroupBy(static p => (p.Partition.Id.Topic, p.Partition.TopicId)).Select(static t => new OffsetCommitRequest.Topic
                 {
-                    Name = t.Key,
+                    Name = t.Key.Topic,
+                    TopicId = t.Key.TopicId,
                     Partitions = [.. t.Select(static p => new OffsetCommitRequest.Partition { PartitionIndex = p.Partition.Id.Partition, CommittedOffset = p.Offset })],
                 }),
             ],
@@ -130,7 +135,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             {
                 foreach (var row in topic.Partitions)
                 {
-                    var (partition, offset) = due.Find(p => p.Partition.Id.Partition == row.PartitionIndex && p.Partition.Id.Topic == topic.Name);
+                    var (partition, offset) = due.Find(p => p.Partition.Id.Partition == row.PartitionIndex && p.Partition.IsOf(topic.Name, topic.TopicId));
                     if (row.ErrorCode == ErrorCode.None && partition is not null) partition.Committed = offset;
                     else problem = new Problem(row.ErrorCode);
                 }

@@ -10,13 +10,16 @@ internal sealed class OwnedPartition
     private volatile bool _isPaused;
     private volatile bool _isGone;
 
-    internal OwnedPartition(GroupPartition id, long start, long committed)
+    internal OwnedPartition(GroupPartition id, Guid topicId, long start, long committed)
     {
-        (Id, Committed) = (id, committed);
+        (Id, TopicId, Committed) = (id, topicId, committed);
         _passage = new Passage(this, start);
     }
 
     internal GroupPartition Id { get; }
+
+    /// <summary>The topic that the offsets belong to, also where the group assigns by name. Zero if the brokers have no topic ids.</summary>
+    internal Guid TopicId { get; }
 
     internal Passage Passage => _passage;
 
@@ -39,6 +42,9 @@ internal sealed class OwnedPartition
 
     /// <summary>What the coordinator has stored last; -1 when it has nothing.</summary>
     internal long Committed { get; set; }
+
+    /// <summary>True if a response means this partition's topic. Depending on its version, a response has the name or the id.</summary>
+    internal bool IsOf(string topic, Guid topicId) => topicId == Guid.Empty ? Id.Topic == topic : TopicId == topicId;
 
     internal PartitionCursor NewCursor(long offset) => new(Id.Partition, offset, long.MaxValue) { Rotation = _rotation };
 

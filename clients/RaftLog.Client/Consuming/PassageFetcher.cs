@@ -118,7 +118,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     {
         var limits = settings.Limits;
         foreach (var (_, cursor) in parts) cursor.IsFetching = true;
-        var request = limits.NewRequest(parts.Select(static p => (p.Passage.Partition.Id.Topic, p.Cursor)));
+        var request = limits.NewRequest(parts.Select(static p => (p.Passage.Partition.Id.Topic, p.Passage.Partition.TopicId, p.Cursor)));
         TopicPartition[] partitions = [.. parts.Select(static p => p.Passage.Partition.Id.Name)];
         return await _leaders.AskAsync<FetchRequest, FetchResponse>(leader, partitions, request, limits.WaitMax, ct).ConfigureAwait(false);
     }
@@ -139,11 +139,12 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         {
             foreach (var row in topic.Partitions)
             {
-                if (!TryFind(fetch.Cursors, topic.Topic, row.PartitionIndex, ref hint, out var part)) continue;
+                if (!TryFind(fetch.Cursors, topic, row.PartitionIndex, ref hint, out var part)) continue;
                 if (part.Passage.IsOver || !ReferenceEquals(part.Passage.Cursor, part.Cursor)) continue;
-                var problem = row.ErrorCode == ErrorCode.None
+                var code = Problem.ByName(row.ErrorCode);
+                var problem = code == ErrorCode.None
                     ? Take(part, row, fetch.Leader)
-                    : new Problem(row.ErrorCode, fetch.Leader.ToString(), $"{part.Passage.Partition.Id.Name} at offset {part.Cursor.Next}: {row.ErrorCode.DefaultMessage()}");
+                    : new Problem(code, fetch.Leader.ToString(), $"{part.Passage.Partition.Id.Name} at offset {part.Cursor.Next}: {code.DefaultMessage()}");
                 if (problem is null) _worksElsewhere = true;
                 else if (problem.Code != ErrorCode.OffsetOutOfRange || !await TryMoveAsync(part, reader).ConfigureAwait(false)) Block(part.Passage, problem, ct);
             }
@@ -161,12 +162,12 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     }
 
     /// <summary>Answers have the order of the request, so the next row is usually the next part.</summary>
-    private static bool TryFind(Part[] parts, string topic, int partition, ref int hint, out Part found)
+    private static bool TryFind(Part[] parts, FetchResponse.FetchableTopicResponse topic, int partition, ref int hint, out Part found)
     {
         for (var i = 0; i < parts.Length; i++)
         {
             found = parts[(hint + i) % parts.Length];
-            if (found.Cursor.Partition != partition || found.Passage.Partition.Id.Topic != topic) continue;
+            if (found.Cursor.Partition != partition || !found.Passage.Partition.IsOf(topic.Topic, topic.TopicId)) continue;
             hint = (hint + i + 1) % parts.Length;
             return true;
         }

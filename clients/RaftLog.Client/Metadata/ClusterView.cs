@@ -42,6 +42,9 @@ internal sealed record ClusterView(
             && Brokers.TryGetValue(topic.Partitions[partition.Partition].Leader, out leader);
     }
 
+    /// <summary>True if the name now belongs to another topic than the one with this id. Always false for brokers without topic ids.</summary>
+    internal bool IsRecreated(string topic, Guid id) => id != Guid.Empty && Topics.TryGetValue(topic, out var known) && known.Id != Guid.Empty && known.Id != id;
+
     /// <summary>Sorts what belongs to partitions by the brokers that lead these; what has no leader is under null.</summary>
     internal ILookup<BrokerAddress?, T> ByLeader<T>(IEnumerable<T> items, Func<T, TopicPartition> partitionOf) =>
         items.ToLookup(item => TryGetLeader(partitionOf(item), out var leader) ? leader : (BrokerAddress?)null);

@@ -8,15 +8,15 @@ namespace RaftLog.Client.Reading;
 internal sealed record FetchLimits(TimeSpan WaitMax, int BytesMax, int PartitionBytesMax, Isolation Isolation)
 {
     /// <summary>A fetch of some partitions, in the given order. It has no session (KIP-227): that pays off with many partitions that are silent.</summary>
-    internal FetchRequest NewRequest(IEnumerable<(string Topic, PartitionCursor Cursor)> partitions)
+    internal FetchRequest NewRequest(IEnumerable<(string Topic, Guid TopicId, PartitionCursor Cursor)> partitions)
     {
         var request = new FetchRequest
         { MaxWaitMs = (int)WaitMax.TotalMilliseconds, MinBytes = 1, MaxBytes = BytesMax, SessionEpoch = -1, IsolationLevel = Isolation.Level() };
         FetchRequest.FetchTopic? row = null;
-        foreach (var (topic, cursor) in partitions)
+        foreach (var (topic, topicId, cursor) in partitions)
         {
             // A topic may have several rows. Grouping by topic would let one topic starve the next.
-            if (row is null || row.Topic != topic) request.Topics.Add(row = new FetchRequest.FetchTopic { Topic = topic });
+            if (row is null || row.Topic != topic) request.Topics.Add(row = new FetchRequest.FetchTopic { Topic = topic, TopicId = topicId });
             row.Partitions.Add(new FetchRequest.FetchPartition { Partition = cursor.Partition, FetchOffset = cursor.Next, PartitionMaxBytes = PartitionBytesMax });
         }
 

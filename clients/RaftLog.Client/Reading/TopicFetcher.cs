@@ -16,12 +16,14 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     private Patience? _searchPauses;
     private Task? _search;
     private PartitionCursor[] _cursors = [];
+    private Guid _topicId;
     private Position _from = Position.Earliest;
 
     /// <summary>Reads whole batches that have records from a position on, and ends at another if there is one.</summary>
     /// <exception cref="RaftLogException">Nothing could be read for as long as a call is tried, or a partition not at all.</exception>
     internal async IAsyncEnumerable<FetchedBatch> ReadAsync(Position from, Position? until, [EnumeratorCancellation] CancellationToken ct)
     {
+        _topicId = (await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)).Id;
         var ends = until is null ? null : await OffsetLookup.FindAsync(client, topic, until, ct, isolation: limits.Isolation).ConfigureAwait(false);
         var starts = await OffsetLookup.FindAsync(client, topic, from, ct, isolation: limits.Isolation).ConfigureAwait(false);
         _cursors = [.. starts.Select(s => new PartitionCursor(s.Key, s.Value, ends is null ? long.MaxValue : ends.GetValueOrDefault(s.Key)))];
@@ -33,6 +35,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         {
             while (!Array.TrueForAll(_cursors, static c => c.IsAtEnd))
             {
+                ThrowIfRecreated();
                 var problem = StartFetches(end.Token) ? null : new Problem(ErrorCode.LeaderNotAvailable);
                 if (problem is null)
                 {
@@ -80,6 +83,14 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         if (Array.Find(_cursors, c => logEnds.TryGetValue(c.Partition, out var end) && c.Next > end) is not { } lost) return;
         throw new Patience($"Reading topic {topic}", client.Options.CallTimeout, client.Options)
             .Failure(new Problem(ErrorCode.OffsetOutOfRange, null, Describe(lost, ErrorCode.OffsetOutOfRange)));
+    }
+
+    private void ThrowIfRecreated()
+    {
+        if (!client.Metadata.View.IsRecreated(topic, _topicId)) return;
+        var problem = new Problem(
+            ErrorCode.OffsetOutOfRange, Detail: "The topic was deleted and created again.", Remedy: "Discard the offsets of the old topic, and read from Position.Earliest.");
+        throw new RaftLogException($"Reading topic {topic}", problem, TimeSpan.Zero);
     }
 
     /// <summary>Has one fetch under way to each leader that has something; false when there is none at all.</summary>
@@ -145,7 +156,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     private async Task<Answer<FetchResponse>> FetchAsync(BrokerAddress leader, PartitionCursor[] cursors, CancellationToken ct)
     {
         foreach (var cursor in cursors) cursor.IsFetching = true;
-        var request = limits.NewRequest(cursors.Select(c => (topic, c)));
+        var request = limits.NewRequest(cursors.Select(c => (topic, _topicId, c)));
         TopicPartition[] partitions = [.. cursors.Select(c => new TopicPartition(topic, c.Partition))];
         return await _leaders.AskAsync<FetchRequest, FetchResponse>(leader, partitions, request, limits.WaitMax, ct).ConfigureAwait(false);
     }
@@ -163,7 +174,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
                 if (Find(fetch.Cursors, partition.PartitionIndex) is not { } cursor) continue;
                 if (partition.ErrorCode == ErrorCode.None) problem = cursor.Take(partition, _batches, fetch.Leader) ?? problem;
                 else if (partition.ErrorCode != ErrorCode.OffsetOutOfRange || !await SkipDeletedAsync(cursor, ct).ConfigureAwait(false))
-                    problem = new Problem(partition.ErrorCode, fetch.Leader.ToString(), Describe(cursor, partition.ErrorCode));
+                    problem = new Problem(Problem.ByName(partition.ErrorCode), fetch.Leader.ToString(), Describe(cursor, partition.ErrorCode));
             }
         }
 

@@ -160,6 +160,7 @@ internal sealed class FaultyDoor : IAsyncDisposable
                 Responses = [.. fetch.Topics.Select(static t => new FetchResponse.FetchableTopicResponse
                 {
                     Topic = t.Topic,
+                    TopicId = t.TopicId,
                     Partitions = [.. t.Partitions.Select(static p => new FetchResponse.PartitionData
                         { PartitionIndex = p.Partition, ErrorCode = ErrorCode.NotLeaderOrFollower, HighWatermark = -1 })],
                 })],

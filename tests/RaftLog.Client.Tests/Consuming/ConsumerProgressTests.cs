@@ -19,6 +19,27 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         Assert.Equal([0, 0, 0, 0, 1, 1, 1, 1], records.Select(static r => r.Value));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_recreated_topic_is_read_from_its_start(bool choosesPartitions)
+    {
+        await using var admin = broker.Connect();
+        await using var client = broker.Connect();
+        var topic = await admin.CreateFilledAsync(1, [0, 1]);
+        var options = choosesPartitions ? Options(topic) with { Topics = [], Partitions = [new(topic, 0)] } : Options(topic);
+        await using var consumer = client.CreateConsumer(options);
+        await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
+        for (var i = 0; i < 2; i++) Assert.True(await records.MoveNextAsync());
+
+        await admin.Admin.DeleteTopicAsync(topic, Ct);
+        await admin.CreateFilledAsync(1, [10, 11, 12], topic);
+        await consumer.CommitAsync(Ct);
+
+        Assert.True(await records.MoveNextAsync());
+        Assert.Equal(10, records.Current.Value);
+    }
+
     private ConsumerOptions<string, int> Options(string topic) => new()
     {
         GroupId = topic,

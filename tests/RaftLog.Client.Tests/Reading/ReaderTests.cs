@@ -196,6 +196,23 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         Assert.Equal([0, 0, 0, 1, 1, 1], records.Select(static r => r.Value));
     }
 
+    [Fact]
+    public async Task A_recreated_topic_is_an_error_although_it_has_the_readers_offset()
+    {
+        await using var admin = broker.Connect();
+        await using var client = broker.Connect();
+        var topic = await admin.CreateFilledAsync(1, [0, 1]);
+        await using var reader = client.CreateReader<string, int>(topic);
+        await using var records = reader.ReadAsync(Position.Earliest, ct: Ct).GetAsyncEnumerator(Ct);
+        for (var i = 0; i < 2; i++) Assert.True(await records.MoveNextAsync());
+
+        await admin.Admin.DeleteTopicAsync(topic, Ct);
+        await admin.CreateFilledAsync(1, [10, 11, 12], topic);
+
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() => records.MoveNextAsync().AsTask());
+        Assert.Contains("deleted and created again", failure.Message, StringComparison.Ordinal);
+    }
+
     private static Position At(long offset) => Position.AtOffsets(new Dictionary<int, long> { [0] = offset });
 
     /// <summary>A topic with the numbers up to <see cref="Records"/>, in batches of about 25.</summary>
