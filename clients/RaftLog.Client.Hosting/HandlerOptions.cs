@@ -54,6 +54,12 @@ public sealed record HandlerOptions<TKey, TValue>
     /// </summary>
     public TimeSpan StuckAfter { get; set; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>
+    /// How long the application keeps its partitions without a successful heartbeat. After that it stops reading them and rejoins. The classic protocol sends this
+    /// value to the coordinator. With KIP-848, set it to the brokers' <c>group.consumer.session.timeout.ms</c>. By default 45 seconds, like that config.
+    /// </summary>
+    public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(45);
+
     /// <summary>How long others wait for a partition that they are to get, while a record of it is being worked on.</summary>
     internal TimeSpan HandoverTimeMax { get; set; } = TimeSpan.FromMinutes(5);
 

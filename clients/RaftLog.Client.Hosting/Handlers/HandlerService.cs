@@ -48,6 +48,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
                 AckMode = Transactions is null ? AckMode.OnNext : AckMode.Manual,
                 OnPartitionsRevoked = (change, _) => _committer?.DrainAsync(change, outOfTime) ?? ValueTask.CompletedTask,
                 ProcessingTimeMax = options.HandoverTimeMax,
+                SessionTimeout = options.SessionTimeout,
                 AlterGroup = static group => group with { IsHosted = true },
             });
             var deadLetters = options.DeadLetterTopic is { } topic ? new DeadLetters(CreateProducer(), topic, options.GroupId) : null;

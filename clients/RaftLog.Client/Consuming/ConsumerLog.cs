@@ -45,4 +45,7 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(112, LogLevel.Information, "Group {Group}: {Partition} is read again from offset {Offset}, because no transaction has committed the offsets of these records")]
     internal static partial void ComesAgain(ILogger logger, string group, TopicPartition partition, long offset);
+
+    [LoggerMessage(113, LogLevel.Warning, "Group {Group}: session timed out, because no heartbeat succeeded for {SessionTimeout}. The consumer stops reading its partitions and rejoins")]
+    internal static partial void SessionExpired(ILogger logger, string group, TimeSpan sessionTimeout);
 }

@@ -47,6 +47,12 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// </summary>
     public TimeSpan ProcessingTimeMax { get; set; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>
+    /// How long the consumer keeps its partitions without a successful heartbeat. After that it stops reading them and rejoins. The classic protocol sends this
+    /// value to the coordinator. With KIP-848, set it to the brokers' <c>group.consumer.session.timeout.ms</c>. By default 45 seconds, like that config.
+    /// </summary>
+    public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(45);
+
     /// <summary>Called before records of new partitions come: the place to start somewhere else.</summary>
     public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsAssigned { get; set; }
 
@@ -91,9 +97,10 @@ public sealed record ConsumerOptions<TKey, TValue>
         RaftLogClientOptions.CheckPositive(FetchWaitMax, nameof(FetchWaitMax));
         RaftLogClientOptions.CheckPositive(CommitInterval, nameof(CommitInterval));
         RaftLogClientOptions.CheckPositive(ProcessingTimeMax, nameof(ProcessingTimeMax));
+        RaftLogClientOptions.CheckPositive(SessionTimeout, nameof(SessionTimeout));
         return new ConsumerSettings
         {
-            Group = AlterGroup(new GroupSettings(GroupId, [.. Topics.Distinct(StringComparer.Ordinal)], InstanceId, ProcessingTimeMax)),
+            Group = AlterGroup(new GroupSettings(GroupId, [.. Topics.Distinct(StringComparer.Ordinal)], InstanceId, ProcessingTimeMax) { SessionTimeout = SessionTimeout }),
             Partitions = Partitions is null ? null : [.. Partitions.Distinct()],
             Limits = new FetchLimits(FetchWaitMax, FetchBytesMax, PartitionBytesMax, Isolation),
             AckMode = AckMode,

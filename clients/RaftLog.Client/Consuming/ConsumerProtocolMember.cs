@@ -114,6 +114,12 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
 
     public void Miss() => _saysAll = true;
 
+    public void Expire()
+    {
+        Lose();
+        _mayBeMember = true;
+    }
+
     public GroupTarget Pursue()
     {
         _holdings.Pursue(Target);

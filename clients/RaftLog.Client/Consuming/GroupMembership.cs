@@ -13,6 +13,9 @@ internal sealed class GroupMembership : IMembership
     /// <summary>The group notices by itself, later.</summary>
     private static readonly TimeSpan LeaveTimeMax = TimeSpan.FromSeconds(5);
 
+    /// <summary>The session lasts at least this many heartbeat intervals, in case the coordinator's interval is longer than the options assume.</summary>
+    private const int SessionIntervalsMin = 3;
+
     private readonly Lock _gate = new();
     private readonly AsyncSignal _wake = new();
     private readonly CancellationTokenSource _leaving = new();
@@ -26,12 +29,19 @@ internal sealed class GroupMembership : IMembership
     private readonly Pulse _pulse;
     private readonly ILogger _log;
     private readonly TopicCheck _topics;
+    private readonly ITimer _sessionTimer;
     private IGroupMember _member;
     private volatile GroupTarget _target;
     private volatile MemberStamp? _stamp;
     private RaftLogException? _failure;
     private Task? _running;
     private bool _isEnding;
+
+    /// <summary>When the session times out; null while it cannot.</summary>
+    private long? _sessionEndsAt;
+
+    /// <summary>True if the session timed out after the latest request was made.</summary>
+    private bool _isRequestStale;
 
     /// <param name="client">The cluster.</param>
     /// <param name="settings">What the member tells its group.</param>
@@ -51,6 +61,8 @@ internal sealed class GroupMembership : IMembership
             ? new ClassicProtocolMember(settings, () => client.Metadata.View)
             : new ConsumerProtocolMember(settings, Guid.NewGuid().ToString(), () => client.Metadata.View);
         _target = _member.Target;
+        _sessionTimer = client.Options.TimeProvider.CreateTimer(
+            static state => ((GroupMembership)state!).ExpireSession(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     public GroupTarget Target => _target;
@@ -105,6 +117,7 @@ internal sealed class GroupMembership : IMembership
         lock (_gate) _isEnding = true;
         await _end.CancelAsync().ConfigureAwait(false);
         if (_running is { } running) await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _sessionTimer.DisposeAsync().ConfigureAwait(false);
         _connections.Dispose();
         _leaving.Dispose();
         _end.Dispose();
@@ -146,6 +159,7 @@ internal sealed class GroupMembership : IMembership
                 LeaveIfSilent();
                 rest = _member.Interval - time.GetElapsedTime(answeredAt);
                 request = _member.Next(isDue: rest <= TimeSpan.Zero);
+                _isRequestStale = false;
                 if (_member.HasLeft) return;
 
                 // A member that has lost its place says nothing, however long, until the consumer has let go.
@@ -282,11 +296,54 @@ internal sealed class GroupMembership : IMembership
         where TResponse : class, IKafkaMessage<TResponse>
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _end.Token);
+        var sentAt = _client.Options.TimeProvider.GetTimestamp();
         using var answer = await _coordinator.AskAsync<TRequest, TResponse>(calls, request, timeout, either.Token).ConfigureAwait(false);
         Problem? problem;
-        lock (_gate) problem = _member.Receive(answer.Body);
+        lock (_gate)
+        {
+            if (_isRequestStale) return null;
+            problem = _member.Receive(answer.Body);
+
+            // The coordinator restarts the session when a heartbeat arrives, and when it responds to a join or sync.
+            if (problem is null) RenewSession(request is JoinGroupRequest or SyncGroupRequest ? _client.Options.TimeProvider.GetTimestamp() : sentAt);
+        }
+
         if (problem is not null) _coordinator.Judge(problem.Code);
         return problem;
+    }
+
+    /// <summary>Restarts the session; under the lock. A timer ends it, because the loop may be waiting for a response then.</summary>
+    private void RenewSession(long since)
+    {
+        var time = _client.Options.TimeProvider;
+        var seconds = Math.Max(_settings.SessionTimeout.TotalSeconds, _member.Interval.TotalSeconds * SessionIntervalsMin);
+        _sessionEndsAt = since + (long)(seconds * time.TimestampFrequency);
+        ArmSessionTimer(time.GetElapsedTime(time.GetTimestamp(), _sessionEndsAt.Value));
+    }
+
+    private void ArmSessionTimer(TimeSpan rest) => _sessionTimer.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(rest.TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+
+    private void ExpireSession()
+    {
+        var time = _client.Options.TimeProvider;
+        lock (_gate)
+        {
+            if (_isEnding || _member.Stamp is null || _sessionEndsAt is not { } end) return;
+            var rest = time.GetElapsedTime(time.GetTimestamp(), end);
+            if (rest > TimeSpan.Zero)
+            {
+                ArmSessionTimer(rest);
+                return;
+            }
+
+            // A classic member without partitions may wait longer than a session for the others to join.
+            if (_member is ClassicProtocolMember { IsJoiningEmptyHanded: true }) return;
+            (_sessionEndsAt, _isRequestStale) = (null, true);
+            _member.Expire();
+        }
+
+        ConsumerLog.SessionExpired(_log, _settings.GroupId, _settings.SessionTimeout);
+        Publish();
     }
 
     /// <summary>Waits before the next attempt; after the last one, until the consumer has heard of it. False then.</summary>
@@ -301,7 +358,7 @@ internal sealed class GroupMembership : IMembership
         }
         catch (RaftLogException e)
         {
-            // A member that has partitions reads on: these may well be reachable.
+            // A member reads on until its session times out: the leaders may well be reachable.
             if (_stamp is not null && problem.IsRetriable)
             {
                 ConsumerLog.CoordinatorUnreachable(_log, _settings.GroupId, e.Message);
@@ -317,10 +374,13 @@ internal sealed class GroupMembership : IMembership
 
     private void Publish()
     {
-        GroupTarget target;
-        lock (_gate) (target, _stamp) = (_member.Target, _member.Stamp);
-        if (ReferenceEquals(target, _target)) return;
-        _target = target;
+        lock (_gate)
+        {
+            _stamp = _member.Stamp;
+            if (ReferenceEquals(_member.Target, _target)) return;
+            _target = _member.Target;
+        }
+
         _news.Set();
     }
 }

@@ -7,7 +7,7 @@ namespace RaftLog.Client.Consuming;
 /// <param name="RebalanceTimeout">How long it may take to give partitions up.</param>
 internal sealed record GroupSettings(string GroupId, IReadOnlyList<string> Topics, string? InstanceId, TimeSpan RebalanceTimeout)
 {
-    /// <summary>In the classic protocol: how long the group does without a sign of life.</summary>
+    /// <summary>How long the member keeps its partitions without a successful heartbeat.</summary>
     internal TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(45);
 
     /// <summary>In the classic protocol: who may assign, the best first.</summary>

@@ -32,6 +32,9 @@ internal interface IGroupMember
     /// <summary>The last request got no answer: whether it arrived is unknown.</summary>
     void Miss();
 
+    /// <summary>The session has timed out, so the partitions may have other owners. The caller discards the response to a request that is in flight.</summary>
+    void Expire();
+
     /// <summary>The consumer goes for the newest target now.</summary>
     GroupTarget Pursue();
 

@@ -1,4 +1,6 @@
+using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
+using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Consuming;
 
@@ -38,6 +40,38 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
 
         Assert.True(await records.MoveNextAsync());
         Assert.Equal(10, records.Current.Value);
+    }
+
+    [Fact]
+    public async Task A_member_whose_heartbeats_fail_loses_its_partitions_after_its_session_and_rejoins()
+    {
+        var (clock, lost) = (new FakeTimeProvider(), new TaskCompletionSource());
+        var heartbeat = isClassic ? ApiKey.Heartbeat : ApiKey.ConsumerGroupHeartbeat;
+        await using var admin = broker.Connect();
+        var topic = await admin.CreateFilledAsync(1, [0]);
+        await using var client = broker.Connect(o => (o.TimeProvider, o.CallTimeout) = (clock, TimeSpan.FromDays(1)));
+        await using var consumer = client.CreateConsumer(Options(topic) with
+        {
+            AckMode = AckMode.Manual,
+            OnPartitionsLost = (_, _) =>
+            {
+                lost.TrySetResult();
+                return ValueTask.CompletedTask;
+            },
+        });
+        await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
+        var reading = records.MoveNextAsync().AsTask();
+        await clock.AdvanceUntilAsync(ClockSteps.Small * 10, () => reading.IsCompleted);
+        reading = records.MoveNextAsync().AsTask();
+
+        broker.Door.Plan(heartbeat, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
+        await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(250), () => lost.Task.IsCompleted);
+        broker.Door.Forget(heartbeat);
+
+        // Nothing was committed, so the record comes again with the new assignment.
+        await clock.AdvanceUntilAsync(ClockSteps.Small * 50, () => reading.IsCompleted);
+        Assert.True(await reading);
+        Assert.Equal(0, records.Current.Offset);
     }
 
     private ConsumerOptions<string, int> Options(string topic) => new()

@@ -47,6 +47,9 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 
     public bool HasLeft { get; private set; }
 
+    /// <summary>True while it rejoins without any partitions.</summary>
+    internal bool IsJoiningEmptyHanded => _phase is Phase.Joining or Phase.Syncing && _holdings.With(Target).Count == 0;
+
     public IWireMessage? Next(bool isDue)
     {
         if (HasLeft) return null;
@@ -90,6 +93,8 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     {
         // A join or a sync that is repeated gets the same answer, or the error that leads back.
     }
+
+    public void Expire() => Lose();
 
     public GroupTarget Pursue()
     {
