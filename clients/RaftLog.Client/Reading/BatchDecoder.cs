@@ -7,6 +7,11 @@ namespace RaftLog.Client.Reading;
 internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKey> keys, IDeserializer<TValue> values)
 {
     private const int DecompressedBytesMax = 1 << 30;
+
+    // The range of DateTimeOffset in Unix milliseconds. A producer may write any 64-bit value.
+    private const long TimestampMin = -62_135_596_800_000;
+    private const long TimestampMax = 253_402_300_799_999;
+
     private readonly List<ConsumedRecord<TKey, TValue>> _records = [];
 
     /// <summary>If somebody wants them: for each record of the last batch a number that is equal for equal keys; null for one without a key.</summary>
@@ -53,7 +58,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             Topic = topic,
             Partition = partition,
             Offset = offset,
-            Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(timestamp),
+            Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(timestamp, TimestampMin, TimestampMax)),
             Key = record.Key.IsNull ? default : keys.Deserialize(record.Key.Span, new SerializationContext(topic, IsKey: true)),
             Value = record.Value.IsNull ? default : values.Deserialize(record.Value.Span, new SerializationContext(topic, IsKey: false)),
             IsTombstone = record.Value.IsNull,

@@ -16,7 +16,7 @@ public readonly record struct ConsumedRecord<TKey, TValue>
     /// <summary>The record's offset. A reader that goes on later starts at the next.</summary>
     public required long Offset { get; init; }
 
-    /// <summary>When the record was made, or appended if the topic says so.</summary>
+    /// <summary>When the record was made, or appended if the topic says so. A timestamp outside the years 1 to 9999 is clamped to that range.</summary>
     public required DateTimeOffset Timestamp { get; init; }
 
     /// <summary>The key; the type's default when the record has none.</summary>
