@@ -14,6 +14,7 @@ public sealed class RaftLogClient : IAsyncDisposable
 {
     private readonly Lock _gate = new();
     private readonly ConnectionSet _connections;
+    private readonly ConnectionSet _probeConnections;
     private readonly HashSet<IAsyncDisposable> _children = [];
     private bool _isDisposed;
 
@@ -37,7 +38,9 @@ public sealed class RaftLogClient : IAsyncDisposable
         ProduceConnections = new ConnectionSet(Services);
         Memory = new MemoryBudget(Options.MemoryBytesMax);
         Calls = new BrokerCalls(Options, _connections);
-        Metadata = new ClusterMetadata(Options, Calls);
+        _probeConnections = new ConnectionSet(Services);
+        Probes = new BrokerProbes(Options, new BrokerCalls(Options, _probeConnections));
+        Metadata = new ClusterMetadata(Options, Probes);
         Leaders = new LeaderCalls(Options, Metadata, _connections);
         Admin = new AdminClient(this);
     }
@@ -53,6 +56,8 @@ public sealed class RaftLogClient : IAsyncDisposable
     internal ConnectionServices Services { get; }
 
     internal BrokerCalls Calls { get; }
+
+    internal BrokerProbes Probes { get; }
 
     internal LeaderCalls Leaders { get; }
 
@@ -172,6 +177,7 @@ public sealed class RaftLogClient : IAsyncDisposable
         }
 
         ProduceConnections.Dispose();
+        _probeConnections.Dispose();
         _connections.Dispose();
     }
 

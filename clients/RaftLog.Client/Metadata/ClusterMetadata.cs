@@ -6,7 +6,7 @@ namespace RaftLog.Client.Metadata;
 /// <summary>
 /// Keeps the client's view of its cluster. Looking at it costs nothing. It is renewed when somebody met a wrong leader, and now and then. Thread-safe.
 /// </summary>
-internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerCalls calls)
+internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes probes)
 {
     /// <summary>How long a topic is taken to be there although brokers say that it is not: longer than one of them lags behind.</summary>
     private static readonly TimeSpan MissingMax = TimeSpan.FromSeconds(5);
@@ -81,8 +81,8 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerCalls 
     internal async Task<MetadataResponse> AskAsync(
         IEnumerable<string> topics, bool mayCreate, CancellationToken ct, Patience? patience = null, TimeSpan lastTimeout = default)
     {
-        using var answer = await calls.AskAnyAsync<MetadataRequest, MetadataResponse>(
-            _view, RequestFor(topics, mayCreate), calls.LookTimeout, ct, patience, lastTimeout).ConfigureAwait(false);
+        using var answer = await probes.AskAnyAsync<MetadataRequest, MetadataResponse>(
+            _view, RequestFor(topics, mayCreate), ct, patience, lastTimeout).ConfigureAwait(false);
         Take(answer.Body);
         return answer.Body;
     }
@@ -143,24 +143,19 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerCalls 
         Volatile.Write(ref _renewedAt, options.TimeProvider.GetTimestamp());
         ForgetMissing();
         string[] topics = [.. _view.Topics.Keys];
-        foreach (var broker in calls.Any(_view))
+        try
         {
-            try
+            // If no broker responds, a caller that needs a newer view finds the old one still wrong, and asks again after a pause.
+            await probes.AskUntilAsync<MetadataRequest, MetadataResponse>(_view, () => RequestFor(topics, mayCreate: false), response =>
             {
-                using var answer = await calls.AskAsync<MetadataRequest, MetadataResponse>(
-                    broker, RequestFor(topics, mayCreate: false), calls.LookTimeout, CancellationToken.None).ConfigureAwait(false);
-                Take(answer.Body);
-                topics = [.. answer.Body.Topics.Where(static t => t.ErrorCode == ErrorCode.UnknownTopicOrPartition).Select(static t => t.Name!)]; // asked by name
-                if (topics.Length == 0) return;
-            }
-            catch (CallFailedException)
-            {
-                // Another broker may answer. If none does, whoever needs a newer view finds the old one still wrong, and asks again after a pause.
-            }
-            catch (Exception e) when (e is ObjectDisposedException or OperationCanceledException)
-            {
-                return; // The client is gone.
-            }
+                Take(response);
+                topics = [.. response.Topics.Where(static t => t.ErrorCode == ErrorCode.UnknownTopicOrPartition).Select(static t => t.Name!)]; // asked by name
+                return topics.Length == 0;
+            }).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is ObjectDisposedException or OperationCanceledException)
+        {
+            // The client is gone.
         }
     }
 

@@ -20,8 +20,8 @@ internal sealed partial class BatchSender
         try
         {
             var request = new InitProducerIdRequest { TransactionTimeoutMs = int.MaxValue };
-            using var answer = await _client.Calls.AskAnyAsync<InitProducerIdRequest, InitProducerIdResponse>(
-                _client.Metadata.View, request, _client.Calls.LookTimeout, CancellationToken.None).ConfigureAwait(false);
+            using var answer = await _client.Probes.AskAnyAsync<InitProducerIdRequest, InitProducerIdResponse>(
+                _client.Metadata.View, request, CancellationToken.None).ConfigureAwait(false);
             if (answer.Body.ErrorCode == ErrorCode.None) id = answer.Body.ProducerId;
             problem = new Problem(answer.Body.ErrorCode);
         }

@@ -1,5 +1,9 @@
+using Microsoft.Extensions.Time.Testing;
+using RaftLog.Client.Connections;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Metadata;
 
@@ -42,6 +46,36 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         await client.Metadata.RenewAsync();
         Assert.True(client.Metadata.TryGetTopic(topic, out var found));
         Assert.Equal(2, found.Partitions.Length);
+    }
+
+    [Fact]
+    public async Task A_metadata_timeout_does_not_fail_other_requests_and_the_next_attempt_has_more_time()
+    {
+        var clock = new FakeTimeProvider();
+        await using var client = broker.Connect(o => o.TimeProvider = clock);
+        await client.ConnectAsync(Ct);
+        broker.Door.Plan(ApiKey.ListGroups, Fault.HoldAnswer);
+        broker.Door.Plan(ApiKey.Metadata, Fault.HoldAnswer, Fault.HoldAnswer);
+        var slow = client.Calls.AskAnyAsync<ListGroupsRequest, ListGroupsResponse>(client.Metadata.View, new(), TimeSpan.FromSeconds(30), Ct);
+        await Waiting.UntilAsync(() => broker.Door.Requests.ContainsKey(ApiKey.ListGroups));
+
+        var first = await AskForThreeSecondsAsync();
+        await Assert.ThrowsAsync<CallFailedException>(() => first);
+        var second = await AskForThreeSecondsAsync();
+        broker.Door.LetGo();
+
+        Assert.NotEmpty((await second).Brokers);
+        using var answer = await slow;
+        Assert.Equal(ErrorCode.None, answer.Body.ErrorCode);
+
+        async Task<Task<MetadataResponse>> AskForThreeSecondsAsync()
+        {
+            var before = broker.Door.Requests[ApiKey.Metadata];
+            var asking = client.Metadata.AskAsync([], mayCreate: false, Ct);
+            await Waiting.UntilAsync(() => broker.Door.Requests[ApiKey.Metadata] > before);
+            clock.Advance(TimeSpan.FromSeconds(3));
+            return asking;
+        }
     }
 
     /// <summary>A clock that a test puts forward.</summary>

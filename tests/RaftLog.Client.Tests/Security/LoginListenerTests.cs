@@ -77,14 +77,15 @@ public sealed class LoginListenerTests
             if (sent > 0) clock.Advance(TimeSpan.FromMinutes(9.5));
             Assert.Equal(sent, (await producer.SendAsync("t", "k", sent, ct: Ct)).Offset);
             await client.Admin.DescribeTopicAsync("t", Ct);
+            await client.Admin.ListGroupsAsync(ct: Ct).CountAsync(Ct);
         }
 
         using var http = new HttpClient { BaseAddress = new Uri($"http://{broker.AdminEndpoint}") };
         var metrics = await http.GetStringAsync("/metrics", Ct);
 
-        // Records have a connection of their own. Both log in, and again after each jump.
-        Assert.Equal(["2"], ValuesOf("raftlog_kafka_connections_opened_total{"));
-        Assert.Equal(["8"], ValuesOf("raftlog_kafka_requests_total{api=\"SaslHandshake\",result=\"ok\"}"));
+        // Records, metadata and admin calls have a connection each. All three authenticate, and again after each jump.
+        Assert.Equal(["3"], ValuesOf("raftlog_kafka_connections_opened_total{"));
+        Assert.Equal(["12"], ValuesOf("raftlog_kafka_requests_total{api=\"SaslHandshake\",result=\"ok\"}"));
 
         IEnumerable<string> ValuesOf(string series) =>
             metrics.Split('\n').Where(line => line.StartsWith(series, StringComparison.Ordinal)).Select(static line => line.Split(' ')[^1]);

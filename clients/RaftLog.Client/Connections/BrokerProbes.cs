@@ -1,0 +1,80 @@
+using RaftLog.Client.Metadata;
+
+namespace RaftLog.Client.Connections;
+
+/// <summary>Sends requests that any broker can serve at once, with a short timeout so that a frozen broker is soon passed over. Thread-safe.</summary>
+/// <remarks>
+/// A timeout closes its connection, so probes have connections of their own. When no broker responds in time the cluster may just be slow: the timeout then
+/// doubles, up to <see cref="RaftLogClientOptions.RequestTimeout"/>, until responses are fast again.
+/// </remarks>
+internal sealed class BrokerProbes(RaftLogClientOptions options, BrokerCalls calls)
+{
+    private long _timeoutTicks = calls.LookTimeout.Ticks;
+
+    /// <summary>Asks the brokers one after the other until one responds.</summary>
+    /// <inheritdoc cref="BrokerCalls.AskAnyAsync"/>
+    internal async Task<Answer<TResponse>> AskAnyAsync<TRequest, TResponse>(
+        ClusterView view, TRequest request, CancellationToken ct, Patience? patience = null, TimeSpan lastTimeout = default)
+        where TRequest : class, IKafkaMessage<TRequest>
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        // A caller with its own limit for the last broker is checking whether the cluster is reachable, and wants to know soon.
+        if (lastTimeout > TimeSpan.Zero) return await calls.AskAnyAsync<TRequest, TResponse>(view, request, calls.LookTimeout, ct, patience, lastTimeout).ConfigureAwait(false);
+        var (timeout, start) = (Timeout, options.TimeProvider.GetTimestamp());
+        try
+        {
+            var answer = await calls.AskAnyAsync<TRequest, TResponse>(view, request, timeout, ct, patience).ConfigureAwait(false);
+            NoteResponse(start);
+            return answer;
+        }
+        catch (CallFailedException)
+        {
+            NoteNoResponse(start, timeout);
+            throw;
+        }
+    }
+
+    /// <summary>Asks the brokers one after the other until a response is accepted. Does not fail if no broker responds.</summary>
+    /// <param name="view">The known brokers.</param>
+    /// <param name="request">Makes the next request.</param>
+    /// <param name="accept">Takes a response; false to ask the next broker too.</param>
+    internal async Task AskUntilAsync<TRequest, TResponse>(ClusterView view, Func<TRequest> request, Func<TResponse, bool> accept)
+        where TRequest : class, IKafkaMessage<TRequest>
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        var (timeout, start, hasResponse) = (Timeout, options.TimeProvider.GetTimestamp(), false);
+        foreach (var broker in calls.Any(view))
+        {
+            try
+            {
+                using var answer = await calls.AskAsync<TRequest, TResponse>(broker, request(), timeout, CancellationToken.None).ConfigureAwait(false);
+                hasResponse = true;
+                NoteResponse(start);
+                if (accept(answer.Body)) return;
+            }
+            catch (CallFailedException)
+            {
+                // Another broker may respond.
+            }
+        }
+
+        if (!hasResponse) NoteNoResponse(start, timeout);
+    }
+
+    private TimeSpan Timeout
+    {
+        get => TimeSpan.FromTicks(Volatile.Read(ref _timeoutTicks));
+        set => Volatile.Write(ref _timeoutTicks, value.Ticks);
+    }
+
+    private void NoteResponse(long start)
+    {
+        if (options.TimeProvider.GetElapsedTime(start) < calls.LookTimeout / 2) Timeout = calls.LookTimeout;
+    }
+
+    private void NoteNoResponse(long start, TimeSpan timeout)
+    {
+        // A refused connection fails at once, and is no sign of a slow broker.
+        if (options.TimeProvider.GetElapsedTime(start) > timeout / 2) Timeout = timeout * 2 < options.RequestTimeout ? timeout * 2 : options.RequestTimeout;
+    }
+}
