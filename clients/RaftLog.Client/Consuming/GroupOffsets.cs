@@ -23,8 +23,11 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     /// <summary>True when transactions commit the offsets. Only a partition's first is committed here then: a later one could take one of theirs back.</summary>
     internal bool IsTransactional { get; init; }
 
-    /// <summary>Where to start: behind what the group has committed, or at a position where it has nothing.</summary>
-    /// <exception cref="RaftLogException">The coordinator or a leader did not say for as long as a call is tried.</exception>
+    /// <summary>
+    /// Where to start: behind what the group has committed, or at a position where it has nothing. A partition whose leader does not respond soon starts at
+    /// <see cref="OwnedPartition.UnknownOffset"/>, so that it does not hold up the others.
+    /// </summary>
+    /// <exception cref="RaftLogException">The coordinator did not respond for as long as a call is tried, or a leader refused.</exception>
     internal async Task<List<OwnedPartition>> StartAsync(IReadOnlyCollection<GroupPartition> partitions, Position startAt, Isolation isolation, CancellationToken ct)
     {
         var committed = await FetchAsync(partitions, ct).ConfigureAwait(false);
@@ -33,17 +36,33 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         {
             // Who leads them is asked soon, and only topics that somebody has looked up have leaders.
             var view = await client.Metadata.GetTopicAsync(topic.Key, mayCreate: false, ct).ConfigureAwait(false);
-            var isNew = topic.Where(p => committed.GetValueOrDefault(p.Name, -1) < 0).Select(static p => p.Partition).ToList();
-            var starts = isNew.Count == 0 ? [] : await OffsetLookup.FindAsync(client, topic.Key, startAt, ct, isNew, isolation).ConfigureAwait(false);
             foreach (var partition in topic)
             {
-                var known = committed.GetValueOrDefault(partition.Name, -1);
-                var topicId = partition.TopicId == Guid.Empty ? view.Id : partition.TopicId;
-                started.Add(new OwnedPartition(partition, topicId, known >= 0 ? known : starts[partition.Partition], known));
+                var known = Math.Max(committed.GetValueOrDefault(partition.Name, OwnedPartition.UnknownOffset), OwnedPartition.UnknownOffset);
+                started.Add(new OwnedPartition(partition, partition.TopicId == Guid.Empty ? view.Id : partition.TopicId, known, known));
             }
         }
 
+        using var limit = new CancellationTokenSource(client.Calls.LookTimeout, client.Options.TimeProvider);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
+        var lookups = started.Where(static p => p.Committed < 0)
+            .GroupBy(p => (p.Id.Topic, HasLeader: client.Metadata.View.TryGetLeader(p.Id.Name, out _)))
+            .Select(group => FindStartsAsync(group.Key.Topic, [.. group]));
+        await Task.WhenAll(lookups).ConfigureAwait(false);
         return started;
+
+        async Task FindStartsAsync(string topic, OwnedPartition[] fresh)
+        {
+            try
+            {
+                var starts = await OffsetLookup.FindAsync(client, topic, startAt, either.Token, [.. fresh.Select(static p => p.Id.Partition)], isolation).ConfigureAwait(false);
+                foreach (var partition in fresh) partition.MoveTo(starts[partition.Id.Partition]);
+            }
+            catch (Exception e) when (!ct.IsCancellationRequested && e is OperationCanceledException or RaftLogException { IsRetriable: true })
+            {
+                // The fetcher keeps looking.
+            }
+        }
     }
 
     /// <summary>Commits what is proven and not committed yet. What a member no longer has is left out, with a line in the log.</summary>

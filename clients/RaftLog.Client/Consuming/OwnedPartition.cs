@@ -5,6 +5,9 @@ namespace RaftLog.Client.Consuming;
 /// <summary>A partition that a consumer has.</summary>
 internal sealed class OwnedPartition
 {
+    /// <summary>The position of a partition without a committed offset, until its leader has returned the start. It is never committed.</summary>
+    internal const long UnknownOffset = -1;
+
     private readonly FetchRotation _rotation = new();
     private volatile Passage _passage;
     private volatile bool _isPaused;

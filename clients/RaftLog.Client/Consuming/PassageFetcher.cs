@@ -17,10 +17,14 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     private readonly Queue<ReadyBatch> _ready = new();
     private readonly List<Passage> _blocked = [];
     private readonly List<FetchedBatch> _batches = [];
+    private readonly Dictionary<OwnedPartition, Task<Dictionary<int, long>>> _starts = [];
     private Answer<FetchResponse>? _answer;
     private Task? _repair;
     private Patience? _patience;
     private bool _worksElsewhere;
+
+    /// <summary>True once a fetch has succeeded for some partition.</summary>
+    private bool _hasFetched;
 
     /// <summary>The next batch that is here and wanted.</summary>
     internal bool TryTake(out ReadyBatch batch)
@@ -58,7 +62,9 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         var tasks = new List<Task>(_fetches.Count + 2) { news };
         if (_repair is not null) tasks.Add(_repair);
         foreach (var fetch in _fetches) tasks.Add(fetch.Answer);
+        tasks.AddRange(_starts.Values);
         await Task.WhenAny(tasks).ConfigureAwait(false);
+        await TakeStartsAsync().ConfigureAwait(false);
         if (_repair is { IsCompleted: true }) await EndRepairAsync().ConfigureAwait(false);
         if (!TryGetFinished(out var finished)) return;
 
@@ -96,6 +102,13 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         {
             var passage = partition.Passage;
             if (partition.IsPaused || !partition.IsAnnounced || passage.IsBlocked || passage.IsFull || passage.Cursor.IsFetching) continue;
+            if (passage.Cursor.Next == OwnedPartition.UnknownOffset)
+            {
+                if (!_starts.ContainsKey(partition))
+                    _starts[partition] = OffsetLookup.FindAsync(client, partition.Id.Topic, settings.StartAt, ct, [partition.Id.Partition], settings.Limits.Isolation);
+                continue;
+            }
+
             if (!client.Metadata.View.TryGetLeader(partition.Id.Name, out var leader))
             {
                 Block(passage, new Problem(ErrorCode.LeaderNotAvailable, null, $"{partition.Id.Name} has no leader."), ct);
@@ -123,6 +136,25 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         return await _leaders.AskAsync<FetchRequest, FetchResponse>(leader, partitions, request, limits.WaitMax, ct).ConfigureAwait(false);
     }
 
+    /// <summary>Moves partitions to the start offsets that have been found. A lookup that failed is begun again with the next fetches.</summary>
+    private async ValueTask TakeStartsAsync()
+    {
+        foreach (var (partition, lookup) in _starts)
+        {
+            if (!lookup.IsCompleted) continue;
+            _starts.Remove(partition);
+            try
+            {
+                var starts = await lookup.ConfigureAwait(false);
+                if (partition.Passage is { IsOver: false, Proven: OwnedPartition.UnknownOffset }) partition.MoveTo(starts[partition.Id.Partition]);
+            }
+            catch (RaftLogException e) when (partition.IsGone || (e.IsRetriable && _hasFetched))
+            {
+                if (!partition.IsGone) ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
+            }
+        }
+    }
+
     private bool TryGetFinished([NotNullWhen(true)] out Fetch<Part>? finished)
     {
         finished = _fetches.Find(static f => f.Answer.IsCompleted);
@@ -145,7 +177,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
                 var problem = code == ErrorCode.None
                     ? Take(part, row, fetch.Leader)
                     : new Problem(code, fetch.Leader.ToString(), $"{part.Passage.Partition.Id.Name} at offset {part.Cursor.Next}: {code.DefaultMessage()}");
-                if (problem is null) _worksElsewhere = true;
+                if (problem is null) _worksElsewhere = _hasFetched = true;
                 else if (problem.Code != ErrorCode.OffsetOutOfRange || !await TryMoveAsync(part, reader).ConfigureAwait(false)) Block(part.Passage, problem, ct);
             }
         }

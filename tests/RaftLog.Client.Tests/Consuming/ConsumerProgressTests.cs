@@ -74,6 +74,32 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         Assert.Equal(0, records.Current.Offset);
     }
 
+    [Fact]
+    public async Task A_new_group_reads_other_partitions_while_one_has_no_leader()
+    {
+        var clock = new FakeTimeProvider();
+        await using var admin = broker.Connect();
+        var topic = await admin.CreateFilledAsync(2, [0]);
+        await using var client = broker.Connect(o => (o.TimeProvider, o.CallTimeout) = (clock, TimeSpan.FromDays(1)));
+        await using var consumer = client.CreateConsumer(
+            Options(topic) with { AckMode = AckMode.Manual, SessionTimeout = TimeSpan.FromMinutes(10), AlterGroup = g => g with { IsClassic = isClassic } });
+        await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
+        broker.Door.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.HideLastLeader, 10_000)]);
+
+        var first = await NextPartitionAsync();
+        broker.Door.Forget(ApiKey.Metadata);
+
+        Assert.Equal((0, 1), (first, await NextPartitionAsync()));
+
+        async Task<int> NextPartitionAsync()
+        {
+            var next = records.MoveNextAsync().AsTask();
+            await clock.AdvanceUntilAsync(ClockSteps.Small * 50, () => next.IsCompleted);
+            Assert.True(await next);
+            return records.Current.Partition;
+        }
+    }
+
     private ConsumerOptions<string, int> Options(string topic) => new()
     {
         GroupId = topic,
