@@ -127,8 +127,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     }
 
     /// <summary>
-    /// Calls a handler for each record, for many at once. A record is proven when its handler has ended, and offsets are committed up to the first that is not.
-    /// Ends only by <paramref name="ct"/> or an exception.
+    /// Calls a handler for each record, for many at once. A record is proven when its handler has ended, or by <see cref="Acknowledge"/> with
+    /// <see cref="AckMode.Explicit"/>. Offsets are committed up to the first record that is not proven. Ends only by <paramref name="ct"/> or an exception.
     /// </summary>
     /// <param name="handler">
     /// Works on one record. If it throws, no more are begun, and those under way end; then the exception comes out here, and a later call gets the record
@@ -151,7 +151,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
         // A hosted record is tried until it succeeds. When the reading fails, the next run does that: this one would never end.
         var lanes = _isHosted
             ? new WorkLanes<TKey, TValue>(handler, options, stop, stop.Token) { OnFinished = OnFinished }
-            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, stop, ct);
+            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, stop, ct) { IsExplicit = _isExplicit };
         _flow.Settle = lanes.SettleAsync;
         Exception? failure;
         try

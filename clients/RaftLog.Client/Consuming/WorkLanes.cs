@@ -36,6 +36,9 @@ internal sealed class WorkLanes<TKey, TValue>
     /// <summary>Called when a record is done and its passage knows.</summary>
     internal Action? OnFinished { get; init; }
 
+    /// <summary>True if the program acknowledges records itself, so that the end of a handler proves nothing.</summary>
+    internal bool IsExplicit { get; init; }
+
     /// <summary>Puts a record in its lane; false when there is no room.</summary>
     /// <param name="record">The record.</param>
     /// <param name="passage">What it is part of.</param>
@@ -116,7 +119,7 @@ internal sealed class WorkLanes<TKey, TValue>
         try
         {
             await _handler(work.Record, _ct).ConfigureAwait(false);
-            work.Passage.Finish(work.Record.Offset);
+            if (!IsExplicit) work.Passage.Finish(work.Record.Offset);
             OnFinished?.Invoke();
         }
         catch (OperationCanceledException) when (work.Passage.IsOver)

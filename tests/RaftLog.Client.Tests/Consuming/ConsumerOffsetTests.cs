@@ -1,0 +1,36 @@
+using RaftLog.Client.Tests.Brokers;
+using RaftLog.Primitives;
+
+namespace RaftLog.Client.Tests.Consuming;
+
+/// <summary>The offsets at which a consumer starts, and those that it commits.</summary>
+public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task With_explicit_acks_the_end_of_a_handler_commits_nothing()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0, 1, 2, 3]);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Explicit });
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => consumer.RunAsync(
+            async (record, _) =>
+            {
+                if (record.Value != 2) consumer.Acknowledge(record);
+                if (record.Value == 3) await end.CancelAsync();
+            },
+            new() { MaxConcurrency = 1 },
+            end.Token));
+        await consumer.CommitAsync(Ct);
+
+        Assert.Equal(2, await CommittedAsync(client, topic));
+    }
+
+    private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
+        (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
+
+    private static ConsumerOptions<string, int> Options(string topic) => new() { GroupId = topic, Partitions = [new(topic, 0)] };
+}
