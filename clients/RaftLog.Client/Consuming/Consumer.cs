@@ -179,7 +179,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     public void Acknowledge(in ConsumedRecord<TKey, TValue> record)
     {
         if (!_isExplicit) throw new InvalidOperationException("Asking for the next record acknowledges the last one. To do it yourself, set AckMode to Explicit.");
-        if (_flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition)) partition.Passage.Finish(record.Offset);
+        if (_flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition)) partition.Acknowledge(record.Offset);
     }
 
     /// <summary>
@@ -189,6 +189,10 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     public Task CommitAsync(CancellationToken ct = default) => _flow.CommitAsync([.. _flow.Owned.Values], ct);
 
     /// <summary>Moves the consumer in those partitions of a topic that it has now. The next record comes from there.</summary>
+    /// <remarks>
+    /// The new position is what is committed next. The exception is a seek past a <see cref="RecordFormatException"/> with <see cref="AckMode.Explicit"/>: the
+    /// records before it still have to be acknowledged.
+    /// </remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="position">Where; partitions that it does not name stay where they are.</param>
     /// <param name="ct">Ends the wait.</param>
@@ -291,7 +295,12 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
             decoders[partition.Topic] = decoder = new BatchDecoder<TKey, TValue>(partition.Topic, _keys, _values) { KeyHashes = hashesKeys ? [] : null };
         var records = decoder.Decode(batch.Batch, out var refusal);
         if (refusal is null) return records;
-        if (records.Count == 0) throw refusal;
+        if (records.Count == 0)
+        {
+            if (_isExplicit) batch.Passage.UnreadableOffset = refusal.Offset;
+            throw refusal;
+        }
+
         batch = batch with { Batch = batch.Batch with { End = refusal.Offset } };
         return records;
     }

@@ -170,7 +170,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         var offsets = await OffsetLookup.FindAsync(_client, topic, position, ct, [.. moved.Keys], _settings.Limits.Isolation).ConfigureAwait(false);
         foreach (var (partition, offset) in offsets)
         {
-            if (moved.TryGetValue(partition, out var owned)) owned.MoveTo(offset);
+            if (moved.TryGetValue(partition, out var owned)) owned.Seek(offset);
         }
 
         _news.Set();

@@ -75,7 +75,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         {
             while (true)
             {
-                var due = partitions.Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Passage.Proven))
+                var due = partitions.Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Committable))
                     .Where(static p => p.Offset != p.Partition.Committed).ToList();
                 if (due.Count == 0) return;
                 var stamp = membership.Stamp;

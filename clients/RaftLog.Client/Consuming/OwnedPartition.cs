@@ -10,6 +10,9 @@ internal sealed class OwnedPartition
 
     private readonly FetchRotation _rotation = new();
     private volatile Passage _passage;
+
+    /// <summary>Passages that were left at an undeserializable record while earlier records were unacknowledged, oldest first.</summary>
+    private volatile Passage[] _unacknowledged = [];
     private volatile bool _isPaused;
     private volatile bool _isGone;
 
@@ -45,6 +48,32 @@ internal sealed class OwnedPartition
 
     /// <summary>What the coordinator has stored last; -1 when it has nothing.</summary>
     internal long Committed { get; set; }
+
+    /// <summary>The offset to commit: that of the first record that is not proven.</summary>
+    internal long Committable
+    {
+        get
+        {
+            // In the opposite order to Seek.
+            var proven = _passage.Proven;
+            return Array.Find(_unacknowledged, static p => p.HasUnfinished) is { } earlier ? Math.Min(earlier.Proven, proven) : proven;
+        }
+    }
+
+    /// <summary>Proves a record that was delivered.</summary>
+    internal void Acknowledge(long offset)
+    {
+        _passage.Finish(offset);
+        foreach (var earlier in _unacknowledged) earlier.Finish(offset);
+    }
+
+    /// <summary>Moves to an offset that the program chose. Skipping an undeserializable record does not acknowledge the records before it.</summary>
+    internal void Seek(long offset)
+    {
+        var last = _passage;
+        _unacknowledged = last.UnreadableOffset < offset ? [.. _unacknowledged.Append(last).Where(static p => p.HasUnfinished)] : [];
+        MoveTo(offset);
+    }
 
     /// <summary>True if a response means this partition's topic. Depending on its version, a response has the name or the id.</summary>
     internal bool IsOf(string topic, Guid topicId) => topicId == Guid.Empty ? Id.Topic == topic : TopicId == topicId;

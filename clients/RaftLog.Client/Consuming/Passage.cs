@@ -21,6 +21,9 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>Which of its batches are in transactions. Only for who reads; others get it with a batch.</summary>
     internal BatchClaims Claims => field ??= new BatchClaims(this, Proven);
 
+    /// <summary>With explicit acks, the offset of the undeserializable record at which the passage has stopped; otherwise null.</summary>
+    internal long? UnreadableOffset { get; set; }
+
     /// <summary>True while it waits for better metadata.</summary>
     internal bool IsBlocked { get; set; }
 

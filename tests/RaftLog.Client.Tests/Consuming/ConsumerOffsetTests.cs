@@ -29,6 +29,31 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Equal(2, await CommittedAsync(client, topic));
     }
 
+    [Fact]
+    public async Task Seeking_past_an_undeserializable_record_does_not_acknowledge_earlier_ones()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0, 1]);
+        await client.CreateProducer<string, string>().SendAsync(topic, "k", "no int", ct: Ct);
+        await client.CreateProducer<string, int>().SendAsync(topic, "k", 3, ct: Ct);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Explicit });
+        var held = new List<ConsumedRecord<string, int>>();
+        var failure = await Assert.ThrowsAsync<RecordFormatException>(async () =>
+        {
+            await foreach (var record in consumer.ReadAsync(Ct)) held.Add(record);
+        });
+
+        await consumer.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = failure.Offset + 1 }), Ct);
+        consumer.Acknowledge(await consumer.ReadAsync(Ct).FirstAsync(Ct));
+        consumer.Acknowledge(held[0]);
+        await consumer.CommitAsync(Ct);
+        Assert.Equal(1, await CommittedAsync(client, topic));
+
+        consumer.Acknowledge(held[1]);
+        await consumer.CommitAsync(Ct);
+        Assert.Equal(4, await CommittedAsync(client, topic));
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
