@@ -46,7 +46,12 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
         await foreach (var batch in fetcher.ReadAsync(from, until, ct).ConfigureAwait(false))
         {
             var records = decoder.Decode(batch, out var refusal);
-            foreach (var record in records) yield return record;
+            foreach (var record in records)
+            {
+                ct.ThrowIfCancellationRequested();
+                yield return record;
+            }
+
             if (refusal is not null) throw refusal;
         }
     }

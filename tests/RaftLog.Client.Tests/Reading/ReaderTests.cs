@@ -213,6 +213,20 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         Assert.Contains("deleted and created again", failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_cancelled_reader_delivers_no_more_of_the_records_it_has_fetched()
+    {
+        await using var client = broker.Connect();
+        await using var reader = client.CreateReader<string, int>(await FillAsync(client, partitions: 1));
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        await using var records = reader.ReadAsync(Position.Earliest, Position.End, end.Token).GetAsyncEnumerator(end.Token);
+        Assert.True(await records.MoveNextAsync());
+
+        await end.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => records.MoveNextAsync().AsTask());
+    }
+
     private static Position At(long offset) => Position.AtOffsets(new Dictionary<int, long> { [0] = offset });
 
     /// <summary>A topic with the numbers up to <see cref="Records"/>, in batches of about 25.</summary>
