@@ -62,6 +62,27 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         }
     }
 
+    /// <summary>As <see cref="GetTopicAsync"/>, but asks a broker even if the topic is cached: another client may have added partitions, or recreated it.</summary>
+    /// <inheritdoc cref="GetTopicAsync"/>
+    internal async ValueTask<TopicView> GetCurrentTopicAsync(string name, bool mayCreate, CancellationToken ct, TimeSpan? limit = null)
+    {
+        var patience = new Patience($"Looking up topic {name}", options.WithinCall(limit ?? options.CallTimeout), options);
+        while (TryGetTopic(name, out _))
+        {
+            try
+            {
+                await AskAsync([name], mayCreate, ct, patience).ConfigureAwait(false);
+                break;
+            }
+            catch (CallFailedException e)
+            {
+                await patience.PauseAsync(e.Problem, ct).ConfigureAwait(false);
+            }
+        }
+
+        return await GetTopicAsync(name, mayCreate, ct, limit).ConfigureAwait(false);
+    }
+
     /// <summary>Those who wait for the same answer go on side by side: one of them may wait for another.</summary>
     private static async ValueTask<TopicView> JoinAsync(Task<TopicView> lookup, CancellationToken ct) =>
         await lookup.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

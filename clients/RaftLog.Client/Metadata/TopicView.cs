@@ -52,7 +52,9 @@ internal sealed class TopicView
 
         // Without ids, one that was missing may be another topic, whose epochs begin anew.
         if (Id == Guid.Empty && known.MissingSince is not null) return this;
-        var partitions = (PartitionView[])Partitions.Clone();
+
+        // A topic never loses partitions, so a response with fewer comes from a broker that lags behind.
+        PartitionView[] partitions = [.. Partitions, .. Id == Guid.Empty ? [] : known.Partitions.Skip(Partitions.Length)];
         for (var i = 0; i < Math.Min(partitions.Length, known.Partitions.Length); i++)
         {
             var saysWhen = partitions[i].LeaderEpoch >= 0 || partitions[i].Leader < 0;

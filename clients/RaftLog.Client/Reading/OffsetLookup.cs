@@ -11,7 +11,9 @@ internal static class OffsetLookup
     internal static async Task<Dictionary<int, long>> FindAsync(
         RaftLogClient client, string topic, Position position, CancellationToken ct, List<int>? partitions = null, Isolation isolation = Isolation.ReadUncommitted)
     {
-        var view = await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
+        var view = partitions is null
+            ? await client.Metadata.GetCurrentTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)
+            : await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
         var wanted = partitions ?? [.. Enumerable.Range(0, view.Partitions.Length)];
         if (position.Offsets is not null)
         {

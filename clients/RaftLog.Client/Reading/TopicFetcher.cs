@@ -23,9 +23,11 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     /// <exception cref="RaftLogException">Nothing could be read for as long as a call is tried, or a partition not at all.</exception>
     internal async IAsyncEnumerable<FetchedBatch> ReadAsync(Position from, Position? until, [EnumeratorCancellation] CancellationToken ct)
     {
-        _topicId = (await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)).Id;
-        var ends = until is null ? null : await OffsetLookup.FindAsync(client, topic, until, ct, isolation: limits.Isolation).ConfigureAwait(false);
-        var starts = await OffsetLookup.FindAsync(client, topic, from, ct, isolation: limits.Isolation).ConfigureAwait(false);
+        var view = await client.Metadata.GetCurrentTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
+        List<int> partitions = [.. Enumerable.Range(0, view.Partitions.Length)];
+        _topicId = view.Id;
+        var ends = until is null ? null : await OffsetLookup.FindAsync(client, topic, until, ct, partitions, limits.Isolation).ConfigureAwait(false);
+        var starts = await OffsetLookup.FindAsync(client, topic, from, ct, partitions, limits.Isolation).ConfigureAwait(false);
         _cursors = [.. starts.Select(s => new PartitionCursor(s.Key, s.Value, ends is null ? long.MaxValue : ends.GetValueOrDefault(s.Key)))];
         _from = from;
         if (ends is not null) await CheckStartsAsync(ends, ct).ConfigureAwait(false);
@@ -198,7 +200,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     private async Task<bool> SkipDeletedAsync(PartitionCursor cursor, CancellationToken ct)
     {
         if (!_from.IsEarliest(cursor.Partition)) return false;
-        var starts = await OffsetLookup.FindAsync(client, topic, Position.Earliest, ct).ConfigureAwait(false);
+        var starts = await OffsetLookup.FindAsync(client, topic, Position.Earliest, ct, [cursor.Partition]).ConfigureAwait(false);
         if (starts.GetValueOrDefault(cursor.Partition) <= cursor.Next) return false;
         cursor.Next = starts[cursor.Partition];
         return true;

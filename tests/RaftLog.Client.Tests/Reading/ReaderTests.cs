@@ -227,6 +227,21 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => records.MoveNextAsync().AsTask());
     }
 
+    [Fact]
+    public async Task A_call_reads_the_partitions_that_another_client_has_added_since_the_last_call()
+    {
+        await using var admin = broker.Connect();
+        await using var client = broker.Connect();
+        var topic = await admin.CreateFilledAsync(1, [0]);
+        await using var reader = client.CreateReader<string, int>(topic);
+        Assert.Single(await reader.ReadAsync(Position.Earliest, Position.End, Ct).ToListAsync(Ct));
+
+        await admin.Admin.CreatePartitionsAsync(topic, 2, Ct);
+        await admin.CreateProducer<string, int>().SendAsync(topic, "k", 1, new() { Partition = 1 }, Ct);
+
+        Assert.Equal(2, await reader.ReadAsync(Position.Earliest, Position.End, Ct).CountAsync(Ct));
+    }
+
     private static Position At(long offset) => Position.AtOffsets(new Dictionary<int, long> { [0] = offset });
 
     /// <summary>A topic with the numbers up to <see cref="Records"/>, in batches of about 25.</summary>
