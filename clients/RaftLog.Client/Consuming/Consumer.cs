@@ -18,6 +18,9 @@ namespace RaftLog.Client;
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed class Consumer<TKey, TValue> : IAsyncDisposable
 {
+    /// <summary>An estimate of what a record in a lane takes besides its key and value.</summary>
+    private const int QueuedRecordBytes = 128;
+
     private readonly ConsumerFlow _flow;
     private readonly IDeserializer<TKey> _keys;
     private readonly IDeserializer<TValue> _values;
@@ -150,8 +153,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
 
         // A hosted record is tried until it succeeds. When the reading fails, the next run does that: this one would never end.
         var lanes = _isHosted
-            ? new WorkLanes<TKey, TValue>(handler, options, stop, stop.Token) { OnFinished = OnFinished }
-            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, stop, ct) { IsExplicit = _isExplicit };
+            ? new WorkLanes<TKey, TValue>(handler, options, stop, stop.Token) { OnRoom = _flow.Wake, OnFinished = OnFinished }
+            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, stop, ct) { OnRoom = _flow.Wake, IsExplicit = _isExplicit };
         _flow.Settle = lanes.SettleAsync;
         Exception? failure;
         try
@@ -249,7 +252,11 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
                 throw;
             }
 
-            var keys = decoders[passage.Partition.Id.Topic].KeyHashes!; // asked for
+            var decoder = decoders[passage.Partition.Id.Topic];
+            var keys = decoder.KeyHashes!; // asked for
+
+            // The partitions of a topic get consecutive lanes.
+            var partitionLane = (passage.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue) + passage.Partition.Id.Partition;
             for (var i = 0; i < records.Count && batch.IsWanted; i++)
             {
                 if (passage.Partition.IsPaused || !passage.TryBegin(records[i].Offset, _flow.Wake, alone: IsCrowded?.Invoke() == true))
@@ -261,13 +268,14 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
                 int? order = ordering switch
                 {
                     Ordering.PerKey => keys[i],
-                    Ordering.PerPartition => passage.Partition.Id.Name.GetHashCode(),
+                    Ordering.PerPartition => partitionLane,
                     _ => null,
                 };
-                while (!lanes.TryAdd(records[i], passage, order) && batch.IsWanted)
+                var bytes = ordering == Ordering.PerPartition && i == records.Count - 1 ? decoder.Bytes + ((long)records.Count * QueuedRecordBytes) : 0;
+                while (!lanes.TryAdd(records[i], passage, order, bytes) && batch.IsWanted)
                 {
                     var room = lanes.NextFinished();
-                    if (lanes.TryAdd(records[i], passage, order)) break;
+                    if (lanes.TryAdd(records[i], passage, order, bytes)) break;
                     await _flow.WaitAsync(room, ct).ConfigureAwait(false);
                 }
 

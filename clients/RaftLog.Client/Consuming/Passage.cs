@@ -8,6 +8,8 @@ namespace RaftLog.Client.Consuming;
 /// </summary>
 internal sealed class Passage(OwnedPartition partition, long start)
 {
+    private const long QueuedBytesMax = 4 << 20;
+
     private readonly OffsetTracker _tracker = new();
     private long _proven = start;
     private volatile bool _isOver;
@@ -38,6 +40,9 @@ internal sealed class Passage(OwnedPartition partition, long start)
 
     /// <summary>True while <see cref="TryBegin"/> would fail again, so that there is no sense in fetching.</summary>
     internal bool IsFull => _tracker.IsFull;
+
+    /// <summary>Its records that wait for a handler. It is not fetched while this is full.</summary>
+    internal QueuedBytes Queued { get; } = new(QueuedBytesMax);
 
     /// <summary>Cancelled when no more of its records may be delivered: there is no sense in trying one again.</summary>
     internal CancellationToken Ending

@@ -11,6 +11,9 @@ namespace RaftLog.Client.Consuming;
 /// </summary>
 internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connections, ConsumerSettings settings, CancellationToken closing)
 {
+    /// <summary>The longest wait of a fetch while a partition waits for room in its lane: that partition cannot join a fetch that is in flight.</summary>
+    private static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(25);
+
     private readonly ILogger _log = ConsumerLog.Of(client);
     private readonly LeaderCalls _leaders = new(client.Options, client.Metadata, connections);
     private readonly List<Fetch<Part>> _fetches = [];
@@ -98,10 +101,17 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     private void StartFetches(IEnumerable<OwnedPartition> partitions, CancellationToken ct)
     {
         var idle = new Dictionary<BrokerAddress, List<Part>>();
+        var limits = settings.Limits;
         foreach (var partition in partitions)
         {
             var passage = partition.Passage;
             if (partition.IsPaused || !partition.IsAnnounced || passage.IsBlocked || passage.IsFull || passage.Cursor.IsFetching) continue;
+            if (passage.Queued.IsFull)
+            {
+                if (limits.WaitMax > ShortWait) limits = limits with { WaitMax = ShortWait };
+                continue;
+            }
+
             if (passage.Cursor.Next == OwnedPartition.UnknownOffset)
             {
                 if (!_starts.ContainsKey(partition))
@@ -123,13 +133,12 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         {
             if (_fetches.Exists(f => f.Leader == leader)) continue;
             Part[] all = [.. parts.OrderBy(static p => p.Cursor.Rotation.Place)];
-            _fetches.Add(new Fetch<Part>(leader, all, FetchAsync(leader, all, ct)));
+            _fetches.Add(new Fetch<Part>(leader, all, FetchAsync(leader, all, limits, ct)));
         }
     }
 
-    private async Task<Answer<FetchResponse>> FetchAsync(BrokerAddress leader, Part[] parts, CancellationToken ct)
+    private async Task<Answer<FetchResponse>> FetchAsync(BrokerAddress leader, Part[] parts, FetchLimits limits, CancellationToken ct)
     {
-        var limits = settings.Limits;
         foreach (var (_, cursor) in parts) cursor.IsFetching = true;
         var request = limits.NewRequest(parts.Select(static p => (p.Passage.Partition.Id.Topic, p.Passage.Partition.TopicId, p.Cursor)));
         TopicPartition[] partitions = [.. parts.Select(static p => p.Passage.Partition.Id.Name)];

@@ -7,9 +7,14 @@ namespace RaftLog.Client.Consuming;
 /// Works on records, several at once. Those of one lane wait for each other; each lane has room for a few. One caller adds; the records of a partition that is
 /// given up are not begun any more.
 /// </summary>
+/// <remarks>
+/// With <see cref="Ordering.PerPartition"/> a whole batch goes to one lane, so a short lane would keep the next partition's batch from its idle lane. Such lanes
+/// are bounded by <see cref="QueuedBytes"/> instead.
+/// </remarks>
 internal sealed class WorkLanes<TKey, TValue>
 {
     private const int LaneRecordsMax = 8;
+    private const long QueuedBytesMax = 64 << 20;
 
     private readonly Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> _handler;
     private readonly CancellationTokenSource _stop;
@@ -17,6 +22,7 @@ internal sealed class WorkLanes<TKey, TValue>
     private readonly Lane[] _lanes;
     private readonly Task[] _workers;
     private readonly AsyncSignal _finished = new();
+    private readonly QueuedBytes _queued = new(QueuedBytesMax);
     private Exception? _failure;
     private volatile bool _isAwaited;
     private int _next;
@@ -29,12 +35,15 @@ internal sealed class WorkLanes<TKey, TValue>
         Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, CancellationTokenSource stop, CancellationToken ct)
     {
         (_handler, _stop, _ct) = (handler, stop, ct);
-        _lanes = [.. Enumerable.Range(0, options.MaxConcurrency).Select(static _ => new Lane())];
+        _lanes = [.. Enumerable.Range(0, options.MaxConcurrency).Select(_ => new Lane(options.Ordering == Ordering.PerPartition ? int.MaxValue : LaneRecordsMax))];
         _workers = [.. _lanes.Select(lane => Task.Run(() => WorkAsync(lane), CancellationToken.None))];
     }
 
     /// <summary>Called when a record is done and its passage knows.</summary>
     internal Action? OnFinished { get; init; }
+
+    /// <summary>Called when a partition that had too many records waiting can be fetched again.</summary>
+    internal required Action OnRoom { get; init; }
 
     /// <summary>True if the program acknowledges records itself, so that the end of a handler proves nothing.</summary>
     internal bool IsExplicit { get; init; }
@@ -43,9 +52,18 @@ internal sealed class WorkLanes<TKey, TValue>
     /// <param name="record">The record.</param>
     /// <param name="passage">What it is part of.</param>
     /// <param name="order">Equal for records that wait for each other; null for one that waits for nobody.</param>
-    internal bool TryAdd(in ConsumedRecord<TKey, TValue> record, Passage passage, int? order)
+    /// <param name="batchBytes">For the last record of a batch in a long lane, the memory of the batch; otherwise 0.</param>
+    internal bool TryAdd(in ConsumedRecord<TKey, TValue> record, Passage passage, int? order, long batchBytes)
     {
-        var work = new Work(record, passage);
+        if (_queued.IsFull) return false;
+        if (batchBytes > 0)
+        {
+            // A long lane always accepts the record.
+            _queued.Add(batchBytes);
+            passage.Queued.Add(batchBytes);
+        }
+
+        var work = new Work(record, passage, batchBytes);
         if (order is { } lane) return _lanes[(uint)lane % _lanes.Length].Queue.Writer.TryWrite(work);
         for (var i = 0; i < _lanes.Length; i++)
         {
@@ -104,6 +122,7 @@ internal sealed class WorkLanes<TKey, TValue>
         {
             while (lane.Queue.Reader.TryRead(out var work))
             {
+                if (work.BatchBytes > 0) Release(work);
                 lane.Begin(work.Passage);
                 if (!work.Passage.IsOver && !_stop.IsCancellationRequested) await HandleAsync(work).ConfigureAwait(false);
                 lane.End();
@@ -112,6 +131,12 @@ internal sealed class WorkLanes<TKey, TValue>
                 _finished.Set();
             }
         }
+    }
+
+    private void Release(in Work work)
+    {
+        if (_queued.Remove(work.BatchBytes)) _finished.Set();
+        if (work.Passage.Queued.Remove(work.BatchBytes)) OnRoom();
     }
 
     private async ValueTask HandleAsync(Work work)
@@ -134,13 +159,13 @@ internal sealed class WorkLanes<TKey, TValue>
         }
     }
 
-    private readonly record struct Work(ConsumedRecord<TKey, TValue> Record, Passage Passage);
+    private readonly record struct Work(ConsumedRecord<TKey, TValue> Record, Passage Passage, long BatchBytes);
 
-    private sealed class Lane
+    private sealed class Lane(int capacity)
     {
         private Passage? _current;
 
-        internal Channel<Work> Queue { get; } = Channel.CreateBounded<Work>(new BoundedChannelOptions(LaneRecordsMax) { SingleReader = true, SingleWriter = true });
+        internal Channel<Work> Queue { get; } = Channel.CreateBounded<Work>(new BoundedChannelOptions(capacity) { SingleReader = true, SingleWriter = true });
 
         internal Passage? Current => Volatile.Read(ref _current);
 

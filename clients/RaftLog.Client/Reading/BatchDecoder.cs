@@ -17,6 +17,9 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     /// <summary>If somebody wants them: for each record of the last batch a number that is equal for equal keys; null for one without a key.</summary>
     internal List<int?>? KeyHashes { get; init; }
 
+    /// <summary>The uncompressed size of the last batch.</summary>
+    internal int Bytes { get; private set; }
+
     /// <summary>The records of a batch that are wanted, up to the first that a deserializer refuses; valid until the next call.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="refusal">Which record that is, and why; null when all could be read.</param>
@@ -29,6 +32,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
         using var reader = new RecordBatchReader(batch.Bytes.Span, DecompressedBytesMax);
         if (reader.Fault != RecordFault.None) throw Corrupt(batch, reader.Fault);
         var header = reader.Header;
+        Bytes = reader.Block.Length;
         var records = new RecordEnumerator(reader.Block, header.RecordsCount);
         while (records.MoveNext())
         {

@@ -1,0 +1,18 @@
+namespace RaftLog.Client.Consuming;
+
+/// <summary>The memory of records that wait in lanes, for one partition or for all. Counted per batch. Thread-safe.</summary>
+internal sealed class QueuedBytes(long limit)
+{
+    private long _bytes;
+
+    internal bool IsFull => Volatile.Read(ref _bytes) >= limit;
+
+    internal void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
+
+    /// <returns>True if that has made room.</returns>
+    internal bool Remove(long bytes)
+    {
+        var left = Interlocked.Add(ref _bytes, -bytes);
+        return left < limit && left + bytes >= limit;
+    }
+}

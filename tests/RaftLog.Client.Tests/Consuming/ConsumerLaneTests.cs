@@ -1,0 +1,58 @@
+using RaftLog.Client.Tests.Brokers;
+using RaftLog.Testing.Tests;
+
+namespace RaftLog.Client.Tests.Consuming;
+
+/// <summary>RunAsync while a handler is slow.</summary>
+public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Partitions_with_a_backlog_are_processed_side_by_side()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(4, Enumerable.Range(0, 20));
+        await using var consumer = client.CreateConsumer(Options(topic));
+        var (begun, never) = (0, new TaskCompletionSource());
+
+        await using var running = Run(consumer, new() { Ordering = Ordering.PerPartition, MaxConcurrency = 4 }, (_, ct) =>
+        {
+            Interlocked.Increment(ref begun);
+            return never.Task.WaitAsync(ct);
+        });
+
+        await Waiting.UntilAsync(() => Volatile.Read(ref begun) == 4);
+    }
+
+    [Fact]
+    public async Task A_stuck_partition_is_not_fetched_without_limit_and_continues_afterwards()
+    {
+        const int Records = 16;
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(2, []);
+        await using var producer = client.CreateProducer<string, byte[]>();
+        for (var i = 0; i < Records; i++) await producer.SendAsync(topic, "k", new byte[600_000], new() { Partition = 0 }, Ct);
+        await using var consumer = client.CreateConsumer<string, byte[]>(new() { GroupId = topic, Topics = [topic] });
+        var (handled, release) = (new int[2], new TaskCompletionSource());
+        await using var running = Run(consumer, new() { Ordering = Ordering.PerPartition }, async (record, ct) =>
+        {
+            if (record.Partition == 0) await release.Task.WaitAsync(ct);
+            Interlocked.Increment(ref handled[record.Partition]);
+        });
+        await Waiting.UntilAsync(() => consumer.Flow.Owned.Values.Any(static p => p.Passage.Queued.IsFull));
+
+        await producer.SendAsync(topic, "k", [], new() { Partition = 1 }, Ct);
+        await Waiting.UntilAsync(() => Volatile.Read(ref handled[1]) == 1);
+        Assert.InRange(consumer.Flow.Owned[new(topic, 0)].Passage.Cursor.Next, 1, Records - 1);
+
+        release.SetResult();
+        await Waiting.UntilAsync(() => Volatile.Read(ref handled[0]) == Records);
+    }
+
+    private static Background Run<TValue>(
+        Consumer<string, TValue> consumer, ProcessingOptions options, Func<ConsumedRecord<string, TValue>, CancellationToken, Task> handler) =>
+        new(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(() => consumer.RunAsync((record, token) => new ValueTask(handler(record, token)), options, ct)));
+
+    private static ConsumerOptions<string, int> Options(string topic) => new() { GroupId = topic, Topics = [topic] };
+}
