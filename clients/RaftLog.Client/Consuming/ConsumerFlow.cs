@@ -32,6 +32,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private volatile IReadOnlyDictionary<TopicPartition, OwnedPartition> _owned = new Dictionary<TopicPartition, OwnedPartition>();
     private GroupTarget? _reached;
     private ClusterView? _checkedView;
+
+    /// <summary>Completes when the handlers of the revoked partitions have ended; null if no revocation waits for any.</summary>
+    private Task? _settling;
     private Task? _committing;
     private int _readers;
 
@@ -55,7 +58,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     internal Pulse Pulse { get; }
 
     /// <summary>True when <see cref="TendAsync"/> has something to do.</summary>
-    internal bool HasNews => !ReferenceEquals(_membership.Target, _reached);
+    internal bool HasNews => !ReferenceEquals(_membership.Target, _reached) || _settling is { IsCompleted: true };
 
     internal IReadOnlyDictionary<TopicPartition, OwnedPartition> Owned => _owned;
 
@@ -106,7 +109,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 // What was skipped at the end, such as the marks of transactions, is not left to be read.
                 foreach (var partition in _owned.Values)
                 {
-                    if (!partition.Passage.HasUnfinished && !_offsets.IsTransactional) partition.Passage.Prove(partition.Passage.Cursor.Next);
+                    if (!partition.IsRevoking && !partition.Passage.HasUnfinished && !_offsets.IsTransactional)
+                        partition.Passage.Prove(partition.Passage.Cursor.Next);
                 }
 
                 await _fetcher.AdvanceAsync(_owned.Values, news, ct, _end.Token).ConfigureAwait(false);
@@ -290,14 +294,15 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(reader, _closing.Token);
         var ct = either.Token;
+        (_reached, _settling) = (null, null);
         if (target.IsLost)
         {
             await LoseAsync(ct).ConfigureAwait(false);
         }
         else
         {
-            OwnedPartition[] unwanted = [.. _owned.Values.Where(p => !target.Partitions.Contains(p.Id) || IsRecreated(p))];
-            if (unwanted.Length > 0)
+            OwnedPartition[] unwanted = [.. _owned.Values.Where(p => p.IsRevoking || !target.Partitions.Contains(p.Id) || IsRecreated(p))];
+            if (unwanted.Length > 0 && TrySettle(unwanted))
             {
                 try
                 {
@@ -314,6 +319,21 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
         Tell(target);
         _reached = target;
+    }
+
+    /// <summary>Stops delivering some partitions. False while handlers still run for them: the other partitions are read meanwhile.</summary>
+    private bool TrySettle(OwnedPartition[] partitions)
+    {
+        foreach (var partition in partitions)
+        {
+            partition.IsRevoking = true;
+            partition.Passage.End();
+        }
+
+        if (Settle?.Invoke(partitions) is not { IsCompleted: false } settling) return true;
+        _settling = settling;
+        _ = settling.ContinueWith(_ => _news.Set(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        return false;
     }
 
     private void Tell(GroupTarget target) => _membership.Hold(target, [.. _owned.Values.Select(static p => p.Id)]);

@@ -43,6 +43,9 @@ internal sealed class OwnedPartition
         set => _isGone = value;
     }
 
+    /// <summary>True once it is being given up. It stays owned until its running handlers have ended.</summary>
+    internal bool IsRevoking { get; set; }
+
     /// <summary>True once the program was told of it.</summary>
     internal bool IsAnnounced { get; set; }
 

@@ -105,7 +105,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         foreach (var partition in partitions)
         {
             var passage = partition.Passage;
-            if (partition.IsPaused || !partition.IsAnnounced || passage.IsBlocked || passage.IsFull || passage.Cursor.IsFetching) continue;
+            if (partition.IsPaused || partition.IsRevoking || !partition.IsAnnounced || passage.IsBlocked || passage.IsFull || passage.Cursor.IsFetching) continue;
             if (passage.Queued.IsFull)
             {
                 if (limits.WaitMax > ShortWait) limits = limits with { WaitMax = ShortWait };

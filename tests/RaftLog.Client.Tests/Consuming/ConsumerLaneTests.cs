@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Testing.Tests;
 
@@ -48,6 +49,34 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
 
         release.SetResult();
         await Waiting.UntilAsync(() => Volatile.Read(ref handled[0]) == Records);
+    }
+
+    [Fact]
+    public async Task Partitions_that_stay_are_processed_while_a_slow_record_delays_a_handover()
+    {
+        await using var client = broker.Connect();
+        var (shared, own) = (await client.CreateFilledAsync(1, [0]), await client.CreateFilledAsync(1, []));
+        await using var consumer = client.CreateConsumer(Options(shared) with { Topics = [shared, own] });
+        var (begun, release) = (new ConcurrentDictionary<string, bool>(), new TaskCompletionSource());
+        await using var running = Run(consumer, new() { Ordering = Ordering.None }, (record, ct) =>
+        {
+            begun[record.Topic] = true;
+            return record.Topic == shared ? release.Task.WaitAsync(ct) : Task.CompletedTask;
+        });
+        await Waiting.UntilAsync(() => begun.ContainsKey(shared));
+
+        // The newcomer subscribes only to the slow record's topic, so that is the partition to hand over.
+        await using var newcomer = client.CreateConsumer(Options(shared));
+        var next = newcomer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
+        await Waiting.UntilAsync(() => consumer.Flow.Owned[new(shared, 0)].Passage.IsOver);
+        await using var producer = client.CreateProducer<string, int>();
+        await producer.SendAsync(shared, "k", 1, ct: Ct);
+        await producer.SendAsync(own, "k", 1, ct: Ct);
+
+        await Waiting.UntilAsync(() => begun.ContainsKey(own));
+        Assert.Empty(newcomer.Partitions);
+        release.SetResult();
+        Assert.Equal(1, (await next).Offset);
     }
 
     private static Background Run<TValue>(
