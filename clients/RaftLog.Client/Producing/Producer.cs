@@ -8,8 +8,8 @@ namespace RaftLog.Client;
 /// whatever happens to brokers and connections. Thread-safe; made by <see cref="RaftLogClient.CreateProducer{TKey,TValue}"/>.
 /// </summary>
 /// <remarks>
-/// "One after the other" means that the task of one <see cref="EnqueueAsync"/> or <see cref="SendAsync(string, TKey, TValue, RecordOptions, CancellationToken)"/>
-/// has completed before the next call begins. Calls that are not awaited may overtake each other.
+/// The order is that of the calls, whether or not they are awaited. A call that waits for memory holds its serialized record outside
+/// <see cref="RaftLogClientOptions.MemoryBytesMax"/>, so await <see cref="EnqueueAsync"/> to get backpressure.
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
@@ -53,10 +53,6 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// Puts a record on its way. Waits only while the client's memory is full, or the topic is new to it. The <see cref="Delivery"/> can be awaited, too;
     /// <see cref="FlushAsync"/> speaks for those that are not.
     /// </summary>
-    /// <remarks>
-    /// Await each call before the next one if their order matters: while one waits for its topic or for memory, a later one may get ahead of it. That is not
-    /// the same as awaiting the <see cref="Delivery"/>, and costs nothing.
-    /// </remarks>
     /// <param name="topic">The topic. A broker that is configured so creates it.</param>
     /// <param name="key">Decides the partition, as with Kafka's Java clients. Null for any partition; <typeparamref name="TKey"/> is <c>string?</c> then.</param>
     /// <param name="value">The value; null for a tombstone.</param>

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
@@ -22,6 +21,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     private readonly ConcurrentQueue<SerializedRecord> _idle = new();
     private readonly FlushReport _report = new();
     private readonly BuilderPool _builders;
+    private readonly AdmissionQueues _waiting;
     private readonly BatchSender _sender;
     private readonly LineTimes _times;
     private readonly Func<string, TopicLines> _createLines;
@@ -33,6 +33,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     {
         (_client, _settings) = (client, settings);
         _builders = new BuilderPool(settings);
+        _waiting = new AdmissionQueues(client, settings, this);
         _sender = new BatchSender(client, settings, connections, _builders, _report, Sends);
         _times = LineTimes.Of(settings, client.Options);
         _disposeTimeout = settings.DisposeTimeout;
@@ -65,12 +66,12 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>Takes a record in; at once if its topic is known and there is room. <paramref name="send"/> waits for its result; null when a flush does.</summary>
     internal ValueTask<Delivery> AddAsync(string topic, SerializedRecord record, in RecordOptions options, PendingSend? send, CancellationToken ct)
     {
-        if (!_client.Metadata.TryGetTopic(topic, out var view)) return AddLaterAsync(topic, record, options, send, ct);
+        if (_waiting.Has(topic) || !_client.Metadata.TryGetTopic(topic, out var view)) return _waiting.AddAsync(topic, record, options, send, ct);
         var headers = HeadersOf(options);
         var bytes = BytesOf(record, headers);
         return _client.Memory.TryTake(bytes)
             ? ValueTask.FromResult(Append(view, record, options, headers, bytes, send))
-            : AddLaterAsync(topic, record, options, send, ct);
+            : _waiting.AddAsync(topic, record, options, send, ct);
     }
 
     /// <summary>Sends everything that was added before, and waits for the answers.</summary>
@@ -109,7 +110,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>Takes no more records, and sends those it has. What is left when the time for that is over fails.</summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);
 
-    private static ReadOnlySpan<RecordHeader> HeadersOf(in RecordOptions options)
+    internal static ReadOnlySpan<RecordHeader> HeadersOf(in RecordOptions options)
     {
         var headers = options.Headers switch
         {
@@ -126,7 +127,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         return headers;
     }
 
-    private static int BytesOf(SerializedRecord record, ReadOnlySpan<RecordHeader> headers)
+    internal static int BytesOf(SerializedRecord record, ReadOnlySpan<RecordHeader> headers)
     {
         var bytes = RecordOverheadBytes + record.Length;
         foreach (var header in headers)
@@ -134,16 +135,8 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         return bytes;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<Delivery> AddLaterAsync(string topic, SerializedRecord record, RecordOptions options, PendingSend? send, CancellationToken ct)
-    {
-        var view = await _client.Metadata.GetTopicAsync(topic, mayCreate: true, ct, _settings.DeliveryTimeout).ConfigureAwait(false);
-        var bytes = BytesOf(record, HeadersOf(options));
-        await _client.Memory.TakeAsync(bytes, ct).ConfigureAwait(false);
-        return Append(view, record, options, HeadersOf(options), bytes, send);
-    }
-
-    private Delivery Append(
+    /// <summary>Adds a record to its partition's line. The caller has taken its bytes from the memory budget.</summary>
+    internal Delivery Append(
         TopicView topic, SerializedRecord record, in RecordOptions options, ReadOnlySpan<RecordHeader> headers, int bytes, PendingSend? send)
     {
         try

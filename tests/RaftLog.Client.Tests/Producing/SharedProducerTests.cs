@@ -1,5 +1,7 @@
+using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
+using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Producing;
 
@@ -85,6 +87,48 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await Assert.ThrowsAsync<RaftLogException>(() => running);
 
         async Task EnqueueAsync() => await producer.EnqueueAsync(output, "k", TooLarge, ct: Ct);
+    }
+
+    [Fact]
+    public async Task A_send_does_not_overtake_one_that_waits_for_metadata()
+    {
+        await using var admin = broker.Connect();
+        var topic = await CreateTopicAsync(admin);
+
+        // The lookup pauses on a clock that stands still, while another request makes the topic known.
+        var clock = new FakeTimeProvider();
+        await using var paused = broker.Connect(o => o.TimeProvider = clock);
+        await using var sender = paused.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });
+        var before = broker.Door.Requests[ApiKey.Metadata];
+        broker.Door.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
+        var first = sender.SendAsync(topic, "k", 0, ct: Ct).AsTask();
+        await Waiting.UntilAsync(() => broker.Door.Requests[ApiKey.Metadata] > before);
+        await paused.Admin.DescribeTopicAsync(topic, Ct);
+        var second = sender.SendAsync(topic, "k", 1, ct: Ct).AsTask();
+        await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => first.IsCompleted && second.IsCompleted);
+
+        Assert.Equal((0, 1), ((await first).Offset, (await second).Offset));
+    }
+
+    [Fact]
+    public async Task A_missing_topic_holds_up_no_other_and_fails_all_of_its_records_together()
+    {
+        var clock = new FakeTimeProvider();
+        await using var admin = broker.Connect();
+        var topic = await CreateTopicAsync(admin);
+        await using var client = broker.Connect(o => o.TimeProvider = clock);
+        await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });
+        await client.Admin.DescribeTopicAsync(topic, Ct);
+        broker.Door.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
+
+        Task[] sends = [.. Enumerable.Range(0, 3).Select(i => producer.SendAsync("missing", "k", i, ct: Ct).AsTask())];
+        await producer.EnqueueAsync(topic, "k", 0, ct: Ct);
+        await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(500), () => sends[0].IsCompleted);
+        broker.Door.Forget(ApiKey.Metadata);
+
+        foreach (var send in sends) await Assert.ThrowsAsync<RaftLogException>(() => send);
+        var flush = producer.FlushAsync(Ct);
+        await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => flush.IsCompleted);
     }
 
     private static async Task<string> CreateTopicAsync(RaftLogClient client)

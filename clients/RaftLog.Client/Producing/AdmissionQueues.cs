@@ -1,0 +1,112 @@
+using RaftLog.Client.Metadata;
+
+namespace RaftLog.Client.Producing;
+
+/// <summary>
+/// Records that wait for their topic's metadata or for memory, in the order of the calls. Each topic has its own queue, so a missing topic holds up no other.
+/// Thread-safe.
+/// </summary>
+internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings settings, RecordAccumulator records)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Queue<Admission>> _queues = [];
+    private volatile bool _hasAny;
+
+    /// <summary>True if a new record of a topic has to queue behind others. Takes no lock while no record waits.</summary>
+    internal bool Has(string topic)
+    {
+        if (!_hasAny) return false;
+        lock (_gate) return _queues.ContainsKey(topic);
+    }
+
+    /// <summary>Queues a record, and completes when it is in its batch.</summary>
+    internal async ValueTask<Delivery> AddAsync(string topic, SerializedRecord record, RecordOptions options, PendingSend? send, CancellationToken ct)
+    {
+        var admission = new Admission(record, options, send, ct);
+        Queue<Admission>? queue;
+        bool isFirst;
+        lock (_gate)
+        {
+            isFirst = !_queues.TryGetValue(topic, out queue);
+            if (queue is null) _queues[topic] = queue = new Queue<Admission>();
+            queue.Enqueue(admission);
+            _hasAny = true;
+        }
+
+        if (isFirst) _ = DrainAsync(topic, queue, admission);
+        using var cancellation = ct.UnsafeRegister(static state => ((Admission)state!).Cancel(), admission);
+        return await admission.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>One loop admits all records of a queue. If each caller woke the next, busy callers would keep the queue from ever emptying.</summary>
+    private async Task DrainAsync(string topic, Queue<Admission> queue, Admission first)
+    {
+        // The records that have waited for one lookup share its failure.
+        RaftLogException? lookupFailure = null;
+        var sharers = 0;
+        for (var next = first; next is not null;)
+        {
+            var (admission, delivery, failure) = (next, default(Delivery), (Exception?)null);
+            try
+            {
+                if (sharers > 0) (failure, sharers) = (lookupFailure!.ForAnother(), sharers - 1); // set together
+                else delivery = await AdmitAsync(await FindTopicAsync(topic, admission).ConfigureAwait(false), admission).ConfigureAwait(false);
+            }
+            catch (RaftLogException e)
+            {
+                failure = lookupFailure = e;
+                lock (_gate) sharers = queue.Count - 1;
+            }
+            catch (Exception e)
+            {
+                // The seam: the record's caller gets it.
+                failure = e;
+            }
+
+            lock (_gate)
+            {
+                queue.Dequeue();
+                if (!queue.TryPeek(out next)) _queues.Remove(topic);
+                _hasAny = _queues.Count > 0;
+            }
+
+            admission.Complete(delivery, failure);
+        }
+    }
+
+    private ValueTask<TopicView> FindTopicAsync(string topic, Admission admission) =>
+        client.Metadata.GetTopicAsync(topic, mayCreate: true, admission.Token, settings.DeliveryTimeout);
+
+    private async ValueTask<Delivery> AdmitAsync(TopicView topic, Admission admission)
+    {
+        var bytes = RecordAccumulator.BytesOf(admission.Record, RecordAccumulator.HeadersOf(admission.Options));
+        await client.Memory.TakeAsync(bytes, admission.Token).ConfigureAwait(false);
+        if (admission.TryClaim()) return records.Append(topic, admission.Record, admission.Options, RecordAccumulator.HeadersOf(admission.Options), bytes, admission.Send);
+        client.Memory.Return(bytes);
+        throw new OperationCanceledException(admission.Token);
+    }
+
+    private sealed class Admission(SerializedRecord record, RecordOptions options, PendingSend? send, CancellationToken token)
+        : TaskCompletionSource<Delivery>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        private int _isClaimed;
+
+        internal SerializedRecord Record => record;
+
+        internal RecordOptions Options => options;
+
+        internal PendingSend? Send => send;
+
+        internal CancellationToken Token => token;
+
+        /// <summary>Decides between sending and cancellation: a caller that is cancelled can rely on its record not being sent.</summary>
+        internal bool TryClaim() => Interlocked.Exchange(ref _isClaimed, 1) == 0;
+
+        internal void Cancel()
+        {
+            if (TryClaim()) TrySetCanceled(token);
+        }
+
+        internal void Complete(Delivery delivery, Exception? failure) => _ = failure is null ? TrySetResult(delivery) : TrySetException(failure);
+    }
+}
