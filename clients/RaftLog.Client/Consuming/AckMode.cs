@@ -9,7 +9,9 @@ public enum AckMode
     /// <summary><see cref="Consumer{TKey,TValue}.Acknowledge"/> proves a record, in any order. What is proven is committed as above.</summary>
     Explicit,
 
-    /// <summary>As <see cref="OnNext"/>, but nothing is committed without <see cref="Consumer{TKey,TValue}.CommitAsync"/>: for programs that store offsets elsewhere.</summary>
+    /// <summary>
+    /// As <see cref="OnNext"/>, but nothing is committed without <see cref="Consumer{TKey,TValue}.CommitThroughAsync"/> or <see cref="Consumer{TKey,TValue}.CommitAsync"/>.
+    /// </summary>
     Manual,
 
     /// <summary>

@@ -74,6 +74,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
                 }
 
                 if (_isExplicit) passage.Begin(offset);
+                else passage.Deliver(offset + 1);
                 _telemetry.Consumed(passage.Partition.Id.Name, records: 1);
                 yield return records[i];
 
@@ -123,6 +124,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
 
             _telemetry.Consumed(passage.Partition.Id.Name, records.Count);
             var origin = passage.Claims.HandOut(_flow, records[^1].Offset + 1);
+            passage.Deliver(origin.End);
             yield return new ConsumedBatch<TKey, TValue>(passage.Partition.Id.Topic, passage.Partition.Id.Partition, [.. records], origin);
             if (!_isExplicit && !_flow.Offsets.IsTransactional) passage.Prove(origin.End);
             _flow.Pulse.Beat();
@@ -186,10 +188,25 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     }
 
     /// <summary>
-    /// Commits now what is proven, which is not the record that the program is working on. What has gone to others meanwhile is left out, and comes again there.
+    /// Commits now what is proven, which is not the record that the program is working on: <see cref="CommitThroughAsync"/> includes that. What has gone to
+    /// others meanwhile is left out, and comes again there.
     /// </summary>
     /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
     public Task CommitAsync(CancellationToken ct = default) => _flow.CommitAsync([.. _flow.Owned.Values], ct);
+
+    /// <summary>
+    /// Marks a record of <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/> as done, with all before it in its partition, and commits as
+    /// <see cref="CommitAsync"/> does. For a batch, pass its last record.
+    /// </summary>
+    /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
+    /// <exception cref="InvalidOperationException">The mode is <see cref="AckMode.Explicit"/> or <see cref="AckMode.Transactional"/>.</exception>
+    public Task CommitThroughAsync(ConsumedRecord<TKey, TValue> record, CancellationToken ct = default)
+    {
+        if (_isExplicit || _flow.Offsets.IsTransactional)
+            throw new InvalidOperationException("CommitThroughAsync needs AckMode.OnNext or Manual. With Explicit call Acknowledge and CommitAsync; with Transactional call SendOffsetsAsync.");
+        if (_flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition)) partition.Passage.ProveThrough(record.Offset);
+        return CommitAsync(ct);
+    }
 
     /// <summary>Moves the consumer in those partitions of a topic that it has now. The next record comes from there.</summary>
     /// <remarks>

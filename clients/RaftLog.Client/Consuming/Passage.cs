@@ -12,6 +12,7 @@ internal sealed class Passage(OwnedPartition partition, long start)
 
     private readonly OffsetTracker _tracker = new();
     private long _proven = start;
+    private long _delivered = start;
     private volatile bool _isOver;
     private CancellationTokenSource? _ending;
 
@@ -66,6 +67,15 @@ internal sealed class Passage(OwnedPartition partition, long start)
 
     /// <summary>All records before an offset are proven.</summary>
     internal void Prove(long next) => Volatile.Write(ref _proven, next);
+
+    /// <summary>The reading loop hands out all records before an offset.</summary>
+    internal void Deliver(long next) => Volatile.Write(ref _delivered, next);
+
+    /// <summary>Proves a record and all before it, unless it is not one that this passage has delivered.</summary>
+    internal void ProveThrough(long offset)
+    {
+        if (offset >= Proven && offset < Volatile.Read(ref _delivered)) Prove(offset + 1);
+    }
 
     /// <summary>A record is handed out, to be proven by <see cref="Finish"/>.</summary>
     internal void Begin(long offset) => _tracker.Begin(offset);

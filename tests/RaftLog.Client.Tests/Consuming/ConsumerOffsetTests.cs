@@ -54,6 +54,23 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Equal(4, await CommittedAsync(client, topic));
     }
 
+    [Fact]
+    public async Task A_program_can_commit_the_record_or_batch_in_hand_but_none_that_it_has_not_received()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0, 1, 2, 3]);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
+
+        var record = await consumer.ReadAsync(Ct).FirstAsync(Ct);
+        await consumer.CommitThroughAsync(record, Ct);
+        await consumer.CommitThroughAsync(record with { Offset = 2 }, Ct);
+        Assert.Equal(1, await CommittedAsync(client, topic));
+
+        var batch = await consumer.ReadBatchesAsync(Ct).FirstAsync(Ct);
+        await consumer.CommitThroughAsync(batch[^1], Ct);
+        Assert.Equal(4, await CommittedAsync(client, topic));
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
