@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RaftLog.Records;
 using RaftLog.Testing;
 using RaftLog.Testing.Tests;
 
@@ -250,5 +251,24 @@ public sealed class HandlerTroubleTests
         Assert.Equal(Many, journal.Values);
 
         async Task<bool> HasMembersAsync(string group) => (await client.Admin.DescribeGroupAsync(group, Cancel)).Members.Count > 0;
+    }
+
+    [Fact]
+    public async Task A_record_that_fits_its_topic_only_compressed_reaches_the_dead_letter_topic()
+    {
+        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1, ["orders.dlq"] = 1 } }, Cancel);
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        var large = new string('x', 3_000_000);
+        await client.CreateProducer<string, string>(new() { Compression = CompressionCodec.Zstd }).SendAsync("orders", "key", large, ct: Cancel);
+        await broker.SendAsync("orders", "next");
+        var journal = new Journal();
+
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            (r, ct) => r.Offset == 0 ? throw new InvalidDataException() : journal.Write(r, ct),
+            static o => (o.DeadLetterTopic, o.AttemptsMax) = ("orders.dlq", 1));
+
+        await journal.HasAsync("next");
+        Assert.Equal([large], await broker.ReadAsync("orders.dlq"));
     }
 }

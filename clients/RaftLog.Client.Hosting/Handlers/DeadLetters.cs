@@ -1,15 +1,17 @@
 using System.Globalization;
 using System.Text;
 using RaftLog.Client.Hosting.ExactlyOnce;
+using RaftLog.Protocol;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>Writes records that a handler fails on to another topic.</summary>
 /// <param name="producer">Writes bytes as they are.</param>
+/// <param name="compressing">The same with compression, for a record that is too large otherwise.</param>
 /// <param name="topic">The other topic.</param>
 /// <param name="group">Whose handler it is.</param>
-internal sealed class DeadLetters(Producer<byte[], byte[]> producer, string topic, string group)
+internal sealed class DeadLetters(Producer<byte[], byte[]> producer, Producer<byte[], byte[]> compressing, string topic, string group)
 {
     /// <summary>A long one could make the record larger than a topic takes.</summary>
     private const int MessageLengthMax = 1000;
@@ -20,7 +22,15 @@ internal sealed class DeadLetters(Producer<byte[], byte[]> producer, string topi
     internal async Task WriteAsync(ConsumedRecord<byte[], byte[]> record, Exception reason, int attempts, CancellationToken ct)
     {
         var letter = Of(record, reason, attempts);
-        await producer.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false); // it writes null as null
+        try
+        {
+            await producer.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false); // it writes null as null
+        }
+        catch (RaftLogException e) when (e.ErrorCode is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge)
+        {
+            // The original may have fitted its topic only because it was compressed.
+            await compressing.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false); // likewise
+        }
     }
 
     /// <summary>A record's dead letter.</summary>

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Telemetry;
+using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
@@ -51,7 +52,9 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
                 SessionTimeout = options.SessionTimeout,
                 AlterGroup = static group => group with { IsHosted = true },
             });
-            var deadLetters = options.DeadLetterTopic is { } topic ? new DeadLetters(CreateProducer(), topic, options.GroupId) : null;
+            var deadLetters = options.DeadLetterTopic is { } topic
+                ? new DeadLetters(CreateProducer(CompressionCodec.None), CreateProducer(CompressionCodec.Zstd), topic, options.GroupId)
+                : null;
             if (Transactions is not null) _committer = CreateCommitter(Transactions, _consumer, deadLetters);
             _worker = new RecordWorker<TKey, TValue>
             {
@@ -181,6 +184,6 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
     }
 
     /// <summary>It gives up early, because the record is written again until it is there, also by the next application, and somebody should hear of the trouble.</summary>
-    private Producer<byte[], byte[]> CreateProducer() =>
-        client.CreateProducer(new ProducerOptions<byte[], byte[]> { Linger = TimeSpan.Zero, DeliveryTimeout = DeliveryTimeMax, DisposeTimeout = LastWordsTimeMax });
+    private Producer<byte[], byte[]> CreateProducer(CompressionCodec compression) => client.CreateProducer(
+        new ProducerOptions<byte[], byte[]> { Linger = TimeSpan.Zero, Compression = compression, DeliveryTimeout = DeliveryTimeMax, DisposeTimeout = LastWordsTimeMax });
 }
