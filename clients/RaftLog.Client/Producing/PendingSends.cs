@@ -5,17 +5,27 @@ namespace RaftLog.Client.Producing;
 /// <summary>The callers of one producer who wait for their records. Those who have a result go on when the sender has done its work.</summary>
 internal sealed class PendingSends
 {
+    private const int IdleMax = 1 << 16;
+
     private readonly ConcurrentQueue<PendingSend> _idle = new();
     private PendingSend? _first;
     private PendingSend? _last;
+    private int _idleCount;
 
     /// <summary>One for a new caller. Any thread.</summary>
-    internal PendingSend Rent() => _idle.TryDequeue(out var send) ? send : new PendingSend(this);
+    internal PendingSend Rent()
+    {
+        if (!_idle.TryDequeue(out var send)) return new PendingSend(this);
+        Interlocked.Decrement(ref _idleCount);
+        return send;
+    }
 
     /// <summary>Takes one back whose result was taken. Any thread.</summary>
     internal void Return(PendingSend send)
     {
         send.Reset();
+        if (Volatile.Read(ref _idleCount) >= IdleMax) return;
+        Interlocked.Increment(ref _idleCount);
         _idle.Enqueue(send);
     }
 

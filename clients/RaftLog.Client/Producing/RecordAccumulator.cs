@@ -13,6 +13,11 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>What a record takes in a batch at most, besides key, value and headers.</summary>
     private const int RecordOverheadBytes = 1 + VarInt.Int64BytesMax + (5 * VarInt.Int32BytesMax);
 
+    /// <summary>The bounds of the pool of serialization buffers, and of one buffer in it. Each caller that waits for memory has a buffer of its own.</summary>
+    private const int IdleBytesMax = 8 << 20;
+    private const int BufferBytesMax = 1 << 20;
+    private const int BufferOverheadBytes = 128;
+
     private static readonly TimeSpan LastWordsTimeMax = TimeSpan.FromSeconds(1);
 
     private readonly RaftLogClient _client;
@@ -27,6 +32,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     private readonly Func<string, TopicLines> _createLines;
     private readonly Lazy<Task> _disposal;
     private TimeSpan _disposeTimeout;
+    private int _idleBytes;
     private volatile bool _isDisposed;
 
     internal RecordAccumulator(RaftLogClient client, ProducerSettings settings, ConnectionSet connections)
@@ -58,10 +64,17 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     internal SerializedRecord Rent()
     {
         Disposal.ThrowIf(_isDisposed, typeof(Producer<,>));
-        return _idle.TryDequeue(out var record) ? record : new SerializedRecord();
+        if (!_idle.TryDequeue(out var record)) return new SerializedRecord();
+        Interlocked.Add(ref _idleBytes, -record.Capacity - BufferOverheadBytes);
+        return record;
     }
 
-    internal void Return(SerializedRecord record) => _idle.Enqueue(record);
+    internal void Return(SerializedRecord record)
+    {
+        if (record.Capacity > BufferBytesMax || Volatile.Read(ref _idleBytes) >= IdleBytesMax) return;
+        Interlocked.Add(ref _idleBytes, record.Capacity + BufferOverheadBytes);
+        _idle.Enqueue(record);
+    }
 
     /// <summary>Takes a record in; at once if its topic is known and there is room. <paramref name="send"/> waits for its result; null when a flush does.</summary>
     internal ValueTask<Delivery> AddAsync(string topic, SerializedRecord record, in RecordOptions options, PendingSend? send, CancellationToken ct)

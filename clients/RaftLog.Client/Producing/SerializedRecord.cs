@@ -6,9 +6,7 @@ namespace RaftLog.Client.Producing;
 /// <summary>A key and a value on their way into a batch. Used again for other records; one owner at a time.</summary>
 internal sealed class SerializedRecord
 {
-    private const int KeptBytesMax = 1 << 20;
-
-    private ArrayBufferWriter<byte> _bytes = new();
+    private readonly ArrayBufferWriter<byte> _bytes = new();
     private int _keyLength;
     private int _valueLength;
 
@@ -18,6 +16,8 @@ internal sealed class SerializedRecord
 
     internal int Length => _bytes.WrittenCount;
 
+    internal int Capacity => _bytes.Capacity;
+
     /// <summary>The scope whose flush reports a failure; null if the caller awaits the result, or a transaction reports it.</summary>
     internal FlushScope? Scope { get; set; }
 
@@ -25,8 +25,7 @@ internal sealed class SerializedRecord
     /// <exception cref="Exception">Whatever a serializer throws.</exception>
     internal void Write<TKey, TValue>(string topic, TKey key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values)
     {
-        if (_bytes.Capacity > KeptBytesMax) _bytes = new ArrayBufferWriter<byte>();
-        else _bytes.ResetWrittenCount();
+        _bytes.ResetWrittenCount();
         _keyLength = _valueLength = -1;
         if (key is not null)
         {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using RaftLog.Client.Producing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
 using RaftLog.Testing.Tests;
@@ -129,6 +130,20 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         foreach (var send in sends) await Assert.ThrowsAsync<RaftLogException>(() => send);
         var flush = producer.FlushAsync(Ct);
         await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => flush.IsCompleted);
+    }
+
+    [Fact]
+    public async Task The_buffers_of_a_burst_are_not_all_kept()
+    {
+        await using var client = broker.Connect();
+        await using var records = new RecordAccumulator(client, new ProducerOptions<string, byte[]>().Check(), client.ProduceConnections);
+        var burst = Enumerable.Range(0, 200).Select(_ => records.Rent()).ToList();
+        var value = new byte[100_000];
+        foreach (var record in burst) record.Write("orders", "k", Serdes.String, value, isTombstone: false, Serdes.ByteArray);
+
+        burst.ForEach(records.Return);
+
+        Assert.InRange(Enumerable.Range(0, burst.Count).Count(_ => burst.Contains(records.Rent())), 1, 100);
     }
 
     private static async Task<string> CreateTopicAsync(RaftLogClient client)
