@@ -159,7 +159,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     }
 
     internal Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, CancellationToken ct) =>
-        _offsets.CommitAsync(partitions, _client.Options.CallTimeout, ct);
+        _offsets.CommitAsync(partitions, _client.Options.CallTimeout, ct, isRequested: true);
 
     /// <summary>
     /// Stores where partitions without an offset were begun, or their next owner would look for the end anew. Afterwards no commit of the consumer's own is

@@ -15,6 +15,7 @@ public sealed record ConsumerOptions<TKey, TValue>
     public IReadOnlyCollection<string> Topics { get; set; } = [];
 
     /// <summary>Instead of <see cref="Topics"/>: exactly these partitions, which the consumer then shares with nobody. Offsets are the group's.</summary>
+    /// <remarks>Unchanged offsets are committed again every minute, and by each <c>CommitAsync</c>, so that they do not expire.</remarks>
     public IReadOnlyCollection<TopicPartition>? Partitions { get; set; }
 
     /// <summary>

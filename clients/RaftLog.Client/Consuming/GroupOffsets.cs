@@ -11,8 +11,12 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     private const string SharedGroupRemedy =
         "Others share topics as this group, and only they may commit. Give a consumer that chose its partitions a GroupId of its own.";
 
+    /// <summary>Brokers expire the offsets of a group without members by the time of their commit, so such a consumer commits unchanged offsets this often.</summary>
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(1);
+
     private readonly ILogger _log = ConsumerLog.Of(client);
     private readonly SemaphoreSlim _turn = new(1);
+    private long _renewedAt = client.Options.TimeProvider.GetTimestamp();
 
     internal string GroupId => settings.GroupId;
 
@@ -66,20 +70,27 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     }
 
     /// <summary>Commits what is proven and not committed yet. What a member no longer has is left out, with a line in the log.</summary>
+    /// <param name="partitions">The partitions.</param>
+    /// <param name="limit">How long to try.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <param name="isRequested">True if the program asks for it: a consumer that is no member then renews its offsets at once.</param>
     /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
-    internal async Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct)
+    internal async Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct, bool isRequested = false)
     {
         var patience = new Patience($"Committing offsets of group {settings.GroupId}", limit, client.Options);
         await _turn.WaitAsync(ct).ConfigureAwait(false);
         try
         {
+            var time = client.Options.TimeProvider;
+            var renews = membership.Stamp == MemberStamp.NoMember && (isRequested || time.GetElapsedTime(_renewedAt) >= RenewalInterval);
             while (true)
             {
                 var due = partitions.Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Committable))
-                    .Where(static p => p.Offset != p.Partition.Committed).ToList();
+                    .Where(p => p.Offset != p.Partition.Committed || (renews && p.Offset >= 0)).ToList();
                 if (due.Count == 0) return;
                 var stamp = membership.Stamp;
                 var problem = stamp is null ? new Problem(ErrorCode.UnknownMemberId) : await TryCommitAsync(due, stamp, patience, ct).ConfigureAwait(false);
+                if (problem is null && renews) _renewedAt = time.GetTimestamp();
                 if (problem is null) return;
                 if (IsTooLate(problem.Code, stamp))
                 {

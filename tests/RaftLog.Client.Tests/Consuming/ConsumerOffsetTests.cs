@@ -1,5 +1,7 @@
+using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Primitives;
+using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Consuming;
 
@@ -69,6 +71,26 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         var batch = await consumer.ReadBatchesAsync(Ct).FirstAsync(Ct);
         await consumer.CommitThroughAsync(batch[^1], Ct);
         Assert.Equal(4, await CommittedAsync(client, topic));
+    }
+
+    [Fact]
+    public async Task A_consumer_that_is_no_member_renews_unchanged_offsets()
+    {
+        var clock = new FakeTimeProvider();
+        await using var admin = broker.Connect();
+        var topic = await admin.CreateFilledAsync(1, [0]);
+        await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromDays(1)));
+        await using var consumer = client.CreateConsumer(Options(topic));
+        var first = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
+        await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => first.IsCompleted);
+        await consumer.CommitAsync(Ct);
+
+        await admin.Admin.DeleteGroupAsync(topic, Ct);
+        await consumer.CommitAsync(Ct);
+        Assert.Equal(0, await CommittedAsync(admin, topic));
+
+        var commits = broker.Door.Requests[ApiKey.OffsetCommit];
+        await clock.AdvanceUntilAsync(TimeSpan.FromMinutes(1), () => broker.Door.Requests[ApiKey.OffsetCommit] > commits);
     }
 
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
