@@ -208,7 +208,10 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
         return CommitAsync(ct);
     }
 
-    /// <summary>Moves the consumer in those partitions of a topic that it has now. The next record comes from there.</summary>
+    /// <summary>
+    /// Moves the consumer in those partitions of a topic that it has now, or that <see cref="ConsumerOptions{TKey,TValue}.Partitions"/> names. The next record
+    /// comes from there. A group member has no partitions before its first read: seek in <see cref="ConsumerOptions{TKey,TValue}.OnPartitionsAssigned"/>.
+    /// </summary>
     /// <remarks>
     /// The new position is what is committed next. The exception is a seek past a <see cref="RecordFormatException"/> with <see cref="AckMode.Explicit"/>: the
     /// records before it still have to be acknowledged.

@@ -28,6 +28,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private readonly SemaphoreSlim _inside = new(1);
     private readonly SharedEnd _ending;
 
+    /// <summary>Seeks in partitions that the program chose, before the first read. Also the lock under which such partitions become owned.</summary>
+    private readonly Dictionary<TopicPartition, long> _earlySeeks = [];
+
     /// <summary>Replaced as a whole, by who is inside.</summary>
     private volatile IReadOnlyDictionary<TopicPartition, OwnedPartition> _owned = new Dictionary<TopicPartition, OwnedPartition>();
     private GroupTarget? _reached;
@@ -170,11 +173,18 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     internal async Task SeekAsync(IReadOnlyCollection<OwnedPartition> partitions, string topic, Position position, CancellationToken ct)
     {
         var moved = partitions.Where(p => p.Id.Topic == topic).ToDictionary(static p => p.Id.Partition);
-        if (moved.Count == 0) return;
-        var offsets = await OffsetLookup.FindAsync(_client, topic, position, ct, [.. moved.Keys], _settings.Limits.Isolation).ConfigureAwait(false);
-        foreach (var (partition, offset) in offsets)
+        var early = partitions.Count == 0 ? _settings.Partitions ?? [] : [];
+        List<int> numbers = [.. moved.Keys, .. early.Where(p => p.Topic == topic).Select(static p => p.Partition)];
+        if (numbers.Count == 0) return;
+        var offsets = await OffsetLookup.FindAsync(_client, topic, position, ct, numbers, _settings.Limits.Isolation).ConfigureAwait(false);
+        lock (_earlySeeks)
         {
-            if (moved.TryGetValue(partition, out var owned)) owned.Seek(offset);
+            foreach (var number in numbers.Where(offsets.ContainsKey))
+            {
+                var name = new TopicPartition(topic, number);
+                if (moved.TryGetValue(number, out var owned) || _owned.TryGetValue(name, out owned)) owned.Seek(offsets[number]);
+                else _earlySeeks[name] = offsets[number];
+            }
         }
 
         _news.Set();
@@ -375,7 +385,15 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         if (added.Length > 0)
         {
             var started = await _offsets.StartAsync(added, _settings.StartAt, _settings.Limits.Isolation, ct).ConfigureAwait(false);
-            _owned = _owned.Values.Concat(started).ToDictionary(static p => p.Id.Name);
+            lock (_earlySeeks)
+            {
+                foreach (var partition in started)
+                {
+                    if (_earlySeeks.Remove(partition.Id.Name, out var offset)) partition.Seek(offset);
+                }
+
+                _owned = _owned.Values.Concat(started).ToDictionary(static p => p.Id.Name);
+            }
         }
 
         OwnedPartition[] unannounced = [.. _owned.Values.Where(static p => !p.IsAnnounced)];

@@ -93,6 +93,18 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await clock.AdvanceUntilAsync(TimeSpan.FromMinutes(1), () => broker.Door.Requests[ApiKey.OffsetCommit] > commits);
     }
 
+    [Fact]
+    public async Task A_consumer_that_chose_its_partitions_can_seek_before_its_first_read()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0, 1, 2]);
+        await using var consumer = client.CreateConsumer(Options(topic));
+
+        await consumer.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 2 }), Ct);
+
+        Assert.Equal(2, (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Offset);
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
