@@ -74,8 +74,11 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
         }
     }
 
+    /// <summary>A partition that the cached topic lacks may have been added by another client.</summary>
     private ValueTask<TopicView> FindTopicAsync(string topic, Admission admission) =>
-        client.Metadata.GetTopicAsync(topic, mayCreate: true, admission.Token, settings.DeliveryTimeout);
+        client.Metadata.TryGetTopic(topic, out var cached) && admission.Options.Partition >= cached.Partitions.Length
+            ? client.Metadata.GetCurrentTopicAsync(topic, mayCreate: true, admission.Token, settings.DeliveryTimeout)
+            : client.Metadata.GetTopicAsync(topic, mayCreate: true, admission.Token, settings.DeliveryTimeout);
 
     private async ValueTask<Delivery> AdmitAsync(TopicView topic, Admission admission)
     {

@@ -79,7 +79,8 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>Takes a record in; at once if its topic is known and there is room. <paramref name="send"/> waits for its result; null when a flush does.</summary>
     internal ValueTask<Delivery> AddAsync(string topic, SerializedRecord record, in RecordOptions options, PendingSend? send, CancellationToken ct)
     {
-        if (_waiting.Has(topic) || !_client.Metadata.TryGetTopic(topic, out var view)) return _waiting.AddAsync(topic, record, options, send, ct);
+        if (_waiting.Has(topic) || !_client.Metadata.TryGetTopic(topic, out var view) || options.Partition >= view.Partitions.Length)
+            return _waiting.AddAsync(topic, record, options, send, ct);
         var headers = HeadersOf(options);
         var bytes = BytesOf(record, headers);
         return _client.Memory.TryTake(bytes)

@@ -146,6 +146,21 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.InRange(Enumerable.Range(0, burst.Count).Count(_ => burst.Contains(records.Rent())), 1, 100);
     }
 
+    [Fact]
+    public async Task A_partition_that_another_client_has_added_can_be_sent_to_at_once()
+    {
+        await using var admin = broker.Connect();
+        await using var client = broker.Connect();
+        var topic = await CreateTopicAsync(admin);
+        await using var producer = client.CreateProducer<string, int>();
+        await producer.SendAsync(topic, "k", 0, ct: Ct);
+
+        await admin.Admin.CreatePartitionsAsync(topic, 2, Ct);
+
+        Assert.Equal(1, (await producer.SendAsync(topic, "k", 0, new() { Partition = 1 }, Ct)).Partition);
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => producer.SendAsync(topic, "k", 0, new() { Partition = 2 }, Ct).AsTask());
+    }
+
     private static async Task<string> CreateTopicAsync(RaftLogClient client)
     {
         var topic = BrokerUnderTest.NewTopic();
