@@ -40,6 +40,26 @@ internal sealed partial class BatchSender
         });
     }
 
+    /// <summary>Treats a topic that was deleted like a new one: a broker creates it, or its records fail.</summary>
+    private async Task FindMissingTopicAsync(string topic)
+    {
+        var lookup = _client.Metadata.GetTopicAsync(topic, mayCreate: true, CancellationToken.None, _settings.DeliveryTimeout).AsTask();
+        await ((Task)lookup).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        var failure = lookup.Exception?.InnerException as RaftLogException;
+        Post(now =>
+        {
+            if (failure is { ErrorCode: ErrorCode.UnknownTopicOrPartition })
+            {
+                var problem = new Problem(failure.ErrorCode, Detail: $"Topic {topic} was deleted.", Remedy: "Create the topic again.");
+                foreach (var line in _lines.Where(l => l.Partition.Topic == topic && !l.IsEmpty)) line.Note(problem);
+                Sweep(now); // closes what was open
+                Sweep(now);
+            }
+
+            _missingTopics.Remove(topic);
+        });
+    }
+
     private void Connect(BrokerLane lane)
     {
         if (lane.IsConnecting) return;

@@ -32,6 +32,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     private readonly List<BrokerLane> _lanes = [];
     private readonly PriorityQueue<PartitionLine, long> _due = new();
     private readonly HashSet<PartitionLine> _lines = [];
+    private readonly HashSet<string> _missingTopics = [];
     private readonly long _graceTicks;
     private readonly long _sweepTicks;
     private readonly long _pauseTicks;
@@ -293,7 +294,10 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         foreach (var line in _lines)
         {
             if (line.Expire(now, Report) is { } closed) Seal(closed);
-            isBusy |= !line.IsEmpty;
+            if (line.IsEmpty) continue;
+            isBusy = true;
+            var topic = line.Partition.Topic;
+            if (!_client.Metadata.TryGetTopic(topic, out _) && _missingTopics.Add(topic)) _ = FindMissingTopicAsync(topic);
         }
 
         for (var i = 0; i < _lanes.Count; i++)

@@ -161,6 +161,28 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => producer.SendAsync(topic, "k", 0, new() { Partition = 2 }, Ct).AsTask());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_send_to_a_deleted_topic_creates_it_or_fails_long_before_its_delivery_timeout(bool brokerCreates)
+    {
+        var clock = new FakeTimeProvider();
+        await using var admin = broker.Connect();
+        var topic = await CreateTopicAsync(admin);
+        await using var client = broker.Connect(o => o.TimeProvider = clock);
+        await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromDays(1) });
+        await client.Admin.DescribeTopicAsync(topic, Ct);
+        await admin.Admin.DeleteTopicAsync(topic, Ct);
+        if (!brokerCreates) broker.Door.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
+
+        var send = producer.SendAsync(topic, "k", 0, ct: Ct).AsTask();
+        await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(400), () => send.IsCompleted);
+        broker.Door.Forget(ApiKey.Metadata);
+
+        if (brokerCreates) Assert.Equal(0, (await send).Offset);
+        else Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await Assert.ThrowsAsync<RaftLogException>(() => send)).ErrorCode);
+    }
+
     private static async Task<string> CreateTopicAsync(RaftLogClient client)
     {
         var topic = BrokerUnderTest.NewTopic();
