@@ -49,8 +49,8 @@ public sealed class ClientReadmeTests
             Console.WriteLine($"{record.Partition}/{record.Offset}: {record.Value}");
 
         var next = new Dictionary<int, long>();
-        await foreach (var record in reader.ReadAsync(Position.AtOffsets(next, others: Position.Earliest), until: Position.End, ct))
-            next[record.Partition] = record.Offset + 1; // a Dictionary<int, long>, to be stored with what the program made of the records
+        await foreach (var record in reader.ResumeAsync(next, until: Position.End, ct)) // a Dictionary<int, long>, which the reader updates
+            Console.WriteLine(record.Value);
         Assert.Equal([1], next.Values);
 
         var consuming = async () =>

@@ -37,23 +37,22 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
     /// <exception cref="RecordFormatException">
     /// A record cannot be deserialized. All before it in its partition were delivered; a new call can go on behind it.
     /// </exception>
-    public async IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync(
-        Position from, Position? until = null, [EnumeratorCancellation] CancellationToken ct = default)
-    {
-        ArgumentNullException.ThrowIfNull(from);
-        var decoder = new BatchDecoder<TKey, TValue>(Topic, _keys, _values);
-        var fetcher = new TopicFetcher(_client, _connections, Topic, _limits);
-        await foreach (var batch in fetcher.ReadAsync(from, until, ct).ConfigureAwait(false))
-        {
-            var records = decoder.Decode(batch, out var refusal);
-            foreach (var record in records)
-            {
-                ct.ThrowIfCancellationRequested();
-                yield return record;
-            }
+    public IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync(Position from, Position? until = null, CancellationToken ct = default) =>
+        ReadFromAsync(from, until, offsets: null, ct);
 
-            if (refusal is not null) throw refusal;
-        }
+    /// <summary>Reads as <see cref="ReadAsync"/> does, from offsets that the program keeps, and updates them.</summary>
+    /// <param name="offsets">
+    /// The next offset of each partition; a partition without one starts at its first record. While the program holds a record, they include that record. They
+    /// also move past transaction markers, which <c>record.Offset + 1</c> does not: store them again when the loop ends.
+    /// </param>
+    /// <param name="until">Where to end; null to wait for new records for ever.</param>
+    /// <param name="ct">Ends the reading.</param>
+    /// <exception cref="RaftLogException">A partition could not be read, or retention has deleted records that were not read.</exception>
+    /// <exception cref="RecordFormatException">A record cannot be deserialized. To skip it, set its partition's offset to the next one.</exception>
+    public IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ResumeAsync(IDictionary<int, long> offsets, Position? until = null, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(offsets);
+        return ReadFromAsync(Position.AtOffsets(offsets.AsReadOnly(), others: Position.Earliest), until, offsets, ct);
     }
 
     /// <summary>Closes its connections. Calls that still read fail.</summary>
@@ -62,5 +61,25 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
         _connections.Dispose();
         _client.Forget(this);
         return ValueTask.CompletedTask;
+    }
+
+    private async IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadFromAsync(
+        Position from, Position? until, IDictionary<int, long>? offsets, [EnumeratorCancellation] CancellationToken ct)
+    {
+        ArgumentNullException.ThrowIfNull(from);
+        var decoder = new BatchDecoder<TKey, TValue>(Topic, _keys, _values);
+        var fetcher = new TopicFetcher(_client, _connections, Topic, _limits) { OnReached = offsets is null ? null : (partition, next) => offsets[partition] = next };
+        await foreach (var batch in fetcher.ReadAsync(from, until, ct).ConfigureAwait(false))
+        {
+            var records = decoder.Decode(batch, out var refusal);
+            foreach (var record in records)
+            {
+                ct.ThrowIfCancellationRequested();
+                offsets?[record.Partition] = record.Offset + 1;
+                yield return record;
+            }
+
+            if (refusal is not null) throw refusal;
+        }
     }
 }

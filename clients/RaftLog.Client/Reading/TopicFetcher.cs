@@ -19,6 +19,9 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     private Guid _topicId;
     private Position _from = Position.Earliest;
 
+    /// <summary>Called with a partition and an offset once all batches before that offset were taken. It also passes transaction markers and aborted records.</summary>
+    internal Action<int, long>? OnReached { get; init; }
+
     /// <summary>Reads whole batches that have records from a position on, and ends at another if there is one.</summary>
     /// <exception cref="RaftLogException">Nothing could be read for as long as a call is tried, or a partition not at all.</exception>
     internal async IAsyncEnumerable<FetchedBatch> ReadAsync(Position from, Position? until, [EnumeratorCancellation] CancellationToken ct)
@@ -52,6 +55,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
                     problem = answer is null ? fetch.Problem : await TakeAsync(fetch, answer.Body, ct).ConfigureAwait(false);
                     if (problem is null) StartFetches(end.Token);
                     foreach (var batch in _batches) yield return batch;
+                    foreach (var cursor in fetch.Cursors) OnReached?.Invoke(cursor.Partition, Math.Min(cursor.Next, cursor.End));
                 }
 
                 if (problem is null)

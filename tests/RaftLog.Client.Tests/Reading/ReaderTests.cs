@@ -2,6 +2,7 @@ using RaftLog.Client.Tests.Brokers;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.Tests.Clusters;
+using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Reading;
 
@@ -240,6 +241,31 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         await admin.CreateProducer<string, int>().SendAsync(topic, "k", 1, new() { Partition = 1 }, Ct);
 
         Assert.Equal(2, await reader.ReadAsync(Position.Earliest, Position.End, Ct).CountAsync(Ct));
+    }
+
+    [Fact]
+    public async Task Resumed_offsets_pass_transaction_markers_so_that_deleting_what_was_read_is_no_error()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, []);
+        await using var producer = client.CreateProducer<string, int>(new() { TransactionalId = topic });
+        await using (var transaction = await producer.BeginTransactionAsync(Ct))
+        {
+            await transaction.EnqueueAsync(topic, "k", 7, ct: Ct);
+            await transaction.CommitAsync(Ct);
+        }
+
+        await using var reader = client.CreateReader<string, int>(topic);
+        var (next, values) = (new Dictionary<int, long>(), new List<int>());
+        await Waiting.UntilAsync(async () =>
+        {
+            await foreach (var record in reader.ResumeAsync(next, Position.End, Ct)) values.Add(record.Value);
+            return values.Count > 0;
+        });
+        await client.Admin.DeleteRecordsAsync(topic, Position.End, Ct);
+
+        Assert.Equal((7, 2), (Assert.Single(values), next[0]));
+        Assert.Empty(await reader.ResumeAsync(next, Position.End, Ct).ToListAsync(Ct));
     }
 
     private static Position At(long offset) => Position.AtOffsets(new Dictionary<int, long> { [0] = offset });
