@@ -134,6 +134,12 @@ internal sealed partial class BatchSender
         if (exchange.IsAnswered && _time.GetTimestamp() - exchange.SentAt < _graceTicks) lane.Put(exchange);
     }
 
+    private void RefuseOversized(PartitionLine line, ProducerBatch batch, long now)
+    {
+        var problem = new Problem(ErrorCode.MessageTooLarge, Detail: $"The batch has {batch.SealedBytes} bytes, and RequestBytesMax is {_settings.RequestBytesMax}.");
+        if (line.NotWritten(batch, Verdict.Refused, problem, now)) Refuse(line, batch, problem, now);
+    }
+
     /// <summary>Fails the one record that is at fault, and goes on with the others.</summary>
     private void Refuse(PartitionLine line, ProducerBatch batch, Problem problem, long now)
     {

@@ -275,7 +275,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
             {
                 if (!batch.IsSealed) Seal(batch);
                 batch.Stamp();
-                exchange.Add(line, batch);
+                if (batch.SealedBytes <= _settings.RequestBytesMax) exchange.Add(line, batch);
+                else RefuseOversized(line, batch, now);
             }
 
             Look(line, now);

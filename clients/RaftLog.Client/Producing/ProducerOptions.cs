@@ -21,6 +21,12 @@ public sealed record ProducerOptions<TKey, TValue>
     /// <summary>How large a batch grows, before compression. A larger record goes in one of its own. By default 64 KiB.</summary>
     public int BatchBytes { get; set; } = 64 << 10;
 
+    /// <summary>
+    /// The largest request that the brokers accept, their <c>socket.request.max.bytes</c>. A record that exceeds it after compression fails at once: a broker
+    /// would close the connection without a response. By default 100 MiB, like that config.
+    /// </summary>
+    public int RequestBytesMax { get; set; } = 100 << 20;
+
     /// <summary>How batches are compressed. By default not at all.</summary>
     public CompressionCodec Compression { get; set; }
 
@@ -60,6 +66,7 @@ public sealed record ProducerOptions<TKey, TValue>
         ArgumentOutOfRangeException.ThrowIfLessThan(Linger, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(BatchBytes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(BatchBytes, 64 << 20);
+        ArgumentOutOfRangeException.ThrowIfLessThan(RequestBytesMax, 1);
         if (!RecordCompression.IsKnown(Compression)) throw new ArgumentOutOfRangeException(nameof(Compression), Compression, "There is no such codec.");
         RaftLogClientOptions.CheckPositive(DeliveryTimeout, nameof(DeliveryTimeout));
         RaftLogClientOptions.CheckPositive(DisposeTimeout, nameof(DisposeTimeout));
@@ -68,6 +75,6 @@ public sealed record ProducerOptions<TKey, TValue>
         RaftLogClientOptions.CheckPositive(TransactionTimeout, nameof(TransactionTimeout));
         var transactions = TransactionalId is null ? null : new TransactionSettings(TransactionalId, TransactionTimeout, MayUseTransactionsV2);
         var batches = new RecordBatchOptions { Codec = Compression, CompressionLevel = CompressionLevel, IsTransactional = transactions is not null };
-        return new ProducerSettings(Linger, BatchBytes, DeliveryTimeout, DisposeTimeout, batches, transactions);
+        return new ProducerSettings(Linger, BatchBytes, DeliveryTimeout, DisposeTimeout, batches, transactions, RequestBytesMax);
     }
 }

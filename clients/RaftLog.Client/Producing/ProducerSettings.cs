@@ -10,5 +10,7 @@ namespace RaftLog.Client.Producing;
 /// <param name="DisposeTimeout">How long its end waits for what is on its way.</param>
 /// <param name="Batches">How it is written.</param>
 /// <param name="Transactions">Null for a producer without them.</param>
+/// <param name="RequestBytesMax">The size above which a batch is not sent.</param>
 internal sealed record ProducerSettings(
-    TimeSpan Linger, int BatchBytes, TimeSpan DeliveryTimeout, TimeSpan DisposeTimeout, RecordBatchOptions Batches, TransactionSettings? Transactions = null);
+    TimeSpan Linger, int BatchBytes, TimeSpan DeliveryTimeout, TimeSpan DisposeTimeout, RecordBatchOptions Batches, TransactionSettings? Transactions = null,
+    int RequestBytesMax = int.MaxValue);

@@ -183,6 +183,20 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         else Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await Assert.ThrowsAsync<RaftLogException>(() => send)).ErrorCode);
     }
 
+    [Fact]
+    public async Task A_record_above_the_request_limit_fails_alone_without_being_sent()
+    {
+        await using var client = broker.Connect();
+        var topic = await CreateTopicAsync(client);
+        await using var producer = client.CreateProducer<string, byte[]>(new() { RequestBytesMax = 1000 });
+
+        var sends = new[] { Small, new byte[2000], Small }.Select(value => producer.SendAsync(topic, "k", value, ct: Ct).AsTask()).ToArray();
+
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() => sends[1]);
+        Assert.Equal((ErrorCode.MessageTooLarge, false), (failure.ErrorCode, failure.IsRetriable));
+        Assert.Equal((0, 1), ((await sends[0]).Offset, (await sends[2]).Offset));
+    }
+
     private static async Task<string> CreateTopicAsync(RaftLogClient client)
     {
         var topic = BrokerUnderTest.NewTopic();
