@@ -157,7 +157,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
         var lanes = _isHosted
             ? new WorkLanes<TKey, TValue>(handler, options, stop, stop.Token) { OnRoom = _flow.Wake, OnFinished = OnFinished }
             : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, stop, ct) { OnRoom = _flow.Wake, IsExplicit = _isExplicit };
-        _flow.Settle = lanes.SettleAsync;
+        (_flow.Settle, _flow.OnResumed) = (lanes.SettleAsync, lanes.Wake);
         Exception? failure;
         try
         {
@@ -170,7 +170,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
         finally
         {
             failure = await lanes.EndAsync().ConfigureAwait(false);
-            _flow.Settle = null;
+            (_flow.Settle, _flow.OnResumed) = (null, null);
         }
 
         if (failure is not null) ExceptionDispatchInfo.Throw(failure);
@@ -267,7 +267,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
             catch (RecordFormatException)
             {
                 // The program may go on behind this record, so those before it are worked on first. One of them may fail.
-                await _flow.WaitAsync(lanes.DrainAsync(), ct).ConfigureAwait(false);
+                await _flow.WaitAsync(lanes.DrainAsync(passage), ct).ConfigureAwait(false);
                 ct.ThrowIfCancellationRequested();
                 throw;
             }

@@ -70,6 +70,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <summary>Waits until no record of these partitions is at work any more; null where asking for the next record says so.</summary>
     internal Func<IReadOnlyCollection<OwnedPartition>, Task>? Settle { get; set; }
 
+    /// <summary>Called after partitions were resumed; null unless handlers run.</summary>
+    internal Action? OnResumed { get; set; }
+
     /// <summary>Begins to read from the first record on that is not proven. Dispose the result at the end.</summary>
     /// <exception cref="InvalidOperationException">Somebody reads already.</exception>
     internal Reading Begin(bool inBatches = false)
@@ -197,6 +200,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             if (_owned.TryGetValue(partition, out var owned)) owned.IsPaused = isPaused;
         }
 
+        if (!isPaused) OnResumed?.Invoke();
         _news.Set();
     }
 

@@ -25,6 +25,7 @@ internal sealed class WorkLanes<TKey, TValue>
     private readonly QueuedBytes _queued = new(QueuedBytesMax);
     private Exception? _failure;
     private volatile bool _isAwaited;
+    private volatile Passage? _mustFinish;
     private int _next;
 
     /// <param name="handler">The program's work on one record.</param>
@@ -98,9 +99,19 @@ internal sealed class WorkLanes<TKey, TValue>
         }
     }
 
-    /// <summary>Takes no more records, and waits for all that it has.</summary>
-    internal Task DrainAsync()
+    /// <summary>Has the lanes look at the records that they have set aside, after a partition was resumed.</summary>
+    internal void Wake()
     {
+        // A lane that is full looks before its next record anyway.
+        foreach (var lane in _lanes) lane.Queue.Writer.TryWrite(default);
+    }
+
+    /// <summary>Takes no more records, and waits for all that it has.</summary>
+    /// <param name="mustFinish">A passage whose records are processed even if it is paused, because the program may seek past them next.</param>
+    internal Task DrainAsync(Passage? mustFinish = null)
+    {
+        _mustFinish = mustFinish;
+        if (mustFinish is not null) Wake();
         foreach (var lane in _lanes) lane.Queue.Writer.TryComplete();
         return Task.WhenAll(_workers);
     }
@@ -120,17 +131,35 @@ internal sealed class WorkLanes<TKey, TValue>
         FlushScope.Current = new FlushScope();
         while (await lane.Queue.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
         {
-            while (lane.Queue.Reader.TryRead(out var work))
+            while (TryTake(lane, out var work))
             {
-                if (work.BatchBytes > 0) Release(work);
                 lane.Begin(work.Passage);
                 if (!work.Passage.IsOver && !_stop.IsCancellationRequested) await HandleAsync(work).ConfigureAwait(false);
                 lane.End();
-                if (!_isAwaited) continue;
-                _isAwaited = false;
-                _finished.Set();
+                SignalFinished();
             }
         }
+    }
+
+    /// <summary>The lane's next record to process. Those of paused partitions are set aside, so that the other partitions continue.</summary>
+    private bool TryTake(Lane lane, out Work work)
+    {
+        while (!lane.TryTakeResumed(_mustFinish, out work))
+        {
+            if (!lane.Queue.Reader.TryRead(out work)) return false;
+            if (work.BatchBytes > 0) Release(work);
+            if (work.Passage is not null && !lane.TrySetAside(work)) break;
+            SignalFinished(); // there is room in the lane
+        }
+
+        return true;
+    }
+
+    private void SignalFinished()
+    {
+        if (!_isAwaited) return;
+        _isAwaited = false;
+        _finished.Set();
     }
 
     private void Release(in Work work)
@@ -159,15 +188,45 @@ internal sealed class WorkLanes<TKey, TValue>
         }
     }
 
+    /// <summary>A record in a lane. The default value only wakes the lane.</summary>
     private readonly record struct Work(ConsumedRecord<TKey, TValue> Record, Passage Passage, long BatchBytes);
 
     private sealed class Lane(int capacity)
     {
+        private readonly Dictionary<Passage, Queue<Work>> _paused = [];
         private Passage? _current;
 
-        internal Channel<Work> Queue { get; } = Channel.CreateBounded<Work>(new BoundedChannelOptions(capacity) { SingleReader = true, SingleWriter = true });
+        internal Channel<Work> Queue { get; } = Channel.CreateBounded<Work>(new BoundedChannelOptions(capacity) { SingleReader = true });
 
         internal Passage? Current => Volatile.Read(ref _current);
+
+        /// <summary>Keeps a record if its partition is paused, or if earlier records of that partition are still set aside.</summary>
+        internal bool TrySetAside(in Work work)
+        {
+            if (_paused.Count == 0 || !_paused.TryGetValue(work.Passage, out var queue))
+            {
+                if (!work.Passage.Partition.IsPaused) return false;
+                _paused[work.Passage] = queue = new Queue<Work>();
+            }
+
+            queue.Enqueue(work);
+            return true;
+        }
+
+        internal bool TryTakeResumed(Passage? mustFinish, out Work work)
+        {
+            work = default;
+            if (_paused.Count == 0) return false;
+            foreach (var (passage, queue) in _paused)
+            {
+                if (passage.Partition.IsPaused && !passage.IsOver && passage != mustFinish) continue;
+                work = queue.Dequeue();
+                if (queue.Count == 0) _paused.Remove(passage);
+                return true;
+            }
+
+            return false;
+        }
 
         internal void Begin(Passage passage) => Interlocked.Exchange(ref _current, passage);
 

@@ -79,6 +79,31 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
         Assert.Equal(1, (await next).Offset);
     }
 
+    [Fact]
+    public async Task Queued_records_of_a_paused_partition_wait_and_keep_their_order()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(2, Enumerable.Range(0, 5));
+        await using var consumer = client.CreateConsumer(Options(topic));
+        var (handled, release) = (new ConcurrentQueue<ConsumedRecord<string, int>>(), new TaskCompletionSource());
+        await using var running = Run(consumer, new() { Ordering = Ordering.PerPartition, MaxConcurrency = 1 }, (record, ct) =>
+        {
+            handled.Enqueue(record);
+            return release.Task.WaitAsync(ct);
+        });
+        await Waiting.UntilAsync(() => !handled.IsEmpty && consumer.Flow.Owned.Values.All(static p => p.Passage.HasUnfinished));
+        var paused = handled.Single().Partition;
+
+        consumer.Pause([new(topic, paused)]);
+        release.SetResult();
+        await Waiting.UntilAsync(() => handled.Count(r => r.Partition != paused) == 5);
+        Assert.Single(handled, r => r.Partition == paused);
+
+        consumer.Resume([new(topic, paused)]);
+        await Waiting.UntilAsync(() => handled.Count == 10);
+        Assert.Equal(Enumerable.Range(0, 5), handled.Where(r => r.Partition == paused).Select(static r => r.Value));
+    }
+
     private static Background Run<TValue>(
         Consumer<string, TValue> consumer, ProcessingOptions options, Func<ConsumedRecord<string, TValue>, CancellationToken, Task> handler) =>
         new(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(() => consumer.RunAsync((record, token) => new ValueTask(handler(record, token)), options, ct)));
