@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RaftLog.Records;
 using RaftLog.Testing;
 using RaftLog.Testing.Tests;
@@ -270,5 +271,21 @@ public sealed class HandlerTroubleTests
 
         await journal.HasAsync("next");
         Assert.Equal([large], await broker.ReadAsync("orders.dlq"));
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task The_health_check_is_degraded_after_a_handlers_topic_is_deleted()
+    {
+        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
+        await broker.SendAsync("orders", "one");
+        var journal = new Journal();
+        await using var application = await Application.StartAsync(broker.BootstrapServers, journal.Write);
+        await journal.HasAsync("one");
+
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        await client.Admin.DeleteTopicAsync("orders", Cancel);
+
+        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Degraded);
     }
 }

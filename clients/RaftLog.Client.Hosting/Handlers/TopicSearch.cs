@@ -12,14 +12,23 @@ internal sealed class TopicSearch(RaftLogClient client, HandlerStatus status, IL
 
     private TimeProvider Time => client.Options.TimeProvider;
 
-    /// <summary>Looks until all topics are there.</summary>
+    /// <summary>Watches the topics until the token is cancelled: one that exists may be deleted later.</summary>
     /// <param name="topics">What the handler reads.</param>
     /// <param name="deadLetterTopic">Where records go that it fails on. One that is missing is told once: a broker may create it for the first record.</param>
     /// <param name="ct">Ends the search.</param>
     internal Task RunAsync(IEnumerable<string> topics, string? deadLetterTopic, CancellationToken ct)
     {
-        var searches = topics.Distinct(StringComparer.Ordinal).Select(t => FindAsync(t, ct));
+        var searches = topics.Distinct(StringComparer.Ordinal).Select(t => WatchAsync(t, ct));
         return Task.WhenAll(deadLetterTopic is null ? searches : searches.Append(FindDeadLettersAsync(deadLetterTopic, ct)));
+    }
+
+    private async Task WatchAsync(string topic, CancellationToken ct)
+    {
+        while (true)
+        {
+            await FindAsync(topic, ct).ConfigureAwait(false);
+            await Task.Delay(PauseMax, Time, ct).ConfigureAwait(false);
+        }
     }
 
     private async Task FindAsync(string topic, CancellationToken ct)
