@@ -125,8 +125,8 @@ internal sealed class GroupMembership : IMembership
 
     private async Task SuperviseAsync()
     {
-        // The caller holds the lock.
-        await Task.Yield();
+        // The caller holds the lock. Task.Yield would continue in the caller's synchronization context, which the program may block.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             await RunAsync().ConfigureAwait(false);

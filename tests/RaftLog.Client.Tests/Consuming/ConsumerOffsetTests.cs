@@ -105,8 +105,36 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Equal(2, (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Offset);
     }
 
+    [Fact]
+    public async Task A_consumer_posts_nothing_to_its_callers_synchronization_context()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0]);
+        await using var consumer = client.CreateConsumer<string, int>(new() { GroupId = topic, Topics = [topic] });
+        await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
+        var (original, context) = (SynchronizationContext.Current, new CountingContext());
+
+        SynchronizationContext.SetSynchronizationContext(context);
+        var first = records.MoveNextAsync().AsTask();
+        SynchronizationContext.SetSynchronizationContext(original);
+
+        Assert.True(await first);
+        Assert.Equal(0, context.Posts);
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
     private static ConsumerOptions<string, int> Options(string topic) => new() { GroupId = topic, Partitions = [new(topic, 0)] };
+
+    private sealed class CountingContext : SynchronizationContext
+    {
+        internal int Posts { get; private set; }
+
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+            Posts++;
+            base.Post(d, state);
+        }
+    }
 }
