@@ -189,9 +189,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public void NoteRefusal(RaftGroupId id, long producerId, short producerEpoch, int baseSequence) =>
         _services.Unopened.Add(id, producerId, producerEpoch, baseSequence);
 
-    /// <summary>
-    /// Opens this broker's replica of a partition, creating it when the journal says that it was never here. Blocks.
-    /// </summary>
+    /// <summary>Opens this broker's replica of a partition, creating it when the journal says that it was never here. Blocks.</summary>
     /// <param name="id">Topic id and partition.</param>
     /// <param name="name">Its name.</param>
     /// <param name="voters">
@@ -208,12 +206,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     {
         ArgumentNullException.ThrowIfNull(settings);
         var doubt = Doubt.Latest;
-        var recovery = new ReplicaRecovery(_environment, _logger)
-        {
-            DistrustsNew = Doubt.IsForgetful,
-            Reported = ReportedMembers.Of(reported, reportedIndex),
-            ElectionFloor = electionFloor,
-        };
+        var recovery = new ReplicaRecovery(_environment, _logger) { DistrustsNew = Doubt.IsForgetful, Reported = ReportedMembers.Of(reported, reportedIndex), ElectionFloor = electionFloor };
         var partition = Open(recovery, id, name, voters, settings, damage: null, out var isFirstOfNew);
         Invariant.Check(_partitions.TryAdd(id, partition));
         _byName[name] = partition;

@@ -1,5 +1,3 @@
-using RaftLog.Replication.Partitions;
-
 namespace RaftLog.Simulator;
 
 /// <content>
@@ -13,7 +11,7 @@ public sealed partial class Cluster
 
     private void LoseMajority()
     {
-        if (Witness is not null || _swarm.Forms || _swarm.MemoryGroups.Contains(true) || _nodes.Find(CanGoOn) is not { } survivor) return;
+        if (Witness is not null || _swarm.Forms || _swarm.MemoryGroups.Contains(true) || _nodes.Find(_convergence.CanGoOn) is not { } survivor) return;
 
         // What the others acknowledge while it stands still is lost with them.
         survivor.Pause(World.Ms(4 * ElectionTimeoutMs));
@@ -28,23 +26,8 @@ public sealed partial class Cluster
         survivor.CrashAtChange(_world.Random.Next(60));
         Start(survivor);
         if (!RunUntil(20 * ElectionTimeoutMs, () => _groups.Select((_, group) => _clients.Leader(group)).All(leader => leader == survivor)))
-            throw new ViolationException("SurvivorsLead", string.Join("; ", _groups.Select((_, group) => Describe(survivor, group))));
+            throw new ViolationException("SurvivorsLead", string.Join("; ", _groups.Select((_, group) => _convergence.Describe(survivor, group))));
         TakeBack();
-    }
-
-    /// <summary>It votes in each group, beside others, and has a sound log.</summary>
-    private bool CanGoOn(Node node)
-    {
-        for (var group = 0; group < _groups.Count; group++)
-        {
-            if (!node.IsUp || node.IsDamageExpected[group] || _lost.IsLost(group, node.Member)) return false;
-            var replica = node.Partitions[group].Replica;
-            var configuration = replica.Node.Configuration;
-            if (replica.Health != PartitionHealth.Healthy || replica.Node.IsSuspect || !replica.Node.IsVoter) return false;
-            if (configuration.IsJoint || configuration.Voters.Count < 2) return false;
-        }
-
-        return true;
     }
 
     /// <summary>All machines become members again, and have the same records as the survivor.</summary>
@@ -56,7 +39,7 @@ public sealed partial class Cluster
         var problem = "";
         if (RunUntil(80 * ElectionTimeoutMs, () =>
             {
-                problem = _groups.Select((_, group) => Missing(group)).FirstOrDefault(static missing => missing.Length > 0) ?? Difference(acknowledged);
+                problem = _groups.Select((_, group) => Missing(group)).FirstOrDefault(static missing => missing.Length > 0) ?? _convergence.Difference(acknowledged);
                 if (problem.Length > 0) _clients.ProduceUntilAcknowledged(acknowledged);
                 return problem.Length == 0;
             })) return;

@@ -34,6 +34,7 @@ public sealed partial class Cluster
     private readonly Clients _clients;
     private readonly Faults _faults;
     private readonly Reassignments _reassignments;
+    private readonly Convergence _convergence;
 
     /// <summary>Null except in an outage run.</summary>
     private readonly MetadataGroup? _metadata;
@@ -63,6 +64,7 @@ public sealed partial class Cluster
         _clients = new Clients(_world, _swarm, _nodes, _machines, _groups, _invariants, _lost);
         _invariants.LossReported = LossIsReported;
         _reassignments = new Reassignments(_world, _machines, _lost);
+        _convergence = new Convergence(_swarm, _machines, _groups, _clients, _lost, _invariants, _reassignments, _unrecoverable);
         _faults = new Faults(_world, _swarm, _network, _machines, _lost, _clients, _reassignments, Down, Stop);
         if (isOutage) _metadata = new MetadataGroup(_world, _invariants, [.. _nodes.Take(3)]);
         if (_swarm.Compaction is not null) _invariants.Compaction = new(_world, _lost);
@@ -328,12 +330,12 @@ public sealed partial class Cluster
         if (Converge(settled) is { } problem && (!ElectUncleanly() || (problem = Converge(settled)) is not null)) throw new ViolationException("ClusterRecovers", problem);
 
         // One whose log is damaged hands over as soon as another keeps up.
-        var leaders = _groups.Select((_, group) => _clients.Leader(group) is { } leader && leader.IsDamageExpected[group] ? "" : LeaderOf(group)).ToList();
+        var leaders = _groups.Select((_, group) => _clients.Leader(group) is { } leader && leader.IsDamageExpected[group] ? "" : _convergence.LeaderOf(group)).ToList();
         RunUntil(5 * ElectionTimeoutMs, () => false);
         for (var group = 0; group < _groups.Count; group++)
         {
-            if (leaders[group] != LeaderOf(group) && leaders[group].Length > 0 && LeaderOf(group).Length > 0)
-                throw new ViolationException("StableLeadersStay", $"group {group} led by {leaders[group]}, and with nothing wrong by {LeaderOf(group)}");
+            if (leaders[group] != _convergence.LeaderOf(group) && leaders[group].Length > 0 && _convergence.LeaderOf(group).Length > 0)
+                throw new ViolationException("StableLeadersStay", $"group {group} led by {leaders[group]}, and with nothing wrong by {_convergence.LeaderOf(group)}");
         }
     }
 
@@ -345,7 +347,7 @@ public sealed partial class Cluster
         var problem = "";
         return RunUntil(20 * ElectionTimeoutMs, () =>
         {
-            problem = Difference(acknowledged);
+            problem = _convergence.Difference(acknowledged);
             if (problem.Length > 0) _clients.ProduceUntilAcknowledged(acknowledged);
             else problem = _metadata?.Difference(command) ?? "";
             return problem.Length == 0 && _world.Now > settled;
@@ -376,67 +378,5 @@ public sealed partial class Cluster
         node.Disk.BeforeChange = null;
         if (node.IsUp && node.Replicas.Any(replica => replica.Health == PartitionHealth.Failed)) node.Crash(losesPower: true);
         Start(node);
-    }
-
-    /// <summary>Empty for a group that has no log left.</summary>
-    private string LeaderOf(int group) => _unrecoverable.Contains(group) ? ""
-        : _clients.Leader(group) is { } leader ? $"{leader.Id} in term {leader.Partitions[group].Replica.Node.Term}" : "nobody";
-
-    private string Difference(long[] acknowledged)
-    {
-        if (_machines.Find(node => !node.IsUp) is { } waiting) return $"node {waiting.Id} {(waiting.IsRunning ? "has no cluster yet" : "is down")}";
-        for (var group = 0; group < _groups.Count; group++)
-        {
-            if (_unrecoverable.Contains(group)) continue;
-            if (_clients.Leader(group) is not { } leader) return Leaderless(group);
-            var led = leader.Partitions[group].Replica;
-            var configuration = led.Node.Configuration;
-            if (configuration.IsJoint) return $"{_groups[group]} stays in a joint phase: {configuration}";
-            if (_reassignments.Unfinished(group, configuration) is { Length: > 0 } unfinished) return $"{_groups[group]} {unfinished}";
-
-            // One that was removed may still be elected, commits what removes it, and goes.
-            if (!configuration.IsVoter(leader.Member) || led.Health != PartitionHealth.Healthy) return $"{_groups[group]} is led by {leader.Id}, which has to hand over";
-            var sound = configuration.Voters.Count(voter => !voter.IsWitness && (!_lost.IsLost(group, voter) || _lost.IsDecayed(group, voter)));
-            if (Math.Min(_swarm.MinInSync, configuration.SmallestVoterSet) <= sound && _clients.AcknowledgementsOf(group) == acknowledged[group]) return $"{_groups[group]} acknowledges nothing";
-            if (_nodes.Find(node => configuration.IsVoter(node.Member) && _lost.IsDecayed(group, node.Member)) is { } decayed
-                && Difference(decayed, leader, group) is { Length: > 0 } behind) return $"node {decayed.Id}, which is needed though its log decays, {_groups[group]} {behind}";
-
-            // Who learns from a log that decays gets as far as it reads.
-            var isHeldUp = _lost.IsDecayed(group, leader.Member);
-            var members = _nodes.FindAll(node => !_lost.IsLost(group, node.Member) && (isHeldUp ? configuration.IsVoter(node.Member) : configuration.IsMember(node.Member)));
-            foreach (var node in members)
-            {
-                if (Difference(node, leader, group) is { Length: > 0 } difference) return $"node {node.Id} {_groups[group]} {difference}";
-            }
-
-            if (Witness is { } witness && configuration.IsVoter(witness.Member) && !_lost.IsLost(group, witness.Member)
-                && witness.Replicas[group].CommitIndex != led.CommitIndex)
-                return $"witness {witness.Id} {_groups[group]} is at {witness.Replicas[group].CommitIndex}, the leader at {led.CommitIndex}";
-
-            ReplicasAreByteEqual.Check(members, group, _invariants.Committed[_groups[group]]);
-        }
-
-        return "";
-    }
-
-    private string Leaderless(int group) => $"{_groups[group]} has no leader: {string.Join("; ", _machines.Select(node => Describe(node, group)))}";
-
-    private string Describe(Node node, int group)
-    {
-        if (!node.IsUp) return $"node {node.Id} is down";
-        var core = node.Replicas[group].Node;
-        var marks = $"{(core.IsSuspect ? " suspect" : "")}{(core.IsRefilling ? " refilling" : "")}{(_lost.IsLost(group, node.Member) ? " lost" : "")}{(node.WasWiped ? " wiped" : "")}";
-        return $"node {node.Id} {node.Replicas[group].Health} {core.Role} of term {core.Term} at {core.LastIndex} of term {node.Replicas[group].Store.LastTerm}{marks} {core.Configuration}";
-    }
-
-    private static string Difference(Node node, Node leader, int group)
-    {
-        var (own, led) = (node.Partitions[group].Replica, leader.Partitions[group].Replica);
-        if (own.Health != PartitionHealth.Healthy) return $"is {own.Health}";
-        if (own.Node.LeaderId.Value != leader.Id) return $"follows {own.Node.LeaderId}, not {leader.Id}";
-        if (own.CommitIndex != led.CommitIndex || own.Store.LastIndex != led.Store.LastIndex)
-            return $"is at {own.CommitIndex} of {own.Store.LastIndex}, the leader at {led.CommitIndex} of {led.Store.LastIndex}";
-        if (!own.Node.Configuration.Equals(led.Node.Configuration)) return $"has {own.Node.Configuration}, the leader {led.Node.Configuration}";
-        return "";
     }
 }
