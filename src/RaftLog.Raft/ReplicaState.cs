@@ -257,7 +257,7 @@ internal sealed class ReplicaState
         if (ValidatedIndex < index) ValidatedIndex = index;
         var settled = Membership.SettledIndex;
         Membership.Committed(index);
-        if (Membership.SettledIndex != settled || ElectionFloor?.Term < Term) RaiseFloor(new LogPosition(Log.TermAt(index), index));
+        if (Membership.SettledIndex != settled || ElectionFloor?.Term < Term) RaiseFloor(new LogPosition(Log.TermAt(index), Membership.SettledIndex));
         ReconsiderOwnSuspicion();
     }
 

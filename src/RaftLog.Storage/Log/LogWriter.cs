@@ -234,6 +234,9 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         {
             if (entry.Kind == EntryKind.Configuration) _syncComesFirst = true;
 
+            // So is the first entry of a term: the election floor assumes that a reported term survives a power cut (ADR 0028).
+            _syncComesFirst |= entry.Kind == EntryKind.NoOp;
+
             // So is a transaction's marker: nobody would write it again, and the transaction would stay open or end with its producer's next.
             _syncComesFirst |= entry.Kind == EntryKind.Data && new RecordBatchHeader(entry.PayloadSpan).IsControl;
         }

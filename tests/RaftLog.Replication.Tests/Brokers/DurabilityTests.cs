@@ -21,6 +21,20 @@ public sealed class DurabilityTests
     }
 
     [Fact]
+    public void A_reported_term_survives_a_power_cut_of_all_replicas_that_acknowledge_from_memory()
+    {
+        using var cluster = new TestCluster();
+        cluster.Open(settings: new PartitionSettings { SyncsBeforeAck = false });
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Report is not null, 3000, "a report");
+        var term = cluster.Leader()!.Partition().Report!.Term;
+
+        foreach (var node in cluster.Nodes) node.Kill(mode: CrashMode.LosingAllUnsynced);
+        foreach (var node in cluster.Nodes) node.Start();
+
+        Assert.InRange(cluster.Nodes.Count(node => node.Partition().Replica.Store.LastTerm == term), 2, 3);
+    }
+
+    [Fact]
     public void Trap_10_a_trim_moves_the_start_when_it_is_committed_and_not_before()
     {
         using var cluster = Ready();
