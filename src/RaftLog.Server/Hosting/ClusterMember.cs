@@ -106,7 +106,9 @@ internal sealed class ClusterMember : IAsyncDisposable
             _node.StartWriting();
             _node.WriteMetaProperties(Metadata.ClusterId, endpoints[0]);
         }, cancellationToken);
-        _applier.Start(awaitsController: !_node.IsAlone && _node.Host.Doubt.IsForgetful);
+
+        // A metadata log that is being refilled passes through old images, whose election floors would let a stale replica lead.
+        _applier.Start(awaitsController: !_node.IsAlone && (_node.Host.Doubt.IsForgetful || _group.Status.IsSuspect));
         _watch?.Start(_stopping.Token);
         await _registration.RegisterAsync(Self(endpoints, peer), cancellationToken);
         await FollowAsync(cancellationToken);
