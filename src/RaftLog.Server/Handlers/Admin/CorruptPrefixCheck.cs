@@ -5,6 +5,7 @@ using RaftLog.Protocol;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster;
+using RaftLog.Storage.Log;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -70,7 +71,7 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
 
         if (lease is not { Batches.Count: > 0 }) return ErrorCode.PolicyViolation;
         var end = isPrefix ? Offset.Min(lease.EndOffset, before) : lease.EndOffset;
-        var aborted = read.Partition.AbortedBetween(_next, end);
+        var aborted = isPrefix ? AbortedInPrefix(end) : read.Partition.AbortedBetween(_next, end);
         foreach (var batch in lease.Batches)
         {
             var header = new RecordBatchHeader(batch.Span);
@@ -80,6 +81,19 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
 
         _next = end;
         return ErrorCode.None;
+    }
+
+    /// <summary>The status of a read_uncommitted read lacks evicted transactions. If their outcome is unknown, their records count as live.</summary>
+    private AbortedTransactions AbortedInPrefix(Offset end)
+    {
+        try
+        {
+            return partition.AbortedBetween(_next, end);
+        }
+        catch (Exception e) when (e is LogCorruptException or StorageFailedException)
+        {
+            return AbortedTransactions.None;
+        }
     }
 
     /// <returns>False if the batch cannot be decoded, or a record before the offset has no key or exceeds the limit on keys.</returns>
