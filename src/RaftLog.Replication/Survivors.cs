@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 
@@ -157,9 +158,18 @@ public sealed class Survivors
         }
     }
 
-    /// <summary>The folders of a topic's replicas on this broker, open or not.</summary>
-    public IReadOnlyList<string> ListFolders(Guid topicId) =>
-        [.. _environment.Directory.Disk.ListDirectories("").Where(folder => folder.EndsWith($".{topicId.ToKafkaString()}", StringComparison.Ordinal))];
+    /// <summary>The folders of a topic's replicas on this broker, open or not; none after an I/O error.</summary>
+    public IReadOnlyList<string> ListFolders(Guid topicId)
+    {
+        try
+        {
+            return [.. _environment.Directory.Disk.ListDirectories("").Where(folder => folder.EndsWith($".{topicId.ToKafkaString()}", StringComparison.Ordinal))];
+        }
+        catch (DiskException)
+        {
+            return [];
+        }
+    }
 
     private void Quarantine(RaftGroupId key, string folder)
     {
