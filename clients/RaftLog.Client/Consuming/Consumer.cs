@@ -36,8 +36,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
         (_isExplicit, _isHosted) = (settings.AckMode == AckMode.Explicit, settings.Group.IsHosted);
     }
 
-    /// <summary>The partitions that it has now.</summary>
-    public IReadOnlyCollection<TopicPartition> Partitions => [.. _flow.Owned.Keys];
+    /// <summary>The partitions that it has now, each from the time at which its start offset is known.</summary>
+    public IReadOnlyCollection<TopicPartition> Partitions => [.. _flow.Owned.Values.Where(static p => p.IsVisible).Select(static p => p.Id.Name)];
 
     /// <summary>For a host that commits the offsets in transactions of its own.</summary>
     internal ConsumerFlow Flow => _flow;

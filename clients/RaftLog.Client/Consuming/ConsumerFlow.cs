@@ -41,6 +41,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private Task? _committing;
     private int _readers;
 
+    /// <summary>True while the start offsets of some partitions are looked up in the background.</summary>
+    private bool _awaitsStarts;
+
     /// <param name="client">The cluster.</param>
     /// <param name="settings">The consumer's.</param>
     /// <param name="forget">Called when the consumer has ended.</param>
@@ -108,6 +111,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 var news = _news.Next;
                 _membership.Resume();
                 CheckTopicIds();
+                if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce)) _reached = null;
                 await ReachTargetAsync(ct).ConfigureAwait(false);
                 if (_offsets.IsTransactional) await TakeBackAsync(ct).ConfigureAwait(false);
                 if (_fetcher.TryTake(out var batch)) return batch;
@@ -400,7 +404,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             }
         }
 
-        OwnedPartition[] unannounced = [.. _owned.Values.Where(static p => !p.IsAnnounced)];
+        OwnedPartition[] unannounced = [.. _owned.Values.Where(IsReadyToAnnounce)];
+        foreach (var partition in unannounced) partition.IsVisible = true;
+        _awaitsStarts = _owned.Values.Any(static p => !p.IsVisible);
         if (unannounced.Length == 0) return;
         await CallBackAsync(_settings.OnAssigned, unannounced, ct).ConfigureAwait(false);
         if (_offsets.IsTransactional) await CommitStartsAsync(ct).ConfigureAwait(false);
@@ -408,11 +414,14 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         ConsumerLog.Assigned(_log, _settings.Group.GroupId, NamesOf(unannounced));
     }
 
+    private static bool IsReadyToAnnounce(OwnedPartition partition) => partition is { IsAnnounced: false, IsRevoking: false, HasStart: true };
+
     private async ValueTask CallBackAsync(Func<PartitionsChange, CancellationToken, ValueTask>? callback, OwnedPartition[] partitions, CancellationToken ct)
     {
-        if (callback is null) return;
+        var visible = Array.FindAll(partitions, static p => p.IsVisible);
+        if (callback is null || visible.Length == 0) return;
         using var call = BeginCall();
-        await callback(new PartitionsChange(this, partitions), ct).ConfigureAwait(false);
+        await callback(new PartitionsChange(this, visible), ct).ConfigureAwait(false);
     }
 
     private void Remove(OwnedPartition[] partitions)

@@ -55,6 +55,7 @@ public sealed record ConsumerOptions<TKey, TValue>
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(45);
 
     /// <summary>Called before records of new partitions come: the place to start somewhere else.</summary>
+    /// <remarks>Their start offsets are known by then. A partition whose leader is slow or missing comes in a later call.</remarks>
     public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsAssigned { get; set; }
 
     /// <summary>

@@ -46,6 +46,12 @@ internal sealed class OwnedPartition
     /// <summary>True once it is being given up. It stays owned until its running handlers have ended.</summary>
     internal bool IsRevoking { get; set; }
 
+    /// <summary>True once its start offset is known. Before that, the program could produce records that the lookup of the start would skip.</summary>
+    internal bool HasStart => _passage.Proven != UnknownOffset;
+
+    /// <summary>True from the call of <c>OnPartitionsAssigned</c>, even if that throws. Other partitions are hidden from the program.</summary>
+    internal bool IsVisible { get; set; }
+
     /// <summary>True once the program was told of it.</summary>
     internal bool IsAnnounced { get; set; }
 

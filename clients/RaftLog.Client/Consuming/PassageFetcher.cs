@@ -102,20 +102,15 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     {
         var idle = new Dictionary<BrokerAddress, List<Part>>();
         var limits = settings.Limits;
+        List<OwnedPartition>? unstarted = null;
         foreach (var partition in partitions)
         {
             var passage = partition.Passage;
+            if (!partition.HasStart && !partition.IsRevoking && !_starts.ContainsKey(partition)) (unstarted ??= []).Add(partition);
             if (partition.IsPaused || partition.IsRevoking || !partition.IsAnnounced || passage.IsBlocked || passage.IsFull || passage.Cursor.IsFetching) continue;
             if (passage.Queued.IsFull)
             {
                 if (limits.WaitMax > ShortWait) limits = limits with { WaitMax = ShortWait };
-                continue;
-            }
-
-            if (passage.Cursor.Next == OwnedPartition.UnknownOffset)
-            {
-                if (!_starts.ContainsKey(partition))
-                    _starts[partition] = OffsetLookup.FindAsync(client, partition.Id.Topic, settings.StartAt, ct, [partition.Id.Partition], settings.Limits.Isolation);
                 continue;
             }
 
@@ -129,11 +124,23 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
             parts.Add(new Part(passage, passage.Cursor));
         }
 
+        if (unstarted is not null) LookUpStarts(unstarted, ct);
         foreach (var (leader, parts) in idle)
         {
             if (_fetches.Exists(f => f.Leader == leader)) continue;
             Part[] all = [.. parts.OrderBy(static p => p.Cursor.Rotation.Place)];
             _fetches.Add(new Fetch<Part>(leader, all, FetchAsync(leader, all, limits, ct)));
+        }
+    }
+
+    /// <summary>Begins one lookup for each topic and leader. A partition without a leader gets its own, so that it delays no other.</summary>
+    private void LookUpStarts(List<OwnedPartition> partitions, CancellationToken ct)
+    {
+        var view = client.Metadata.View;
+        foreach (var group in partitions.GroupBy(p => (p.Id.Topic, Leaderless: view.TryGetLeader(p.Id.Name, out var leader) ? null : p, leader)))
+        {
+            var lookup = OffsetLookup.FindAsync(client, group.Key.Topic, settings.StartAt, ct, [.. group.Select(static p => p.Id.Partition)], settings.Limits.Isolation);
+            foreach (var partition in group) _starts[partition] = lookup;
         }
     }
 

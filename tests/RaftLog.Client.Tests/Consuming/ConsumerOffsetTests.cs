@@ -122,6 +122,33 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Equal(0, context.Posts);
     }
 
+    [Fact]
+    public async Task A_partition_is_announced_only_when_its_start_is_known()
+    {
+        var clock = new FakeTimeProvider();
+        await using var admin = broker.Connect();
+        var topic = await admin.CreateFilledAsync(1, [0]);
+        await using var producer = admin.CreateProducer<string, int>();
+        await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromDays(1)));
+        await using var consumer = client.CreateConsumer(Options(topic) with
+        {
+            StartAt = Position.End,
+            OnPartitionsAssigned = async (_, ct) => await producer.SendAsync(topic, "k", 1, ct: ct),
+        });
+        broker.Door.Plan(ApiKey.ListOffsets, Fault.HoldAnswer);
+        var lookups = broker.Door.Requests.GetValueOrDefault(ApiKey.ListOffsets);
+        var first = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
+        await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => broker.Door.Requests.GetValueOrDefault(ApiKey.ListOffsets) > lookups);
+
+        await clock.AdvanceUntilAsync(TimeSpan.FromSeconds(2), () => consumer.Flow.Owned.Count > 0);
+        var visible = consumer.Partitions;
+        broker.Door.LetGo();
+
+        Assert.Empty(visible);
+        await clock.AdvanceUntilAsync(ClockSteps.Small * 50, () => first.IsCompleted);
+        Assert.Equal(1, (await first).Value);
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
