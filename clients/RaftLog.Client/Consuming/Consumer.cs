@@ -155,8 +155,9 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
 
         // A hosted record is tried until it succeeds. When the reading fails, the next run does that: this one would never end.
         var lanes = _isHosted
-            ? new WorkLanes<TKey, TValue>(handler, options, stop, stop.Token) { OnRoom = _flow.Wake, OnFinished = OnFinished }
-            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, stop, ct) { OnRoom = _flow.Wake, IsExplicit = _isExplicit };
+            ? new WorkLanes<TKey, TValue>(handler, options, _flow.Pulse, stop, stop.Token) { OnRoom = _flow.Wake, OnFinished = OnFinished }
+            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, _flow.Pulse, stop, ct)
+            { OnRoom = _flow.Wake, IsExplicit = _isExplicit };
         (_flow.Settle, _flow.OnResumed) = (lanes.SettleAsync, lanes.Wake);
         Exception? failure;
         try

@@ -46,6 +46,7 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// How long the program may take until it asks for the next record. After that its partitions go to others, and the consumer joins again when it is
     /// asked. By default five minutes.
     /// </summary>
+    /// <remarks>With <c>RunAsync</c> it limits a handler that blocks a backlog of records.</remarks>
     public TimeSpan ProcessingTimeMax { get; set; } = TimeSpan.FromMinutes(5);
 
     /// <summary>

@@ -19,6 +19,8 @@ internal sealed class WorkLanes<TKey, TValue>
     private readonly Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> _handler;
     private readonly CancellationTokenSource _stop;
     private readonly CancellationToken _ct;
+    private readonly Pulse _pulse;
+    private readonly bool _hasLongLanes;
     private readonly Lane[] _lanes;
     private readonly Task[] _workers;
     private readonly AsyncSignal _finished = new();
@@ -30,13 +32,16 @@ internal sealed class WorkLanes<TKey, TValue>
 
     /// <param name="handler">The program's work on one record.</param>
     /// <param name="options">Order and number of lanes.</param>
+    /// <param name="pulse">Tracks the progress of the handlers.</param>
     /// <param name="stop">Cancelled when a record fails.</param>
     /// <param name="ct">For the handler.</param>
     internal WorkLanes(
-        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, CancellationTokenSource stop, CancellationToken ct)
+        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, Pulse pulse, CancellationTokenSource stop, CancellationToken ct)
     {
-        (_handler, _stop, _ct) = (handler, stop, ct);
-        _lanes = [.. Enumerable.Range(0, options.MaxConcurrency).Select(_ => new Lane(options.Ordering == Ordering.PerPartition ? int.MaxValue : LaneRecordsMax))];
+        (_handler, _pulse, _stop, _ct) = (handler, pulse, stop, ct);
+        _hasLongLanes = options.Ordering == Ordering.PerPartition;
+        _lanes = [.. Enumerable.Range(0, options.MaxConcurrency).Select(_ => new Lane(_hasLongLanes ? int.MaxValue : LaneRecordsMax))];
+        if (_hasLongLanes) pulse.BlockedTime = BlockedTime;
         _workers = [.. _lanes.Select(lane => Task.Run(() => WorkAsync(lane), CancellationToken.None))];
     }
 
@@ -102,8 +107,8 @@ internal sealed class WorkLanes<TKey, TValue>
     /// <summary>Has the lanes look at the records that they have set aside, after a partition was resumed.</summary>
     internal void Wake()
     {
-        // A lane that is full looks before its next record anyway.
-        foreach (var lane in _lanes) lane.Queue.Writer.TryWrite(default);
+        // A lane with queued records looks after the next one anyway.
+        foreach (var lane in _lanes.Where(static lane => lane.Queue.Reader.Count == 0)) lane.Queue.Writer.TryWrite(default);
     }
 
     /// <summary>Takes no more records, and waits for all that it has.</summary>
@@ -122,8 +127,16 @@ internal sealed class WorkLanes<TKey, TValue>
     {
         await _stop.CancelAsync().ConfigureAwait(false);
         await DrainAsync().ConfigureAwait(false);
+        _pulse.BlockedTime = null;
         return _failure;
     }
+
+    /// <summary>
+    /// The age of the oldest running handler that has a backlog. A short lane with such a backlog blocks the caller that adds, which stops the pulse; a long
+    /// lane does not.
+    /// </summary>
+    private TimeSpan BlockedTime() => _lanes.Max(lane =>
+        lane.Current is { } passage && (lane.Queue.Reader.Count > LaneRecordsMax || passage.Queued.IsFull) ? _pulse.Time.GetElapsedTime(lane.BeganAt) : TimeSpan.Zero);
 
     private async Task WorkAsync(Lane lane)
     {
@@ -133,9 +146,11 @@ internal sealed class WorkLanes<TKey, TValue>
         {
             while (TryTake(lane, out var work))
             {
+                if (_hasLongLanes) lane.BeganAt = _pulse.Time.GetTimestamp();
                 lane.Begin(work.Passage);
                 if (!work.Passage.IsOver && !_stop.IsCancellationRequested) await HandleAsync(work).ConfigureAwait(false);
                 lane.End();
+                _pulse.Beat();
                 SignalFinished();
             }
         }
@@ -199,6 +214,9 @@ internal sealed class WorkLanes<TKey, TValue>
         internal Channel<Work> Queue { get; } = Channel.CreateBounded<Work>(new BoundedChannelOptions(capacity) { SingleReader = true });
 
         internal Passage? Current => Volatile.Read(ref _current);
+
+        /// <summary>In a long lane, the timestamp at which the current record began. Set before <see cref="Begin"/>.</summary>
+        internal long BeganAt { get; set; }
 
         /// <summary>Keeps a record if its partition is paused, or if earlier records of that partition are still set aside.</summary>
         internal bool TrySetAside(in Work work)
