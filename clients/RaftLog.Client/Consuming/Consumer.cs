@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using Microsoft.Extensions.Logging;
 using RaftLog.Client.Consuming;
 using RaftLog.Client.Reading;
 using RaftLog.Client.Telemetry;
@@ -25,12 +26,14 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     private readonly IDeserializer<TKey> _keys;
     private readonly IDeserializer<TValue> _values;
     private readonly ConsumerTelemetry _telemetry;
+    private readonly ILogger _log;
     private readonly bool _isExplicit;
     private readonly bool _isHosted;
+    private volatile bool _hasAcknowledged;
 
     internal Consumer(RaftLogClient client, ConsumerSettings settings, IDeserializer<TKey> keys, IDeserializer<TValue> values)
     {
-        (_keys, _values) = (keys, values);
+        (_keys, _values, _log) = (keys, values, ConsumerLog.Of(client));
         _flow = new ConsumerFlow(client, settings, forget: () => client.Forget(this));
         _telemetry = new ConsumerTelemetry(client.Options, settings.Group.GroupId);
         (_isExplicit, _isHosted) = (settings.AckMode == AckMode.Explicit, settings.Group.IsHosted);
@@ -174,6 +177,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
             (_flow.Settle, _flow.OnResumed) = (null, null);
         }
 
+        if (_isExplicit && !_hasAcknowledged && failure is null && _flow.Owned.Values.Any(static p => p.Passage.HasUnfinished))
+            ConsumerLog.NothingAcknowledged(_log, _flow.Offsets.GroupId);
         if (failure is not null) ExceptionDispatchInfo.Throw(failure);
         ct.ThrowIfCancellationRequested();
     }
@@ -185,6 +190,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     public void Acknowledge(in ConsumedRecord<TKey, TValue> record)
     {
         if (!_isExplicit) throw new InvalidOperationException("Asking for the next record acknowledges the last one. To do it yourself, set AckMode to Explicit.");
+        _hasAcknowledged = true;
         if (_flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition)) partition.Acknowledge(record.Offset);
     }
 
@@ -282,6 +288,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
             {
                 if (passage.Partition.IsPaused || !passage.TryBegin(records[i].Offset, _flow.Wake, alone: IsCrowded?.Invoke() == true))
                 {
+                    if (_isExplicit && passage.IsFull) ReportStall(passage);
                     passage.Rewind(records[i].Offset);
                     break;
                 }
@@ -307,6 +314,14 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
 
             SkipRest(batch);
         }
+    }
+
+    /// <summary>Logs once for each passage: a program that acknowledges slowly reaches the limit again and again.</summary>
+    private void ReportStall(Passage passage)
+    {
+        if (passage.IsStallReported) return;
+        passage.IsStallReported = true;
+        ConsumerLog.StalledByUnacknowledged(_log, _flow.Offsets.GroupId, passage.Partition.Id.Name, passage.Proven, OffsetTracker.UnfinishedMax);
     }
 
     /// <summary>Has what follows the records that could be read come again, so that the program hears of it at its place.</summary>

@@ -48,4 +48,10 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(113, LogLevel.Warning, "Group {Group}: session timed out, because no heartbeat succeeded for {SessionTimeout}. The consumer stops reading its partitions and rejoins")]
     internal static partial void SessionExpired(ILogger logger, string group, TimeSpan sessionTimeout);
+
+    [LoggerMessage(114, LogLevel.Warning, "Group {Group}: {Partition} is stalled, because offset {Offset} is not acknowledged after {Records} records. With AckMode.Explicit, call Acknowledge for each record. To commit when the handler ends, use AckMode.OnNext")]
+    internal static partial void StalledByUnacknowledged(ILogger logger, string group, TopicPartition partition, long offset, int records);
+
+    [LoggerMessage(115, LogLevel.Warning, "Group {Group}: RunAsync ended with no record acknowledged, so its records are delivered again. With AckMode.Explicit, call Acknowledge for each record. To commit when the handler ends, use AckMode.OnNext")]
+    internal static partial void NothingAcknowledged(ILogger logger, string group);
 }

@@ -27,6 +27,9 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>With explicit acks, the offset of the undeserializable record at which the passage has stopped; otherwise null.</summary>
     internal long? UnreadableOffset { get; set; }
 
+    /// <summary>True once the consumer has logged that too many of its records are unacknowledged.</summary>
+    internal bool IsStallReported { get; set; }
+
     /// <summary>True while it waits for better metadata.</summary>
     internal bool IsBlocked { get; set; }
 

@@ -1,7 +1,10 @@
 using Microsoft.Extensions.Time.Testing;
+using RaftLog.Client.Consuming;
 using RaftLog.Client.Tests.Brokers;
+using RaftLog.PeerProtocol.Tests.Support;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Consuming;
 
@@ -147,6 +150,28 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Empty(visible);
         await clock.AdvanceUntilAsync(ClockSteps.Small * 50, () => first.IsCompleted);
         Assert.Equal(1, (await first).Value);
+    }
+
+    [Fact]
+    public async Task Handlers_that_never_acknowledge_are_reported_at_the_stall_and_at_the_end()
+    {
+        var logs = new RecordingLogs();
+        await using var client = broker.Connect(o => o.LoggerFactory = logs);
+        var topic = await client.CreateFilledAsync(1, []);
+        await using var producer = client.CreateProducer<string, int>();
+        for (var i = 0; i <= OffsetTracker.UnfinishedMax; i++) await producer.EnqueueAsync(topic, "k", i, ct: Ct);
+        await producer.FlushAsync(Ct);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Explicit });
+
+        await using (new Background(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => consumer.RunAsync(static (_, _) => ValueTask.CompletedTask, new() { Ordering = Ordering.PerPartition }, ct))))
+        {
+            await Waiting.UntilAsync(() => Count("is stalled, because offset 0 is not acknowledged") > 0);
+        }
+
+        Assert.Equal((1, 1), (Count("is stalled"), Count("ended with no record acknowledged")));
+
+        int Count(string text) => logs.Lines.Count(line => line.Text.Contains(text, StringComparison.Ordinal));
     }
 
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
