@@ -54,4 +54,7 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(115, LogLevel.Warning, "Group {Group}: RunAsync ended with no record acknowledged, so its records are delivered again. With AckMode.Explicit, call Acknowledge for each record. To commit when the handler ends, use AckMode.OnNext")]
     internal static partial void NothingAcknowledged(ILogger logger, string group);
+
+    [LoggerMessage(116, LogLevel.Warning, "Group {Group}: rejoining after the session timeout failed. The consumer has no partitions and keeps retrying. {Reason}")]
+    internal static partial void RejoinFailed(ILogger logger, string group, string reason);
 }

@@ -43,6 +43,9 @@ internal sealed class GroupMembership : IMembership
     /// <summary>True if the session timed out after the latest request was made.</summary>
     private bool _isRequestStale;
 
+    /// <summary>True from a session timeout until the consumer is a member again.</summary>
+    private volatile bool _isRejoining;
+
     /// <param name="client">The cluster.</param>
     /// <param name="settings">What the member tells its group.</param>
     /// <param name="coordinator">Finds the coordinator.</param>
@@ -338,7 +341,7 @@ internal sealed class GroupMembership : IMembership
 
             // A classic member without partitions may wait longer than a session for the others to join.
             if (_member is ClassicProtocolMember { IsJoiningEmptyHanded: true }) return;
-            (_sessionEndsAt, _isRequestStale) = (null, true);
+            (_sessionEndsAt, _isRequestStale, _isRejoining) = (null, true, true);
             _member.Expire();
         }
 
@@ -365,6 +368,13 @@ internal sealed class GroupMembership : IMembership
                 return false;
             }
 
+            // A host retries by itself, and needs the failure for its health check.
+            if (_isRejoining && problem.IsRetriable && !_settings.IsHosted)
+            {
+                ConsumerLog.RejoinFailed(_log, _settings.GroupId, e.Message);
+                return false;
+            }
+
             lock (_gate) _failure = e;
             _news.Set();
             await woken.WaitAsync(_end.Token).ConfigureAwait(false);
@@ -377,6 +387,7 @@ internal sealed class GroupMembership : IMembership
         lock (_gate)
         {
             _stamp = _member.Stamp;
+            if (_stamp is not null) _isRejoining = false;
             if (ReferenceEquals(_member.Target, _target)) return;
             _target = _member.Target;
         }

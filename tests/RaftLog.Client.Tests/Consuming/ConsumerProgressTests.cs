@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
+using RaftLog.PeerProtocol.Tests.Support;
 using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Consuming;
@@ -43,13 +44,13 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
     }
 
     [Fact]
-    public async Task A_member_whose_heartbeats_fail_loses_its_partitions_after_its_session_and_rejoins()
+    public async Task A_member_whose_heartbeats_fail_loses_its_partitions_after_its_session_and_rejoins_after_a_long_outage()
     {
-        var (clock, lost) = (new FakeTimeProvider(), new TaskCompletionSource());
-        var heartbeat = isClassic ? ApiKey.Heartbeat : ApiKey.ConsumerGroupHeartbeat;
+        var (clock, lost, logs) = (new FakeTimeProvider(), new TaskCompletionSource(), new RecordingLogs());
+        ApiKey[] failing = isClassic ? [ApiKey.Heartbeat, ApiKey.JoinGroup] : [ApiKey.ConsumerGroupHeartbeat];
         await using var admin = broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [0]);
-        await using var client = broker.Connect(o => (o.TimeProvider, o.CallTimeout) = (clock, TimeSpan.FromDays(1)));
+        await using var client = broker.Connect(o => (o.TimeProvider, o.LoggerFactory) = (clock, logs));
         await using var consumer = client.CreateConsumer(Options(topic) with
         {
             AckMode = AckMode.Manual,
@@ -64,9 +65,11 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         await clock.AdvanceUntilAsync(ClockSteps.Small * 10, () => reading.IsCompleted);
         reading = records.MoveNextAsync().AsTask();
 
-        broker.Door.Plan(heartbeat, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
+        foreach (var api in failing) broker.Door.Plan(api, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
         await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(250), () => lost.Task.IsCompleted);
-        broker.Door.Forget(heartbeat);
+        await clock.AdvanceUntilAsync(
+            TimeSpan.FromSeconds(10), () => reading.IsCompleted || logs.Lines.Any(static line => line.Text.Contains("keeps retrying", StringComparison.Ordinal)));
+        foreach (var api in failing) broker.Door.Forget(api);
 
         // Nothing was committed, so the record comes again with the new assignment.
         await clock.AdvanceUntilAsync(ClockSteps.Small * 50, () => reading.IsCompleted);
