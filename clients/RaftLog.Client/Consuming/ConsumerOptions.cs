@@ -15,7 +15,10 @@ public sealed record ConsumerOptions<TKey, TValue>
     public IReadOnlyCollection<string> Topics { get; set; } = [];
 
     /// <summary>Instead of <see cref="Topics"/>: exactly these partitions, which the consumer then shares with nobody. Offsets are the group's.</summary>
-    /// <remarks>Unchanged offsets are committed again every minute, and by each <c>CommitAsync</c>, so that they do not expire.</remarks>
+    /// <remarks>
+    /// Unchanged offsets are committed again every minute, and by a <c>CommitAsync</c> with nothing new, so that they do not expire. That skips offsets that
+    /// another client has changed.
+    /// </remarks>
     public IReadOnlyCollection<TopicPartition>? Partitions { get; set; }
 
     /// <summary>

@@ -73,7 +73,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     /// <param name="partitions">The partitions.</param>
     /// <param name="limit">How long to try.</param>
     /// <param name="ct">Ends the wait.</param>
-    /// <param name="isRequested">True if the program asks for it: a consumer that is no member then renews its offsets at once.</param>
+    /// <param name="isRequested">True if the program asks for it: a consumer that is no member then renews its offsets at once, if none has changed.</param>
     /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
     internal async Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct, bool isRequested = false)
     {
@@ -82,26 +82,17 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         try
         {
             var time = client.Options.TimeProvider;
-            var renews = membership.Stamp == MemberStamp.NoMember && (isRequested || time.GetElapsedTime(_renewedAt) >= RenewalInterval);
-            while (true)
-            {
-                var due = partitions.Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Committable))
-                    .Where(p => p.Offset != p.Partition.Committed || (renews && p.Offset >= 0)).ToList();
-                if (due.Count == 0) return;
-                var stamp = membership.Stamp;
-                var problem = stamp is null ? new Problem(ErrorCode.UnknownMemberId) : await TryCommitAsync(due, stamp, patience, ct).ConfigureAwait(false);
-                if (problem is null && renews) _renewedAt = time.GetTimestamp();
-                if (problem is null) return;
-                if (IsTooLate(problem.Code, stamp))
-                {
-                    ConsumerLog.CommitTooLate(_log, settings.GroupId, string.Join(", ", due.Select(static p => p.Partition.Id.Name)), problem.Code);
-                    return;
-                }
+            var unchanged = membership.Stamp == MemberStamp.NoMember && !IsTransactional
+                ? partitions.Where(p => MayCommit(p) && p.Committed >= 0 && p.Committable == p.Committed).ToList()
+                : [];
+            var hasSent = await SendAsync(partitions, isRenewal: false, patience, ct).ConfigureAwait(false);
+            if (unchanged.Count == 0 || ((hasSent || !isRequested) && time.GetElapsedTime(_renewedAt) < RenewalInterval)) return;
 
-                if (problem.Code == ErrorCode.UnknownMemberId) problem = problem with { Remedy = SharedGroupRemedy };
-                if (!problem.IsRetriable && !IsBetweenEpochs(problem.Code)) throw patience.Failure(problem);
-                await patience.PauseAsync(problem, ct).ConfigureAwait(false);
-            }
+            // An offset that differs was committed by another client, such as an operator's reset.
+            var stored = await FetchStableAsync([.. unchanged.Select(static p => p.Id)], ct, patience).ConfigureAwait(false);
+            unchanged.RemoveAll(p => stored.TryGetValue(p.Id.Name, out var offset) && offset >= 0 && offset != p.Committed);
+            await SendAsync(unchanged, isRenewal: true, patience, ct).ConfigureAwait(false);
+            _renewedAt = time.GetTimestamp();
         }
         finally
         {
@@ -138,6 +129,29 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         code is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId
         || (stamp != MemberStamp.NoMember && code is ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch or ErrorCode.FencedInstanceId)
         || (code == ErrorCode.IllegalGeneration && stamp == membership.Stamp);
+
+    /// <summary>Commits the offsets that have changed; for a renewal, the others too. False if there were none.</summary>
+    private async Task<bool> SendAsync(IReadOnlyCollection<OwnedPartition> partitions, bool isRenewal, Patience patience, CancellationToken ct)
+    {
+        while (true)
+        {
+            var due = partitions.Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Committable))
+                .Where(p => isRenewal || p.Offset != p.Partition.Committed).ToList();
+            if (due.Count == 0) return false;
+            var stamp = membership.Stamp;
+            var problem = stamp is null ? new Problem(ErrorCode.UnknownMemberId) : await TryCommitAsync(due, stamp, patience, ct).ConfigureAwait(false);
+            if (problem is null) return true;
+            if (IsTooLate(problem.Code, stamp))
+            {
+                ConsumerLog.CommitTooLate(_log, settings.GroupId, string.Join(", ", due.Select(static p => p.Partition.Id.Name)), problem.Code);
+                return true;
+            }
+
+            if (problem.Code == ErrorCode.UnknownMemberId) problem = problem with { Remedy = SharedGroupRemedy };
+            if (!problem.IsRetriable && !IsBetweenEpochs(problem.Code)) throw patience.Failure(problem);
+            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+        }
+    }
 
     private async Task<Problem?> TryCommitAsync(List<(OwnedPartition Partition, long Offset)> due, MemberStamp stamp, Patience patience, CancellationToken ct)
     {
@@ -199,7 +213,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         }
     }
 
-    private async Task<Dictionary<TopicPartition, long>> FetchStableAsync(IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct)
+    private async Task<Dictionary<TopicPartition, long>> FetchStableAsync(IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct, Patience? patience = null)
     {
         var request = new OffsetFetchRequest
         {
@@ -210,7 +224,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
                     .Select(static t => new OffsetFetchRequest.Topic { Name = t.Key, PartitionIndexes = [.. t] }),
             ],
         };
-        var patience = new Patience($"Looking up offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
+        patience ??= new Patience($"Looking up offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
         while (true)
         {
             Problem problem;

@@ -174,6 +174,20 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         int Count(string text) => logs.Lines.Count(line => line.Text.Contains(text, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_renewal_keeps_an_offset_that_another_client_has_committed()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0, 1]);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
+        await consumer.CommitThroughAsync(await consumer.ReadAsync(Ct).FirstAsync(Ct), Ct);
+        await client.Admin.AlterGroupOffsetsAsync(topic, new Dictionary<TopicPartition, long> { [new(topic, 0)] = 2 }, Ct);
+
+        await consumer.CommitAsync(Ct);
+
+        Assert.Equal(2, await CommittedAsync(client, topic));
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
