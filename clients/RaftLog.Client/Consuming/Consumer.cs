@@ -220,8 +220,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     /// comes from there. A group member has no partitions before its first read: seek in <see cref="ConsumerOptions{TKey,TValue}.OnPartitionsAssigned"/>.
     /// </summary>
     /// <remarks>
-    /// The new position is what is committed next. The exception is a seek past a <see cref="RecordFormatException"/> with <see cref="AckMode.Explicit"/>: the
-    /// records before it still have to be acknowledged.
+    /// The new position is what is committed next. The exception is a seek to <see cref="RecordFormatException.Offset"/> + 1 with
+    /// <see cref="AckMode.Explicit"/>: the records before it still have to be acknowledged.
     /// </remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="position">Where; partitions that it does not name stay where they are.</param>

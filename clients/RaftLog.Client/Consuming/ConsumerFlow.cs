@@ -189,7 +189,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             foreach (var number in numbers.Where(offsets.ContainsKey))
             {
                 var name = new TopicPartition(topic, number);
-                if (moved.TryGetValue(number, out var owned) || _owned.TryGetValue(name, out owned)) owned.Seek(offsets[number]);
+                if (moved.TryGetValue(number, out var owned) || _owned.TryGetValue(name, out owned)) owned.Seek(offsets[number], position.Offsets?.ContainsKey(number) == true);
                 else _earlySeeks[name] = offsets[number];
             }
         }
@@ -397,7 +397,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             {
                 foreach (var partition in started)
                 {
-                    if (_earlySeeks.Remove(partition.Id.Name, out var offset)) partition.Seek(offset);
+                    if (_earlySeeks.Remove(partition.Id.Name, out var offset)) partition.MoveTo(offset);
                 }
 
                 _owned = _owned.Values.Concat(started).ToDictionary(static p => p.Id.Name);

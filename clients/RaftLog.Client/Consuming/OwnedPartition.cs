@@ -77,10 +77,12 @@ internal sealed class OwnedPartition
     }
 
     /// <summary>Moves to an offset that the program chose. Skipping an undeserializable record does not acknowledge the records before it.</summary>
-    internal void Seek(long offset)
+    /// <param name="offset">The new position.</param>
+    /// <param name="isExact">True if the program named the offset, and not a position such as the end.</param>
+    internal void Seek(long offset, bool isExact)
     {
         var last = _passage;
-        _unacknowledged = last.UnreadableOffset < offset ? [.. _unacknowledged.Append(last).Where(static p => p.HasUnfinished)] : [];
+        _unacknowledged = isExact && last.UnreadableOffset + 1 == offset ? [.. _unacknowledged.Append(last).Where(static p => p.HasUnfinished)] : [];
         MoveTo(offset);
     }
 

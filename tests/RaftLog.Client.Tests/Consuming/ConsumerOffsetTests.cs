@@ -188,6 +188,24 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Equal(2, await CommittedAsync(client, topic));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Any_other_seek_after_an_undeserializable_record_commits_the_new_position(bool toEnd)
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0]);
+        await client.CreateProducer<string, string>().SendAsync(topic, "k", "no int", ct: Ct);
+        if (!toEnd) await client.CreateProducer<string, int>().SendAsync(topic, "k", 2, ct: Ct);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Explicit });
+        await Assert.ThrowsAsync<RecordFormatException>(async () => await consumer.ReadAsync(Ct).ToListAsync(Ct));
+
+        await consumer.SeekAsync(topic, toEnd ? Position.End : Position.AtOffsets(new Dictionary<int, long> { [0] = 3 }), Ct);
+        await consumer.CommitAsync(Ct);
+
+        Assert.Equal(toEnd ? 2 : 3, await CommittedAsync(client, topic));
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
