@@ -134,10 +134,18 @@ internal sealed partial class BatchSender
         if (exchange.IsAnswered && _time.GetTimestamp() - exchange.SentAt < _graceTicks) lane.Put(exchange);
     }
 
-    private void RefuseOversized(PartitionLine line, ProducerBatch batch, long now)
+    /// <summary>True if a batch may be sent. Otherwise the batch is refused, or returns to its line until the leader's limit is known.</summary>
+    private bool CheckSize(BrokerLane lane, PartitionLine line, ProducerBatch batch, long now)
     {
-        var problem = new Problem(ErrorCode.MessageTooLarge, Detail: $"The batch has {batch.SealedBytes} bytes, and RequestBytesMax is {_settings.RequestBytesMax}.");
-        if (line.NotWritten(batch, Verdict.Refused, problem, now)) Refuse(line, batch, problem, now);
+        if (batch.SealedBytes <= (_settings.RequestBytesMax ?? _settings.UncheckedBytesMax)) return true;
+        var limit = _settings.RequestBytesMax ?? lane.RequestLimit.Find(_client, lane.Connection);
+        if (batch.SealedBytes <= limit) return true;
+        var name = _settings.RequestBytesMax is null ? $"the broker's {RequestLimit.ConfigName}" : "RequestBytesMax";
+        var (verdict, problem) = limit is null
+            ? (Verdict.NotNow, new Problem(ErrorCode.RequestTimedOut, lane.Address.ToString(), $"The batch waits for the value of {name}."))
+            : (Verdict.Refused, new Problem(ErrorCode.MessageTooLarge, Detail: $"The batch has {batch.SealedBytes} bytes, and {name} is {limit}."));
+        if (line.NotWritten(batch, verdict, problem, now)) Refuse(line, batch, problem, now);
+        return false;
     }
 
     /// <summary>Fails the one record that is at fault, and goes on with the others.</summary>

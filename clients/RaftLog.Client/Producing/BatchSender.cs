@@ -275,8 +275,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
             {
                 if (!batch.IsSealed) Seal(batch);
                 batch.Stamp();
-                if (batch.SealedBytes <= _settings.RequestBytesMax) exchange.Add(line, batch);
-                else RefuseOversized(line, batch, now);
+                if (CheckSize(lane, line, batch, now)) exchange.Add(line, batch);
             }
 
             Look(line, now);

@@ -18,6 +18,8 @@ internal sealed class BrokerLane(BrokerAddress address)
 
     internal BrokerConnection? Connection { get; set; }
 
+    internal RequestLimit RequestLimit { get; } = new(address);
+
     internal bool IsConnecting { get; set; }
 
     /// <summary>How many requests are not answered.</summary>

@@ -23,9 +23,13 @@ public sealed record ProducerOptions<TKey, TValue>
 
     /// <summary>
     /// The largest request that the brokers accept, their <c>socket.request.max.bytes</c>. A record that exceeds it after compression fails at once: a broker
-    /// would close the connection without a response. By default 100 MiB, like that config.
+    /// would close the connection without a response. By default null: before a batch above 100 MiB, the producer asks the leader for that config,
+    /// and sends the batch if the leader does not return it.
     /// </summary>
-    public int RequestBytesMax { get; set; } = 100 << 20;
+    public int? RequestBytesMax { get; set; }
+
+    /// <summary>The size above which the producer asks for the leader's limit. Tests lower it.</summary>
+    internal int UncheckedBytesMax { get; set; } = 100 << 20;
 
     /// <summary>How batches are compressed. By default not at all.</summary>
     public CompressionCodec Compression { get; set; }
@@ -66,7 +70,7 @@ public sealed record ProducerOptions<TKey, TValue>
         ArgumentOutOfRangeException.ThrowIfLessThan(Linger, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(BatchBytes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(BatchBytes, 64 << 20);
-        ArgumentOutOfRangeException.ThrowIfLessThan(RequestBytesMax, 1);
+        if (RequestBytesMax is { } bytes) ArgumentOutOfRangeException.ThrowIfLessThan(bytes, 1, nameof(RequestBytesMax));
         if (!RecordCompression.IsKnown(Compression)) throw new ArgumentOutOfRangeException(nameof(Compression), Compression, "There is no such codec.");
         RaftLogClientOptions.CheckPositive(DeliveryTimeout, nameof(DeliveryTimeout));
         RaftLogClientOptions.CheckPositive(DisposeTimeout, nameof(DisposeTimeout));
@@ -75,6 +79,6 @@ public sealed record ProducerOptions<TKey, TValue>
         RaftLogClientOptions.CheckPositive(TransactionTimeout, nameof(TransactionTimeout));
         var transactions = TransactionalId is null ? null : new TransactionSettings(TransactionalId, TransactionTimeout, MayUseTransactionsV2);
         var batches = new RecordBatchOptions { Codec = Compression, CompressionLevel = CompressionLevel, IsTransactional = transactions is not null };
-        return new ProducerSettings(Linger, BatchBytes, DeliveryTimeout, DisposeTimeout, batches, transactions, RequestBytesMax);
+        return new ProducerSettings(Linger, BatchBytes, DeliveryTimeout, DisposeTimeout, batches, transactions, RequestBytesMax, UncheckedBytesMax);
     }
 }
