@@ -47,9 +47,6 @@ internal sealed class PartitionState : IReplicatedState
     /// <inheritdoc/>
     public Offset CompactionEnd => Compaction.OrderedEnd;
 
-    /// <inheritdoc/>
-    public Offset DeletedEnd => LogStartOffset;
-
     /// <summary>The first readable offset by committed trims; the log itself may start later or earlier.</summary>
     internal Offset LogStartOffset { get; private set; }
 

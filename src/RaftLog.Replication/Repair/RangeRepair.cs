@@ -36,10 +36,6 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     /// <summary>True if no other replica has the first entry of <paramref name="damage"/>. Any thread.</summary>
     internal bool IsLost(LogDamage damage) => Array.Exists(_lost, lost => lost.Index <= damage.Index && damage.Index < lost.NextIndex);
 
-    /// <summary>False if the range may hold the current membership entry, which other replicas need.</summary>
-    internal bool MayDiscard(LogDamage range) => !replica.Care.AwaitsLeader
-        && (replica.Node.ConfigurationIndex < range.Index || replica.Node.ConfigurationIndex >= range.NextIndex || replica.Node.Configuration.AllMembers().Count == 1);
-
     internal void Add(LogDamage damage)
     {
         if (_segments.Find(segment => segment.Cause.Path == damage.Path) is not { } known) _segments.Add(new CorruptSegment(damage));
@@ -132,6 +128,10 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     }
 
     private static bool HasOffsetsOf(CorruptSegment.Range known, CorruptRange range) => known.Damage.Offset == range.FirstOffset && known.Damage.EndOffset == range.EndOffset;
+
+    /// <summary>False if the range may hold the current membership entry, which other replicas need.</summary>
+    private bool MayDiscard(LogDamage range) => !replica.Care.AwaitsLeader
+        && (replica.Node.ConfigurationIndex < range.Index || replica.Node.ConfigurationIndex >= range.NextIndex || replica.Node.Configuration.AllMembers().Count == 1);
 
     private void RetryNow()
     {

@@ -96,8 +96,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
             var range = segment.Ranges[position].Damage;
             Fetch(range, result =>
             {
-                var noted = segment.Note(range, result);
-                noted.IsDiscarded |= noted.Status == CorruptRangeStatus.Lost && replica.Replay.IsDeleted(noted.Damage) && replica.Repair.MayDiscard(noted.Damage);
+                segment.Note(range, result);
 
                 // Without other replicas a fetch ends at once, and a direct call would recurse for every range.
                 replica.Post(new RepairOperation(() => Probe(position + 1)));

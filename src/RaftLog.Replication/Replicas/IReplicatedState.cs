@@ -37,9 +37,6 @@ public interface IReplicatedState
     /// <summary>True if the state still shows an effect of <see cref="RecordsAreLeftOut"/> for this offset.</summary>
     bool HasLeftOutRecords(Offset from) => false;
 
-    /// <summary>The records before this offset are deleted by a committed entry.</summary>
-    Offset DeletedEnd => Offset.Zero;
-
     /// <summary>How far all members had compacted their logs, by the entries replayed: tombstones before this offset may go.</summary>
     Offset CleanedByAll => Offset.Zero;
 

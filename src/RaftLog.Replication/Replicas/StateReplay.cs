@@ -18,9 +18,6 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
     /// <summary>True if the state lacks corrupt entries between <paramref name="from"/> (inclusive) and <paramref name="end"/> (exclusive).</summary>
     internal bool LacksEntries(LogIndex from, LogIndex end) => _skipped.Any(index => index >= from && index < end);
 
-    /// <summary>True if all records of the range are deleted, although its segment remains.</summary>
-    internal bool IsDeleted(LogDamage range) => range.HidesRecords && range.EndOffset <= state.DeletedEnd;
-
     /// <summary>A copy of the indexes for <see cref="StateRepair.TrySaveSkipped"/>.</summary>
     internal IReadOnlyList<LogIndex> Skipped => [.. _skipped];
 

@@ -215,19 +215,6 @@ public sealed class RangeRepairTests : IDisposable
     }
 
     [Fact]
-    public void A_lost_range_goes_by_itself_once_its_records_are_deleted()
-    {
-        _cluster.Open(settings: new PartitionSettings { SegmentBytes = 8192 }, nodes: 1);
-        WaitAndFill();
-        Corrupt(1, 10);
-        Scrub(_cluster[1]);
-
-        _cluster.Await(_cluster[1].Partition().TrimAsync(new Offset(11)));
-
-        AllHeal(1);
-    }
-
-    [Fact]
     public void A_quarantined_log_supplies_the_entry_that_its_leader_cannot_read()
     {
         _cluster.OpenWithWitness(settings: new PartitionSettings { SegmentBytes = 8192 });
