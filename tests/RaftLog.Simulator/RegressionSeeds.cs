@@ -31,5 +31,8 @@ internal static class RegressionSeeds
 
         // Healing ends a long pause of a leader, whose ticks stay put off.
         (2000157, 300),
+
+        // In memory mode, an entry is corrupt on one of two voters and a power cut takes it from the other, so the group needs the operator.
+        (7001261, 2000),
     ];
 }

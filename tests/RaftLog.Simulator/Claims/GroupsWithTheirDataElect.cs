@@ -22,7 +22,10 @@ internal sealed class GroupsWithTheirDataElect(Swarm swarm, IReadOnlyList<Node> 
         var witnessed = running.Find(static node => node.IsWitness) is { } witness && committed.Configuration.IsVoter(witness.Member)
             ? EndOf(witness.Replicas[group])
             : default;
-        var readable = complete.FindAll(node => !node.IsBeyondRepair(group) || lost.IsDecayed(group, node.Member));
+
+        // A decayed log is as good as an intact one while the other voter has its corrupt entries. In memory mode a power cut may have taken them.
+        var hasLostCopy = swarm.MemoryGroups[group] && complete.Count < committed.Configuration.Voters.Count;
+        var readable = complete.FindAll(node => !node.IsBeyondRepair(group) || (lost.IsDecayed(group, node.Member) && !hasLostCopy));
         if (!readable.Exists(node => committed.Configuration.IsVoter(node.Member) && EndOf(node.Replicas[group]).CompareTo(witnessed) >= 0)) return false;
 
         // An uncommitted configuration is in force at the replicas that have it.
