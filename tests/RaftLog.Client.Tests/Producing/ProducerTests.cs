@@ -193,7 +193,8 @@ public abstract class ProducerTests(BrokerUnderTest broker)
             () => producer.SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct).AsTask().WaitAsync(TestCluster.Patience, Ct));
         broker.Door.Forget(ApiKey.Metadata);
 
-        Assert.Equal(ErrorCode.NetworkException, failure.ErrorCode);
+        // The error is that of the last attempt. On a busy machine, the first attempt may still be in progress at the deadline.
+        Assert.True(failure.ErrorCode is ErrorCode.NetworkException or ErrorCode.RequestTimedOut, failure.Message);
     }
 
     [Fact]
