@@ -266,7 +266,7 @@ internal sealed class LeaderRules
 
         if (message.Sequence > Clock.Sequence || message.MatchIndex > _state.Log.LastIndex) return false;
         var flushedMore = peer.Acknowledge(message, Clock.Sequence);
-        peer.TakeSuspicion(message, _state.Log.LastIndex);
+        peer.TakeSuspicion(message, _state.Log.LastIndex, Clock.Sequence);
         peer.FreeWindow();
         if (peer.State == ProgressState.Probe && !message.Rejected && message.Kind == RaftMessageKind.AppendEntriesResponse
             && peer.Match + 1 >= peer.Next)

@@ -92,6 +92,8 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
 
     private LogIndex RefillTarget { get; set; }
 
+    private long SuspectedAtSequence { get; set; }
+
     private long LostAtSequence { get; set; }
 
     private long MatchKnownSince { get; set; }
@@ -199,10 +201,17 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     /// Follows a suspect replica's refill. Whatever it ever acknowledged, to this leader or to an earlier one, and a quorum relied on is in
     /// this leader's log by the time its suspicion is heard of; holding all of that durably it is as good as any other.
     /// </summary>
-    public void TakeSuspicion(in RaftMessage response, LogIndex lastIndex)
+    public void TakeSuspicion(in RaftMessage response, LogIndex lastIndex, long sentSequence)
     {
-        if (!response.Suspect || response.SuspectNonce == 0) return;
-        if (response.SuspectNonce != SuspicionNonce) (SuspicionNonce, RefillTarget) = (response.SuspectNonce, lastIndex);
+        if (!response.Suspect)
+        {
+            // A late response can name a suspicion that has ended. Only a response to a message sent since then proves that.
+            if (response.Sequence > SuspectedAtSequence) SuspicionNonce = ClearedNonce;
+            return;
+        }
+
+        if (response.SuspectNonce == 0) return;
+        if (response.SuspectNonce != SuspicionNonce) (SuspicionNonce, RefillTarget, SuspectedAtSequence) = (response.SuspectNonce, lastIndex, sentSequence);
         if (response.MatchIndex < RefillTarget || response.AckableIndex < RefillTarget) return;
         ClearedNonce = SuspicionNonce;
         HasLostTail = false;

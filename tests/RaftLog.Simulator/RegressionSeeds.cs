@@ -34,5 +34,8 @@ internal static class RegressionSeeds
 
         // In memory mode, an entry is corrupt on one of two voters and a power cut takes it from the other, so the group needs the operator.
         (7001261, 2000),
+
+        // A late response names a suspicion that has ended, and the leader never counts the replica as in sync again.
+        (7005775, 2000),
     ];
 }
