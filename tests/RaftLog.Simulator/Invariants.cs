@@ -18,6 +18,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private static readonly long QuorumWindow = World.Ms(2500);
 
     private readonly Dictionary<(int Node, int Group), Seen> _seen = [];
+    private readonly HashSet<int> _behindWitness = [];
     private readonly HashSet<(int Node, int Group)> _full = [];
 
     internal OneGrantPerTerm Grants { get; } = new();
@@ -209,11 +210,21 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         LossReported?.Invoke(at, survivor.Store.EndOffset, Committed[survivor.Id].LastIndex);
     }
 
-    private bool MayLoseEntries(int group) => swarm.MemoryGroups[group] || swarm.IsOutage;
+    private bool MayLoseEntries(int group) => swarm.MemoryGroups[group] || swarm.IsOutage || _behindWitness.Contains(group);
+
+    /// <summary>An entry may reach the witness after a fault has taken its only copy. The next leader then reports a loss, though it has all that was committed.</summary>
+    private bool IsBehindWitness(RaftReplica leader, int at)
+    {
+        var beforeNoOp = LogIndex.Max(leader.Store.LastIndex - 1, leader.Store.FirstIndex - 1);
+        var electedWith = (leader.Store.TermAt(beforeNoOp).Value, beforeNoOp.Value);
+        return nodes.Any(node => node.IsDamageExpected[at]) && Committed[leader.Id].HeldBy(leader) == Committed[leader.Id].LastIndex
+            && nodes.Any(node => node is { IsUp: true, IsWitness: true } && GroupsWithTheirDataElect.EndOf(node.Replicas[at]).CompareTo(electedWith) > 0);
+    }
 
     private void ReportLoss(Node node, RaftReplica group, int at)
     {
         world.Statistics.Sometimes("leader elected by suspects");
+        if (!MayLoseEntries(at) && IsBehindWitness(group, at)) _behindWitness.Add(at);
         if (!MayLoseEntries(at)) throw new ViolationException("NoSuspectsWithoutMemoryMode", $"node {node.Id} {group.Id}");
         var committed = Committed[group.Id];
         foreach (var voter in nodes.Where(each => each is { IsUp: true, IsWitness: false } && group.Node.Configuration.IsVoter(each.Member)))

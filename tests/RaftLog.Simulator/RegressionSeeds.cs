@@ -37,5 +37,8 @@ internal static class RegressionSeeds
 
         // A late response names a suspicion that has ended, and the leader never counts the replica as in sync again.
         (7005775, 2000),
+
+        // A disk is rolled back while an entry is on its way to the witness, so the next leader reports a possible loss.
+        (7005983, 2000),
     ];
 }
