@@ -54,6 +54,8 @@ internal sealed class TestClusterMetadata : IClusterMetadata
 
     public bool IsController => Controller == SelfId;
 
+    public bool IsStale { get; set; }
+
     /// <summary>Answers what would go to another controller; refuses when null.</summary>
     internal PeerCall? RemoteController { get; set; }
 

@@ -20,8 +20,11 @@ internal interface IClusterMetadata
     /// <summary>The cluster's id, 22 characters.</summary>
     string ClusterId { get; }
 
-    /// <summary>The broker that leads the metadata group; <see cref="NodeId.None"/> while none is known.</summary>
+    /// <summary>The broker that leads the metadata group; <see cref="NodeId.None"/> while none is known or reachable.</summary>
     NodeId Controller { get; }
+
+    /// <summary>True when this broker has lost contact with the controller, so that other brokers may have newer metadata.</summary>
+    bool IsStale { get; }
 
     /// <summary>True when this broker is the controller, as far as it knows: decisions are taken here, not forwarded.</summary>
     bool IsController { get; }

@@ -39,6 +39,9 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : INam
     /// <summary>Which permissions it was said to lack of late; null while none is missing.</summary>
     internal ToldRefusals? ToldRefusals { get; set; }
 
+    /// <summary>When stale metadata first left this connection without a leader; null if that never happened.</summary>
+    internal long? FirstStaleResponse { get; set; }
+
     /// <summary>The client library by its own account (KIP-511); null until it has said so.</summary>
     internal (string Name, string Version)? Software { get; set; }
 

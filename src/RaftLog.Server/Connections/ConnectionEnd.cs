@@ -18,6 +18,9 @@ internal enum ConnectionEnd : byte
     /// <summary>The client could not log in, or its certificate was withdrawn.</summary>
     LoginFailed,
 
+    /// <summary>The broker has no controller, and the client kept asking it for a leader.</summary>
+    StaleMetadata,
+
     /// <summary>The broker is stopping.</summary>
     Drained,
 

@@ -34,19 +34,20 @@ internal static class Leadership
     /// There are two sources, what the leader reported and what a local replica knows, and the higher term is right (ADR 0008): Raft has one
     /// leader per term. Neither source goes back, so no answer names an older epoch than one before it, or nobody where a leader was named.
     /// A leader that is lost is named until its successor is known, as in Kafka: clients look again after a short pause then, whereas some of
-    /// them wait a second or two once a leader was taken back. There are two exceptions: a fenced broker, which clients cannot be sent to (see
-    /// <see cref="PartitionView"/>), and this broker when its replica is damaged and no other can succeed it. An answer looks when its turn has
+    /// them wait a second or two once a leader was taken back. There are three exceptions: a fenced broker, which clients cannot be sent to (see
+    /// <see cref="PartitionView"/>); this broker when its replica is damaged and no other can succeed it; and this broker when it no longer leads and its
+    /// metadata is stale, because it may never learn of the successor (see <see cref="StaleMetadata"/>). An answer looks when its turn has
     /// come (<see cref="Requests.RequestContext.RespondInTurn"/>), or it would say what was true before the answers that it waited for.
     /// </remarks>
-    internal static KnownLeader Of(HandlerServices services, MetadataImage image, RaftGroupId group) => Of(services.Partitions, services.Cluster.SelfId, image, group);
+    internal static KnownLeader Of(HandlerServices services, MetadataImage image, RaftGroupId group) => Of(services.Partitions, services.Cluster, image, group);
 
     /// <summary>The same for what a broker itself has to take to a leader.</summary>
-    internal static KnownLeader Of(IPartitionLookup partitions, NodeId self, MetadataImage image, RaftGroupId group) =>
-        Of(partitions, self, image, group, image.TryGetPartition(group, out var partition) ? partition : null);
+    internal static KnownLeader Of(IPartitionLookup partitions, IClusterMetadata cluster, MetadataImage image, RaftGroupId group) =>
+        Of(partitions, cluster, image, group, image.TryGetPartition(group, out var partition) ? partition : null);
 
     /// <summary>The same for a partition that has been found in the image already.</summary>
     internal static KnownLeader Of(HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition) =>
-        Of(services.Partitions, services.Cluster.SelfId, image, topic.GroupOf(partition.Index), partition);
+        Of(services.Partitions, services.Cluster, image, topic.GroupOf(partition.Index), partition);
 
     /// <summary>
     /// Who leads a partition and can be reached by clients of a listener; null when there is nobody to send them to. A broker that has lost its
@@ -81,14 +82,15 @@ internal static class Leadership
         return (voters / 2) + (isJoint ? 0 : 1);
     }
 
-    private static KnownLeader Of(IPartitionLookup partitions, NodeId self, MetadataImage image, RaftGroupId group, PartitionImage? partition)
+    private static KnownLeader Of(IPartitionLookup partitions, IClusterMetadata cluster, MetadataImage image, RaftGroupId group, PartitionImage? partition)
     {
         var reported = partition is null ? KnownLeader.None : new KnownLeader(partition.Leader, partition.LeaderEpoch);
         if (!partitions.TryGet(group, out var replica)) return reported;
         var status = replica.Status;
         var known = status.NewestLeaderEpoch > reported.Epoch ? new KnownLeader(status.NewestLeader, status.NewestLeaderEpoch) : reported;
-        var isBroken = known.Leader == self && status.Health is (PartitionHealth.Failed or PartitionHealth.Damaged);
-        return isBroken && !HasSuccessor(image, partition, known.Leader) ? known with { Leader = NodeId.None } : known;
+        if (known.Leader != cluster.SelfId) return known;
+        var isBroken = status.Health is PartitionHealth.Failed or PartitionHealth.Damaged;
+        return (isBroken && !HasSuccessor(image, partition, known.Leader)) || (!status.IsLeader && cluster.IsStale) ? known with { Leader = NodeId.None } : known;
     }
 
     private static bool HasSuccessor(MetadataImage image, PartitionImage? partition, NodeId lost)

@@ -120,6 +120,8 @@ internal sealed class MetadataHandler(HandlerServices services)
         var asksForAll = request.Topics is null || (context.Version == 0 && request.Topics.Count == 0);
         if (asksForAll) AddAll(context, request, image, response);
         else foreach (var topic in request.Topics!) response.Topics.Add(AnswerOne(context, request, image, topic, refusals)); // asksForAll covers null
+        StaleMetadata.CloseIfClientIsStuck(
+            services, context, response.Topics.SelectMany(static topic => topic.Partitions.Select(static p => p.ErrorCode).Append(topic.ErrorCode)));
         return response;
     }
 

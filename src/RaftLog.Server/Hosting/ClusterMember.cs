@@ -68,7 +68,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         _reports = new LeaderReports(node.IsAlone ? null : node.Host, _state, calls, node.Time, _logger);
         _applier.Deleted += _reports.Deleted;
         if (node.Peers is { } peers) _applier.Applying += peers.Follow;
-        Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, configs, self, _logger);
+        Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, _registration, configs, self, _logger);
     }
 
     internal ClusterMetadata Metadata { get; }

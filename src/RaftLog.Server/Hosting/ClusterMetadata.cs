@@ -23,6 +23,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     private readonly PartitionApplier _applier;
     private readonly MetadataDecider _decider;
     private readonly ControllerCalls _calls;
+    private readonly BrokerRegistration _registration;
     private readonly ProducerIds _producerIds;
     private readonly TopicNews _news;
     private readonly Lock _creatingLock = new();
@@ -34,12 +35,13 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         PartitionApplier applier,
         MetadataDecider decider,
         ControllerCalls calls,
+        BrokerRegistration registration,
         ConfigLookup configs,
         PeerIdentity self,
         ILogger logger)
     {
         _news = new TopicNews(logger, configs);
-        (_state, _group, _applier, _decider, _calls) = (state, group, applier, decider, calls);
+        (_state, _group, _applier, _decider, _calls, _registration) = (state, group, applier, decider, calls, registration);
         (Configs, SelfId, ClusterId) = (configs, self.Node, self.ClusterId!); // a broker has metadata once it belongs to a cluster
         _producerIds = new ProducerIds(AllocateProducerIdsAsync);
     }
@@ -57,7 +59,11 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     public string ClusterId { get; }
 
     /// <inheritdoc/>
-    public NodeId Controller => _group.Status.Leader;
+    /// <remarks>A learner has no election timeout, so its replica keeps naming a leader that is gone.</remarks>
+    public NodeId Controller => IsStale ? NodeId.None : _group.Status.Leader;
+
+    /// <inheritdoc/>
+    public bool IsStale => _registration.IsControllerUnreachable && !IsController;
 
     /// <inheritdoc/>
     public bool IsController => _group.Status.CanServe;

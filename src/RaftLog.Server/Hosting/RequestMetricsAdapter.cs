@@ -24,6 +24,7 @@ internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMet
             ConnectionEnd.Idle => "idle",
             ConnectionEnd.RequestFailed => "request_failed",
             ConnectionEnd.LoginFailed => "login",
+            ConnectionEnd.StaleMetadata => "stale_metadata",
             _ => "internal",
         });
     }

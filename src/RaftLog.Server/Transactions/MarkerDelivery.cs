@@ -88,7 +88,7 @@ internal sealed class MarkerDelivery
         }
 
         var calls = new List<(IEnumerable<TopicPartition> Partitions, Task<ErrorCode> Outcome)>();
-        foreach (var led in known.GroupBy(partition => Leadership.Of(_services.Partitions, _services.Cluster.SelfId, image, partition.Id).Leader))
+        foreach (var led in known.GroupBy(partition => Leadership.Of(_services.Partitions, _services.Cluster, image, partition.Id).Leader))
         {
             var row = new MarkerRow(order.Marker, kind, [.. led.Select(static partition => partition.Id)]);
             calls.Add((led.Select(static partition => partition.Name), _calls.AskAsync(led.Key, row)));

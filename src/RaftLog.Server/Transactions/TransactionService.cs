@@ -76,7 +76,7 @@ internal sealed class TransactionService : IDisposable
         for (var attempts = new Attempts(_time); attempts.Elapsed < JoinPatience; await attempts.PauseAsync())
         {
             if (!Coordinator.TryLocate(transactionalId, out var home)) break;
-            var error = await _joins.AskAsync(Leadership.Of(_services.Partitions, _services.Cluster.SelfId, _services.Cluster.Image, home).Leader, row);
+            var error = await _joins.AskAsync(Leadership.Of(_services.Partitions, _services.Cluster, _services.Cluster.Image, home).Leader, row);
             if (error == ErrorCode.ProducerFenced) return ErrorCode.InvalidProducerEpoch;
             if (error is ErrorCode.None or ErrorCode.TransactionAbortable or ErrorCode.InvalidProducerIdMapping) return error;
         }

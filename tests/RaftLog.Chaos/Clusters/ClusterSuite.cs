@@ -47,9 +47,7 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
     internal async Task RunAsync()
     {
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"cluster of {brokers}, {replicas} replicas: {faults}, seed {seed}"));
-        // Faults follow each other faster than the default delay, so all leaders would gather on one broker. librdkafka
-        // would then be connected to that broker alone, and would not leave it when it is isolated (ADR 0008).
-        _cluster = new ChaosCluster(broker, brokers, "topicDefaults.segment.bytes=256KiB", "logging.level=info", "cluster.preferredLeaderDelay=0ms");
+        _cluster = new ChaosCluster(broker, brokers, "topicDefaults.segment.bytes=256KiB", "logging.level=info");
         try
         {
             await Cluster.StartAllAsync();

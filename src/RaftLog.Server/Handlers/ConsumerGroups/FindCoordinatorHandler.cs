@@ -35,6 +35,7 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
         for (var i = 0; i < keys.Count; i++)
             rows.Add(refused[i] ?? (error == ErrorCode.None ? LeaderOf(context, keys[i], partitions[located++]) : Failed(keys[i], error)));
         foreach (var row in rows) context.Note(row.ErrorCode);
+        StaleMetadata.CloseIfClientIsStuck(Services, context, rows.Select(static row => row.ErrorCode));
         return ResponseOf(context, rows);
     }
 

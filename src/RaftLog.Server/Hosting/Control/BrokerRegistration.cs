@@ -21,10 +21,16 @@ internal sealed class BrokerRegistration(
     private BrokerImage? _broker;
     private Task _loop = Task.CompletedTask;
     private int _answer = (int)BeatAnswer.Unknown;
+    private long _lastResponse = time.GetTimestamp();
     private volatile bool _isLeaving;
 
     /// <summary>What the controller last said of this broker.</summary>
     internal BeatAnswer Standing => (BeatAnswer)Volatile.Read(ref _answer);
+
+    /// <summary>True when no controller has responded for longer than a failover takes. Never true for a broker without peers.</summary>
+    internal bool IsControllerUnreachable => peers is not null && TimeSinceResponse >= options.ControllerTimeout;
+
+    private TimeSpan TimeSinceResponse => time.GetElapsedTime(Volatile.Read(ref _lastResponse));
 
     /// <summary>Up to where the controller's metadata were committed when it had registered this broker.</summary>
     internal LogIndex RegisteredAt { get; private set; }
@@ -65,19 +71,18 @@ internal sealed class BrokerRegistration(
         var beat = new BrokerBeat(self.NodeUuid, self.Incarnation, applied(), _isLeaving) { Clock = time.GetUtcNow() };
         var answer = await calls.AskAsync(PeerCallKind.BrokerHeartbeat, beat.Encode(), patience, cancellationToken);
         if (answer.Answer.IsEmpty) throw new MetadataUnavailableException(ErrorCode.UnknownServerError);
+        Volatile.Write(ref _lastResponse, time.GetTimestamp());
         Volatile.Write(ref _answer, answer.Answer.Span[0]);
         if (applied() >= answer.Index) peers?.ForgetHeard();
     }
 
     private async Task BeatAsync(CancellationToken cancellationToken)
     {
-        var lastResponse = time.GetTimestamp();
         while (!cancellationToken.IsCancellationRequested)
         {
             try
             {
                 await BeatOnceAsync(options.BeatInterval * 2, cancellationToken);
-                lastResponse = time.GetTimestamp();
                 if (Standing == BeatAnswer.Unknown && !_isLeaving) await RegisterAgainAsync(cancellationToken);
 
                 // Until the broker is in use, report again at once: it may be up to date by now.
@@ -86,7 +91,7 @@ internal sealed class BrokerRegistration(
             catch (MetadataUnavailableException e)
             {
                 // An ordinary failover is shorter than a session.
-                if (time.GetElapsedTime(lastResponse) >= options.Timeout) Log.NoController(logger, e.Error);
+                if (TimeSinceResponse >= options.Timeout) Log.NoController(logger, e.Error);
                 await Pause(cancellationToken);
             }
             catch (OperationCanceledException)
@@ -109,6 +114,7 @@ internal sealed class BrokerRegistration(
         {
             var request = new RegistrationRequest(self.Incarnation, _broker!).Encode(); // set before anything is registered
             var answer = await calls.AskAsync(PeerCallKind.RegisterBroker, request, options.AskPatience, cancellationToken);
+            Volatile.Write(ref _lastResponse, time.GetTimestamp());
             var result = ResultCodec.Decode(answer.Answer);
             if (result.Succeeded) RegisteredAt = answer.Index;
             if (result.Error == ErrorCode.DuplicateBrokerRegistration) Log.RegistrationRefused(logger, result.Error, result.Message ?? "");
@@ -144,6 +150,9 @@ internal sealed record SessionOptions
 {
     /// <summary>Silence after which the controller fences a broker: several lost beats, and longer than any pause that heals by itself.</summary>
     internal TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(6);
+
+    /// <summary>Time without a controller's response after which a broker treats its metadata as stale.</summary>
+    internal TimeSpan ControllerTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>How often a broker that is in use says that it lives.</summary>
     internal TimeSpan BeatInterval { get; init; } = TimeSpan.FromMilliseconds(500);

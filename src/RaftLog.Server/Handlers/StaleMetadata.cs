@@ -1,0 +1,27 @@
+using RaftLog.Protocol;
+using RaftLog.Server.Connections;
+using RaftLog.Server.Requests;
+
+namespace RaftLog.Server.Handlers;
+
+/// <summary>Moves clients off a broker that has lost contact with the controller (ADR 0008).</summary>
+/// <remarks>
+/// Clients request metadata over a connection that they already have. One that is connected only to an isolated broker would never learn of the leaders
+/// that the other brokers have elected. When that connection closes, the client picks among all brokers again.
+/// </remarks>
+internal static class StaleMetadata
+{
+    /// <summary>Long enough for a tool that asks once, and limits reconnections while no broker has a controller.</summary>
+    internal static readonly TimeSpan CloseAfter = TimeSpan.FromSeconds(2);
+
+    /// <summary>Closes the connection after this response if the client keeps getting errors that newer metadata might resolve.</summary>
+    internal static void CloseIfClientIsStuck(HandlerServices services, RequestContext context, IEnumerable<ErrorCode> errors)
+    {
+        if (!services.Cluster.IsStale || !errors.Any(MayBeOutdated)) return;
+        var since = context.Client.FirstStaleResponse ??= services.Time.GetTimestamp();
+        if (services.Time.GetElapsedTime(since) >= CloseAfter) context.EndsWith = ConnectionEnd.StaleMetadata;
+    }
+
+    private static bool MayBeOutdated(ErrorCode error) =>
+        error is ErrorCode.LeaderNotAvailable or ErrorCode.CoordinatorNotAvailable or ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId;
+}
