@@ -76,6 +76,9 @@ internal static partial class Log
     [LoggerMessage(2112, LogLevel.Warning, "Discarding corrupt entries of {Replica} at an operator's request: {Range}")]
     internal static partial void DiscardingCorruptRange(ILogger logger, string replica, string range);
 
+    [LoggerMessage(2113, LogLevel.Critical, "Repair of {Replica} failed with an unexpected exception, and will be retried. Please report this")]
+    internal static partial void RepairFailedUnexpectedly(ILogger logger, string replica, Exception exception);
+
     [LoggerMessage(2016, LogLevel.Error, "{Count} deleted replicas, {Directory} among them, could not be thrown away and still take room on the disk; the broker tries again every second")]
     internal static partial void DeletionFailed(ILogger logger, long count, string directory, Exception exception);
 

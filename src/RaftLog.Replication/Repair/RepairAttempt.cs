@@ -255,6 +255,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
             catch (Exception e)
 #pragma warning restore CA1031
             {
+                if (e is not (StorageFailedException or LogCorruptException)) Log.RepairFailedUnexpectedly(services.Logger, replica.Name, e);
                 next = () => Fail(e.Message);
             }
 
@@ -270,7 +271,19 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
             if (!services.Io.TryRun(this)) End(isCommitted: false);
         }
 
-        public void Run() => End(commit());
+        public void Run()
+        {
+            var isCommitted = false;
+            try
+            {
+                isCommitted = commit();
+            }
+            finally
+            {
+                // Otherwise an unexpected exception would leave the replica stopped until the broker restarts.
+                End(isCommitted);
+            }
+        }
 
         /// <summary>After a failure the replica waits, because the next attempt would stop it again.</summary>
         private void End(bool isCommitted)
