@@ -162,6 +162,7 @@ public sealed partial class Cluster
             return;
         }
 
+        if (node.RolledBackAt is not null) _invariants.Grants.RolledBack(node);
         if (!node.TryStart()) StartAgain(node);
         else if (node.IsReadyToOpen) Open(node);
     }

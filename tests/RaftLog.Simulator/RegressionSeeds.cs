@@ -40,5 +40,8 @@ internal static class RegressionSeeds
 
         // A disk is rolled back while an entry is on its way to the witness, so the next leader reports a possible loss.
         (7005983, 2000),
+
+        // A restored disk has forgotten a candidacy that nobody heard of, is refilled in the term before, and votes for another candidate.
+        (7008427, 2000),
     ];
 }

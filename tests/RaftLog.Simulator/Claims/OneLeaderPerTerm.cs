@@ -22,14 +22,21 @@ internal sealed class OneLeaderPerTerm
 /// <summary>
 /// A replica gives its vote of a term to one candidate, whatever crashes in between, and a leader has the votes of a majority of its
 /// configuration. Kept outside the nodes, by what they send. A suspect may have forgotten its vote, so its second vote counts only in a unanimous election.
+/// A restored disk may also forget a vote of a term that never had a leader. A leader of an earlier term can end its suspicion, and it then votes again.
+/// The second vote replaces the first, so a candidate that still relied on the first would not count as elected.
 /// </summary>
 internal sealed class OneGrantPerTerm
 {
     private readonly Dictionary<(RaftGroupId, Member, Term), Member> _grants = [];
     private readonly HashSet<((RaftGroupId, Member, Term) Vote, Member Candidate)> _suspectGrants = [];
+    private readonly HashSet<(RaftGroupId, Member, Term)> _forgotten = [];
+    private readonly HashSet<(RaftGroupId, Term)> _termsWithLeader = [];
+
+    internal void RolledBack(Node node) => _forgotten.UnionWith(_grants.Keys.Where(key => key.Item2.Node == node.Member.Node));
 
     internal void Elected(RaftGroupId group, Node leader, RaftNode core)
     {
+        _termsWithLeader.Add((group, core.Term));
         var configuration = core.Configuration;
         if (HasMajority(group, leader.Member, core, configuration.Voters) && HasMajority(group, leader.Member, core, configuration.OutgoingVoters)) return;
         throw new ViolationException("LeadersAreElected", $"node {leader.Id} leads {group} in term {core.Term} without the votes of a majority of {configuration}");
@@ -60,6 +67,7 @@ internal sealed class OneGrantPerTerm
         var key = (group, voter, message.CampaignTerm);
         var isSuspect = message.Suspect || message.Rejected;
         if (isSuspect) _suspectGrants.Add((key, candidate));
+        if (!isSuspect && _forgotten.Remove(key) && !_termsWithLeader.Contains((group, message.CampaignTerm))) _grants.Remove(key);
         if (_grants.TryAdd(key, candidate) || _grants[key] == candidate || isSuspect) return;
         throw new ViolationException(nameof(OneGrantPerTerm), $"node {message.From} votes for {candidate} after {_grants[key]} in term {message.CampaignTerm}");
     }
