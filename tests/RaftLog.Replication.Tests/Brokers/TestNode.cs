@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
@@ -32,6 +33,8 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
     internal RecoveryCheckpoint? Checkpoint { get; private set; }
 
     internal Observed Observed { get; } = new();
+
+    internal ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
 
     internal bool IsUp => Host is not null;
 
@@ -81,7 +84,7 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
             Transport = _process,
             Random = new Chance(new DeterministicRandom((ulong)(id.Value * 1000) + (ulong)_process.Number)),
             Time = _process,
-            Loggers = NullLoggerFactory.Instance,
+            Loggers = Loggers,
             Options = cluster.Options with { DrainRoundsMax = int.MaxValue },
             Checkpoint = Checkpoint,
             Checkpoints = _journal.ListReplicas()
