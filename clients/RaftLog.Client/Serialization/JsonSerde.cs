@@ -5,14 +5,14 @@ using System.Text.Json.Serialization.Metadata;
 namespace RaftLog.Client.Serialization;
 
 /// <summary>Keeps one writer for the next caller; who comes while it is in use makes another.</summary>
-internal sealed class JsonSerde<T>(JsonTypeInfo<T> type) : ISerde<T>
+internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions writerOptions = default) : ISerde<T>
 {
     private Utf8JsonWriter? _idle;
 
     public void Serialize(T value, IBufferWriter<byte> writer, in SerializationContext context)
     {
         var json = Interlocked.Exchange(ref _idle, null);
-        if (json is null) json = new Utf8JsonWriter(writer);
+        if (json is null) json = new Utf8JsonWriter(writer, writerOptions);
         else json.Reset(writer);
         JsonSerializer.Serialize(json, value, type);
         json.Flush();

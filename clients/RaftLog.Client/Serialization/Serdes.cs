@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using RaftLog.Client.Serialization;
 
@@ -6,6 +8,9 @@ namespace RaftLog.Client;
 /// <summary>The formats that come with the client. Numbers are big-endian, as Kafka's own serializers write them.</summary>
 public static class Serdes
 {
+    private const string UsesReflection =
+        "This overload uses reflection. In a trimmed or native AOT program, pass a JsonTypeInfo from a JsonSerializerContext.";
+
     /// <summary>Text in UTF-8.</summary>
     public static ISerde<string> String { get; } = new StringSerde();
 
@@ -32,6 +37,23 @@ public static class Serdes
     {
         ArgumentNullException.ThrowIfNull(type);
         return new JsonSerde<T>(type);
+    }
+
+    /// <summary>JSON by reflection, with the default options of <see cref="JsonSerializer"/>: property names are case-sensitive.</summary>
+    [RequiresUnreferencedCode(UsesReflection)]
+    [RequiresDynamicCode(UsesReflection)]
+    public static ISerde<T> Json<T>() => Json<T>(JsonSerializerOptions.Default);
+
+    /// <summary>JSON by reflection, with options for naming, converters and escaping.</summary>
+    /// <param name="options">Read-only after this call.</param>
+    [RequiresUnreferencedCode(UsesReflection)]
+    [RequiresDynamicCode(UsesReflection)]
+    public static ISerde<T> Json<T>(JsonSerializerOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        options.MakeReadOnly(populateMissingResolver: true);
+        var writerOptions = new JsonWriterOptions { Encoder = options.Encoder, Indented = options.WriteIndented };
+        return new JsonSerde<T>((JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)), writerOptions);
     }
 
     /// <summary>The format of a type that has only one here.</summary>
