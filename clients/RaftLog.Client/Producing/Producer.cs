@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using RaftLog.Client.Producing;
 using RaftLog.Client.Transactions;
 
@@ -35,18 +36,19 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// Sends a record and waits until the cluster has it. For many records call <see cref="EnqueueAsync"/>: who awaits each one sends one at a time.
     /// </summary>
     /// <param name="topic">The topic. A broker that is configured so creates it.</param>
-    /// <param name="key">Decides the partition, as with Kafka's Java clients. Null for any partition; <typeparamref name="TKey"/> is <c>string?</c> then.</param>
+    /// <param name="key">Decides the partition, as with Kafka's Java clients. Null for a record without a key.</param>
     /// <param name="value">The value; null for a tombstone.</param>
     /// <param name="options">Headers, timestamp, partition.</param>
     /// <param name="ct">Ends the wait. A record that is on its way stays so.</param>
     /// <returns>Where it was written. Await it once, as any <see cref="ValueTask{TResult}"/>.</returns>
     /// <exception cref="RaftLogException">It could not be delivered in time, or was refused.</exception>
-    public ValueTask<RecordMetadata> SendAsync(string topic, TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<RecordMetadata> SendAsync(
+        string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         Writer.SendAsync(topic, key, value, isTombstone: false, options, ct);
 
     /// <summary>Sends a record without a value: a compacted topic forgets the key.</summary>
     /// <inheritdoc cref="SendAsync(string, TKey, TValue, RecordOptions, CancellationToken)"/>
-    public ValueTask<RecordMetadata> SendTombstoneAsync(string topic, TKey key, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<RecordMetadata> SendTombstoneAsync(string topic, [AllowNull] TKey key, RecordOptions options = default, CancellationToken ct = default) =>
         Writer.SendAsync(topic, key, default!, isTombstone: true, options, ct); // no value is looked at
 
     /// <summary>
@@ -54,12 +56,12 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// <see cref="FlushAsync"/> speaks for those that are not.
     /// </summary>
     /// <param name="topic">The topic. A broker that is configured so creates it.</param>
-    /// <param name="key">Decides the partition, as with Kafka's Java clients. Null for any partition; <typeparamref name="TKey"/> is <c>string?</c> then.</param>
+    /// <param name="key">Decides the partition, as with Kafka's Java clients. Null for a record without a key.</param>
     /// <param name="value">The value; null for a tombstone.</param>
     /// <param name="options">Headers, timestamp, partition.</param>
     /// <param name="ct">Ends the wait; the record is not sent then.</param>
     /// <exception cref="RaftLogException">There is no such topic.</exception>
-    public ValueTask<Delivery> EnqueueAsync(string topic, TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<Delivery> EnqueueAsync(string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         Writer.EnqueueAsync(topic, key, value, options, ct);
 
     /// <summary>Sends all that was enqueued before the call, without linger, and waits for the answers.</summary>

@@ -8,12 +8,12 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
 {
     internal RecordAccumulator Records => records;
 
-    internal ValueTask<RecordMetadata> SendAsync(string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct) =>
+    internal ValueTask<RecordMetadata> SendAsync(string topic, TKey? key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct) =>
         ProducerTelemetry.IsTraced
             ? SendTracedAsync(topic, key, value, isTombstone, options, ct)
             : SendUntracedAsync(topic, key, value, isTombstone, options, ct);
 
-    internal ValueTask<Delivery> EnqueueAsync(string topic, TKey key, TValue value, in RecordOptions options, CancellationToken ct)
+    internal ValueTask<Delivery> EnqueueAsync(string topic, TKey? key, TValue value, in RecordOptions options, CancellationToken ct)
     {
         var scope = transaction is null ? records.EnterScope() : null;
         return ProducerTelemetry.IsTraced
@@ -36,7 +36,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         return await result.ConfigureAwait(false);
     }
 
-    private ValueTask<RecordMetadata> SendUntracedAsync(string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct)
+    private ValueTask<RecordMetadata> SendUntracedAsync(string topic, TKey? key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct)
     {
         var send = records.Sends.Rent();
         var result = send.WaitAsync(ct);
@@ -52,7 +52,8 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         }
     }
 
-    private async ValueTask<RecordMetadata> SendTracedAsync(string topic, TKey key, TValue value, bool isTombstone, RecordOptions options, CancellationToken ct)
+    private async ValueTask<RecordMetadata> SendTracedAsync(
+        string topic, TKey? key, TValue value, bool isTombstone, RecordOptions options, CancellationToken ct)
     {
         using var span = ProducerTelemetry.BeginSend(topic, records.ClientId);
         try
@@ -68,7 +69,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         }
     }
 
-    private async ValueTask<Delivery> EnqueueTracedAsync(string topic, TKey key, TValue value, RecordOptions options, FlushScope? scope, CancellationToken ct)
+    private async ValueTask<Delivery> EnqueueTracedAsync(string topic, TKey? key, TValue value, RecordOptions options, FlushScope? scope, CancellationToken ct)
     {
         using var span = ProducerTelemetry.BeginCreate(topic, records.ClientId);
         try
@@ -83,7 +84,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
     }
 
     private ValueTask<Delivery> AddAsync(
-        string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, PendingSend? send, FlushScope? scope, CancellationToken ct)
+        string topic, TKey? key, TValue value, bool isTombstone, in RecordOptions options, PendingSend? send, FlushScope? scope, CancellationToken ct)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ct.ThrowIfCancellationRequested();

@@ -23,7 +23,7 @@ internal sealed class SerializedRecord
 
     /// <summary>Takes a key and a value.</summary>
     /// <exception cref="Exception">Whatever a serializer throws.</exception>
-    internal void Write<TKey, TValue>(string topic, TKey key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values)
+    internal void Write<TKey, TValue>(string topic, TKey? key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values)
     {
         _bytes.ResetWrittenCount();
         _keyLength = _valueLength = -1;

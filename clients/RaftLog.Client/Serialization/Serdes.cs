@@ -56,6 +56,16 @@ public static class Serdes
         return new JsonSerde<T>((JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)), writerOptions);
     }
 
+    /// <summary>
+    /// The format of a value type, for its nullable type: null is a record without a key, or a tombstone. The built-in formats do not need this call.
+    /// </summary>
+    public static ISerde<T?> Nullable<T>(ISerde<T> serde)
+        where T : struct
+    {
+        ArgumentNullException.ThrowIfNull(serde);
+        return new NullableSerde<T>(serde);
+    }
+
     /// <summary>The format of a type that has only one here.</summary>
     /// <param name="option">The option that names another.</param>
     /// <exception cref="ArgumentException">There is none.</exception>
@@ -69,7 +79,13 @@ public static class Serdes
         else if (typeof(T) == typeof(long)) serde = Int64;
         else if (typeof(T) == typeof(double)) serde = Double;
         else if (typeof(T) == typeof(System.Guid)) serde = Guid;
-        return (ISerde<T>?)serde
-            ?? throw new ArgumentException($"There is no default format for {typeof(T).Name}: set {option}, for example to Serdes.Json(…).", option);
+        else if (typeof(T) == typeof(ReadOnlyMemory<byte>?)) serde = Nullable(Memory);
+        else if (typeof(T) == typeof(int?)) serde = Nullable(Int32);
+        else if (typeof(T) == typeof(long?)) serde = Nullable(Int64);
+        else if (typeof(T) == typeof(double?)) serde = Nullable(Double);
+        else if (typeof(T) == typeof(System.Guid?)) serde = Nullable(Guid);
+        if (serde is not null) return (ISerde<T>)serde;
+        var name = System.Nullable.GetUnderlyingType(typeof(T)) is { } underlying ? $"{underlying.Name}?" : typeof(T).Name;
+        throw new ArgumentException($"There is no default format for {name}: set {option}, for example to Serdes.Json(…).", option);
     }
 }

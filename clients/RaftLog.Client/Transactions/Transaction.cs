@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using RaftLog.Client.Producing;
 using RaftLog.Client.Transactions;
 
@@ -28,16 +29,18 @@ public sealed class Transaction<TKey, TValue> : IAsyncDisposable
 
     /// <summary>Sends a record and waits until the cluster has it. It counts only after the commit.</summary>
     /// <inheritdoc cref="Producer{TKey,TValue}.SendAsync"/>
-    public ValueTask<RecordMetadata> SendAsync(string topic, TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<RecordMetadata> SendAsync(
+        string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         _writer.SendAsync(topic, key, value, isTombstone: false, options, ct);
 
     /// <inheritdoc cref="Producer{TKey,TValue}.SendTombstoneAsync"/>
-    public ValueTask<RecordMetadata> SendTombstoneAsync(string topic, TKey key, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<RecordMetadata> SendTombstoneAsync(string topic, [AllowNull] TKey key, RecordOptions options = default, CancellationToken ct = default) =>
         _writer.SendAsync(topic, key, default!, isTombstone: true, options, ct); // no value is looked at
 
     /// <summary>Puts a record on its way. <see cref="CommitAsync"/> waits for it, and fails if it does.</summary>
     /// <inheritdoc cref="Producer{TKey,TValue}.EnqueueAsync"/>
-    public ValueTask<Delivery> EnqueueAsync(string topic, TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<Delivery> EnqueueAsync(
+        string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         _writer.EnqueueAsync(topic, key, value, options, ct);
 
     /// <summary>The same transaction for records of other types. What ends one of the two ends both.</summary>
