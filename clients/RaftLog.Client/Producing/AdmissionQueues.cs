@@ -82,9 +82,10 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
 
     private async ValueTask<Delivery> AdmitAsync(TopicView topic, Admission admission)
     {
-        var bytes = RecordAccumulator.BytesOf(admission.Record, RecordAccumulator.HeadersOf(admission.Options));
+        var bytes = RecordAccumulator.BytesOf(admission.Record, RecordAccumulator.HeadersOf(admission.Record));
         await client.Memory.TakeAsync(bytes, admission.Token).ConfigureAwait(false);
-        if (admission.TryClaim()) return records.Append(topic, admission.Record, admission.Options, RecordAccumulator.HeadersOf(admission.Options), bytes, admission.Send);
+        if (admission.TryClaim())
+            return records.Append(topic, admission.Record, admission.Options, RecordAccumulator.HeadersOf(admission.Record), bytes, admission.Send);
         client.Memory.Return(bytes);
         throw new OperationCanceledException(admission.Token);
     }

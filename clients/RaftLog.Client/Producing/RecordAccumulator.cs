@@ -72,6 +72,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     internal void Return(SerializedRecord record)
     {
         if (record.Capacity > BufferBytesMax || Volatile.Read(ref _idleBytes) >= IdleBytesMax) return;
+        record.ClearHeaders();
         Interlocked.Add(ref _idleBytes, record.Capacity + BufferOverheadBytes);
         _idle.Enqueue(record);
     }
@@ -81,7 +82,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     {
         if (_waiting.Has(topic) || !_client.Metadata.TryGetTopic(topic, out var view) || options.Partition >= view.Partitions.Length)
             return _waiting.AddAsync(topic, record, options, send, ct);
-        var headers = HeadersOf(options);
+        var headers = HeadersOf(record);
         var bytes = BytesOf(record, headers);
         return _client.Memory.TryTake(bytes)
             ? ValueTask.FromResult(Append(view, record, options, headers, bytes, send))
@@ -124,9 +125,9 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>Takes no more records, and sends those it has. What is left when the time for that is over fails.</summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);
 
-    internal static ReadOnlySpan<RecordHeader> HeadersOf(in RecordOptions options)
+    internal static ReadOnlySpan<RecordHeader> HeadersOf(SerializedRecord record)
     {
-        var headers = options.Headers switch
+        var headers = record.Headers switch
         {
             null => [],
             RecordHeader[] array => array,
@@ -135,7 +136,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         };
         foreach (var header in headers)
         {
-            if (header.Key is null) throw new ArgumentException("A header needs a key.", nameof(options));
+            if (header.Key is null) throw new ArgumentException("A header in RecordOptions.Headers has no key.");
         }
 
         return headers;

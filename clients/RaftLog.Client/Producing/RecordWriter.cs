@@ -90,7 +90,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         ct.ThrowIfCancellationRequested();
         transaction?.ThrowUnlessOpen();
         var record = records.Rent();
-        record.Scope = scope;
+        (record.Scope, record.Headers) = (scope, options.Headers);
         try
         {
             record.Write(topic, key, keys, value, isTombstone, values);

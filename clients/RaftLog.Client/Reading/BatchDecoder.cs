@@ -57,16 +57,17 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     private ConsumedRecord<TKey, TValue> Read(int partition, long offset, RecordBatchHeader header, in RecordView record)
     {
         var timestamp = header.TimestampType == TimestampType.LogAppendTime ? header.MaxTimestamp : header.BaseTimestamp + record.TimestampDelta;
+        var headers = record.HeadersCount == 0 ? [] : ReadHeaders(record);
         return new ConsumedRecord<TKey, TValue>
         {
             Topic = topic,
             Partition = partition,
             Offset = offset,
             Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(timestamp, TimestampMin, TimestampMax)),
-            Key = record.Key.IsNull ? default : keys.Deserialize(record.Key.Span, new SerializationContext(topic, IsKey: true)),
-            Value = record.Value.IsNull ? default : values.Deserialize(record.Value.Span, new SerializationContext(topic, IsKey: false)),
+            Key = record.Key.IsNull ? default : keys.Deserialize(record.Key.Span, new SerializationContext(topic, IsKey: true) { Headers = headers }),
+            Value = record.Value.IsNull ? default : values.Deserialize(record.Value.Span, new SerializationContext(topic, IsKey: false) { Headers = headers }),
             IsTombstone = record.Value.IsNull,
-            Headers = record.HeadersCount == 0 ? [] : ReadHeaders(record),
+            Headers = headers,
         };
     }
 
