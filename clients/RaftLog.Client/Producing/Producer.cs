@@ -36,7 +36,7 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// Sends a record and waits until the cluster has it. For many records call <see cref="EnqueueAsync"/>: who awaits each one sends one at a time.
     /// </summary>
     /// <param name="topic">The topic. A broker that is configured so creates it.</param>
-    /// <param name="key">Decides the partition, as with Kafka's Java clients. Null for a record without a key.</param>
+    /// <param name="key">Decides the partition: see <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>. Null for a record without a key.</param>
     /// <param name="value">The value; null for a tombstone.</param>
     /// <param name="options">Headers, timestamp, partition.</param>
     /// <param name="ct">Ends the wait. A record that is on its way stays so.</param>
@@ -56,7 +56,7 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// <see cref="FlushAsync"/> speaks for those that are not.
     /// </summary>
     /// <param name="topic">The topic. A broker that is configured so creates it.</param>
-    /// <param name="key">Decides the partition, as with Kafka's Java clients. Null for a record without a key.</param>
+    /// <param name="key">Decides the partition: see <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>. Null for a record without a key.</param>
     /// <param name="value">The value; null for a tombstone.</param>
     /// <param name="options">Headers, timestamp, partition.</param>
     /// <param name="ct">Ends the wait; the record is not sent then.</param>

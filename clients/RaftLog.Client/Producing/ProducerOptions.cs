@@ -15,6 +15,15 @@ public sealed record ProducerOptions<TKey, TValue>
     /// <summary>Writes the values; null for the default format of <typeparamref name="TValue"/>.</summary>
     public ISerializer<TValue>? ValueSerializer { get; set; }
 
+    /// <summary>
+    /// The hash that maps a key to a partition. All producers of a topic must use the same hash, or a key's records lose their order. By default murmur2, as
+    /// in Java; choose <see cref="PartitionerKind.Crc32"/> to replace a Confluent.Kafka producer with default settings.
+    /// </summary>
+    public PartitionerKind Partitioner { get; set; }
+
+    /// <summary>Chooses partitions in place of <see cref="Partitioner"/>. Not called for a record with <see cref="RecordOptions.Partition"/>.</summary>
+    public RecordPartitioner? CustomPartitioner { get; set; }
+
     /// <summary>How long a batch waits for more records before it is sent. One that is full does not wait. By default 5 milliseconds.</summary>
     public TimeSpan Linger { get; set; } = TimeSpan.FromMilliseconds(5);
 
@@ -79,6 +88,12 @@ public sealed record ProducerOptions<TKey, TValue>
         RaftLogClientOptions.CheckPositive(TransactionTimeout, nameof(TransactionTimeout));
         var transactions = TransactionalId is null ? null : new TransactionSettings(TransactionalId, TransactionTimeout, MayUseTransactionsV2);
         var batches = new RecordBatchOptions { Codec = Compression, CompressionLevel = CompressionLevel, IsTransactional = transactions is not null };
-        return new ProducerSettings(Linger, BatchBytes, DeliveryTimeout, DisposeTimeout, batches, transactions, RequestBytesMax, UncheckedBytesMax);
+        return new ProducerSettings(Linger, BatchBytes, DeliveryTimeout, DisposeTimeout, batches, transactions, RequestBytesMax, UncheckedBytesMax)
+        { Partitioner = CreatePartitioner() };
     }
+
+    /// <exception cref="ArgumentException"><see cref="Partitioner"/> is out of its range.</exception>
+    internal KeyPartitioner CreatePartitioner() => Enum.IsDefined(Partitioner)
+        ? new KeyPartitioner(Partitioner, CustomPartitioner)
+        : throw new ArgumentOutOfRangeException(nameof(Partitioner), Partitioner, "There is no such partitioner. Choose Murmur2, Crc32 or Fnv1a.");
 }

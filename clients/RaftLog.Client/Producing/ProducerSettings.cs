@@ -14,4 +14,7 @@ namespace RaftLog.Client.Producing;
 /// <param name="UncheckedBytesMax">The size above which the leader is asked for its limit.</param>
 internal sealed record ProducerSettings(
     TimeSpan Linger, int BatchBytes, TimeSpan DeliveryTimeout, TimeSpan DisposeTimeout, RecordBatchOptions Batches, TransactionSettings? Transactions = null,
-    int? RequestBytesMax = null, int UncheckedBytesMax = int.MaxValue);
+    int? RequestBytesMax = null, int UncheckedBytesMax = int.MaxValue)
+{
+    internal KeyPartitioner Partitioner { get; init; } = KeyPartitioner.Default;
+}

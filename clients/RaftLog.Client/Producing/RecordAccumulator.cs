@@ -195,7 +195,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         _client.Forget(this);
     }
 
-    private static int PartitionOf(TopicView topic, TopicLines lines, SerializedRecord record, in RecordOptions options, int bytes)
+    private int PartitionOf(TopicView topic, TopicLines lines, SerializedRecord record, in RecordOptions options, int bytes)
     {
         if (options.Partition is { } chosen)
         {
@@ -205,7 +205,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
                     nameof(options), chosen, $"Topic {topic.Name} has no partition {chosen}: they count from 0 to {topic.Partitions.Length - 1}.");
         }
 
-        return record.Key.IsNull ? lines.Sticky.Next(topic, bytes) : Murmur2.PartitionOf(record.Key.Span, topic.Partitions.Length);
+        return (options.Partitioner ?? _settings.Partitioner).PartitionOf(topic.Name, record.Key, topic.Partitions.Length) ?? lines.Sticky.Next(topic, bytes);
     }
 
     private PartitionLine CreateLine(TopicPartition partition) => new(partition, _times, _settings.BatchBytes, Time, _client.Memory);

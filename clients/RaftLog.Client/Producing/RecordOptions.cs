@@ -1,3 +1,4 @@
+using RaftLog.Client.Producing;
 using RaftLog.Records;
 
 namespace RaftLog.Client;
@@ -13,4 +14,7 @@ public readonly record struct RecordOptions
 
     /// <summary>Headers, in the order they are to be read.</summary>
     public IReadOnlyList<RecordHeader>? Headers { get; init; }
+
+    /// <summary>Overrides the producer's partitioner, for a host that sends the records of several configured producers through one.</summary>
+    internal KeyPartitioner? Partitioner { get; init; }
 }
