@@ -84,6 +84,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
             {
                 if (!_spares.TryPop(out _open)) _open = new ProducerBatch(partition);
                 _open.Open(builders.Rent(), now);
+                _open.IsUrgent = full is null && send is { IsLone: true };
             }
 
             var index = _open!.Append(record, timestampMs, headers, recordBytes, send); // open

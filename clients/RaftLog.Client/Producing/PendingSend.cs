@@ -18,6 +18,9 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     /// <summary>The record's place in its batch.</summary>
     internal int Index { get; set; }
 
+    /// <summary>True if a batch that the record opens is sent without linger.</summary>
+    internal bool IsLone { get; set; }
+
     /// <summary>What the caller gets, to be awaited once. Cancelling ends the wait; the record stays on its way.</summary>
     internal ValueTask<RecordMetadata> WaitAsync(CancellationToken ct)
     {

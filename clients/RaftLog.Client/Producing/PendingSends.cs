@@ -3,7 +3,8 @@ using System.Collections.Concurrent;
 namespace RaftLog.Client.Producing;
 
 /// <summary>The callers of one producer who wait for their records. Those who have a result go on when the sender has done its work.</summary>
-internal sealed class PendingSends
+/// <param name="lingers">False if the producer has no linger, so that sends need not be counted.</param>
+internal sealed class PendingSends(bool lingers)
 {
     private const int IdleMax = 1 << 16;
 
@@ -11,6 +12,8 @@ internal sealed class PendingSends
     private PendingSend? _first;
     private PendingSend? _last;
     private int _idleCount;
+    private int _unanswered;
+    private volatile bool _haveOverlapped;
 
     /// <summary>One for a new caller. Any thread.</summary>
     internal PendingSend Rent()
@@ -29,9 +32,30 @@ internal sealed class PendingSends
         _idle.Enqueue(send);
     }
 
+    /// <summary>Counts a send that is about to join a batch. Any thread.</summary>
+    /// <returns>
+    /// True if lingering would only delay the send: no other send is unanswered, and the previous send was alone too. Concurrent callers get their results
+    /// together, so without the second condition the first caller of each round would get a request of its own.
+    /// </returns>
+    internal bool Begin()
+    {
+        if (!lingers) return false;
+        var overlaps = Interlocked.Increment(ref _unanswered) > 1;
+        var hadOverlapped = _haveOverlapped;
+        if (overlaps != hadOverlapped) _haveOverlapped = overlaps;
+        return !overlaps && !hadOverlapped;
+    }
+
+    /// <summary>Stops counting a send: it has its result, or joined no batch. Any thread.</summary>
+    internal void End()
+    {
+        if (lingers) Interlocked.Decrement(ref _unanswered);
+    }
+
     /// <summary>Adds one that has its result. Only within the sender's work.</summary>
     internal void Add(PendingSend send)
     {
+        End();
         if (_last is null) _first = send;
         else _last.Next = send;
         _last = send;

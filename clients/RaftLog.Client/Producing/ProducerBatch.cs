@@ -37,7 +37,7 @@ internal sealed class ProducerBatch
     /// <summary>What its records took from the memory budget.</summary>
     internal long ChargedBytes { get; private set; }
 
-    /// <summary>True when somebody flushes: it leaves without waiting for more records.</summary>
+    /// <summary>True after a flush, or for a lone send: it leaves without waiting for more records.</summary>
     internal bool IsUrgent { get; set; }
 
     /// <summary>The producer and the number of the first record, once it has been given out; later records count on from there.</summary>

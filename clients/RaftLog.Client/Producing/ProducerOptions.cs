@@ -25,6 +25,10 @@ public sealed record ProducerOptions<TKey, TValue>
     public RecordPartitioner? CustomPartitioner { get; set; }
 
     /// <summary>How long a batch waits for more records before it is sent. One that is full does not wait. By default 5 milliseconds.</summary>
+    /// <remarks>
+    /// A program that awaits one <see cref="Producer{TKey,TValue}.SendAsync"/> at a time does not wait either. The linger applies to enqueued records, to a
+    /// send that joins their batch, to concurrent sends, and to the first send after concurrent sends.
+    /// </remarks>
     public TimeSpan Linger { get; set; } = TimeSpan.FromMilliseconds(5);
 
     /// <summary>How large a batch grows, before compression. A larger record goes in one of its own. By default 64 KiB.</summary>

@@ -38,6 +38,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     internal RecordAccumulator(RaftLogClient client, ProducerSettings settings, ConnectionSet connections)
     {
         (_client, _settings) = (client, settings);
+        Sends = new PendingSends(lingers: settings.Linger > TimeSpan.Zero);
         _builders = new BuilderPool(settings);
         _waiting = new AdmissionQueues(client, settings, this);
         _sender = new BatchSender(client, settings, connections, _builders, _report, Sends);
@@ -50,7 +51,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     internal string ClientId => _client.Options.ClientId;
 
     /// <summary>Those who wait for their records' results.</summary>
-    internal PendingSends Sends { get; } = new();
+    internal PendingSends Sends { get; }
 
     /// <summary>True when every record has its result.</summary>
     internal bool IsEmpty => _topics.Values.SelectMany(static t => t.All).All(static line => line.IsEmpty);
@@ -154,6 +155,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     internal Delivery Append(
         TopicView topic, SerializedRecord record, in RecordOptions options, ReadOnlySpan<RecordHeader> headers, int bytes, PendingSend? send)
     {
+        var isLone = send is not null && (send.IsLone = Sends.Begin());
         try
         {
             var lines = _topics.GetOrAdd(topic.Name, _createLines);
@@ -167,7 +169,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
             if (full is not null) _builders.Return(full.Seal(_client.Services.Frames));
             if (full is not null || isNews)
             {
-                if (send is null || _settings.Linger > TimeSpan.Zero) _sender.Notice(line);
+                if (send is null || (_settings.Linger > TimeSpan.Zero && !isLone)) _sender.Notice(line);
                 else _sender.Serve(line);
             }
 
@@ -175,6 +177,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         }
         catch
         {
+            if (send is not null) Sends.End();
             _client.Memory.Return(bytes);
             throw;
         }

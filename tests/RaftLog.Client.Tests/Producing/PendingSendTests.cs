@@ -21,7 +21,7 @@ public class PendingSendTests
     public async Task A_result_that_was_taken_makes_room_for_the_next_caller()
     {
         using var application = new CancellationTokenSource();
-        var sends = new PendingSends();
+        var sends = new PendingSends(lingers: false);
         var send = sends.Rent();
         var result = send.WaitAsync(application.Token);
         send.Execute();
@@ -34,7 +34,7 @@ public class PendingSendTests
     public async Task A_wait_that_was_cancelled_leaves_the_record_to_its_batch()
     {
         using var caller = new CancellationTokenSource();
-        var sends = new PendingSends();
+        var sends = new PendingSends(lingers: false);
         var send = sends.Rent();
         var result = send.WaitAsync(caller.Token);
         await caller.CancelAsync();
@@ -47,7 +47,7 @@ public class PendingSendTests
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference<PendingSend> SendAndForget(CancellationToken ct)
     {
-        var send = new PendingSends().Rent();
+        var send = new PendingSends(lingers: false).Rent();
         var result = send.WaitAsync(ct);
         Assert.False(result.IsCompleted);
         send.Execute();
