@@ -9,13 +9,26 @@ namespace RaftLog.Client;
 /// </summary>
 public readonly struct Delivery : IEquatable<Delivery>
 {
-    private readonly Receipt _receipt;
+    /// <summary>The receipt of the record's batch, or a task with the result. Null in the default value, which is completed: mocks return it.</summary>
+    private readonly object? _source;
     private readonly int _index;
 
-    internal Delivery(Receipt receipt, int index) => (_receipt, _index) = (receipt, index);
+    /// <summary>Creates a successful delivery, for a mock.</summary>
+    public Delivery(RecordMetadata result) => _source = Task.FromResult(result);
+
+    /// <summary>Creates a delivery that completes or fails with a task, for a mock or a decorator.</summary>
+    public Delivery(Task<RecordMetadata> result)
+    {
+        ArgumentNullException.ThrowIfNull(result);
+        _source = result;
+    }
+
+    internal Delivery(Receipt receipt, int index) => (_source, _index) = (receipt, index);
 
     /// <summary>True when there is a result, good or bad.</summary>
-    public bool IsCompleted => _receipt.IsCompleted;
+    public bool IsCompleted => _source is Receipt receipt ? receipt.IsCompleted : Completion.IsCompleted;
+
+    private Task Completion => _source is Receipt receipt ? receipt.Completion : (Task?)_source ?? Task.CompletedTask;
 
     /// <summary>For <c>await</c>.</summary>
     public Awaiter GetAwaiter() => new(this);
@@ -24,24 +37,27 @@ public readonly struct Delivery : IEquatable<Delivery>
     /// <param name="ct">Ends the wait; the record stays on its way.</param>
     public async Task<RecordMetadata> AsTask(CancellationToken ct = default)
     {
-        await _receipt.Completion.WaitAsync(ct).ConfigureAwait(false);
-        return _receipt.ResultOf(_index);
+        await Completion.WaitAsync(ct).ConfigureAwait(false);
+        return ReadResult();
     }
 
     /// <inheritdoc/>
-    public bool Equals(Delivery other) => ReferenceEquals(_receipt, other._receipt) && _index == other._index;
+    public bool Equals(Delivery other) => ReferenceEquals(_source, other._source) && _index == other._index;
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is Delivery other && Equals(other);
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(_receipt, _index);
+    public override int GetHashCode() => HashCode.Combine(_source, _index);
 
     /// <summary>The same record.</summary>
     public static bool operator ==(Delivery left, Delivery right) => left.Equals(right);
 
     /// <summary>Another record.</summary>
     public static bool operator !=(Delivery left, Delivery right) => !left.Equals(right);
+
+    private RecordMetadata ReadResult() =>
+        _source is Receipt receipt ? receipt.ResultOf(_index) : ((Task<RecordMetadata>?)_source)?.GetAwaiter().GetResult() ?? default;
 
     /// <summary>Waits for a <see cref="Delivery"/>; the compiler uses it.</summary>
     public readonly struct Awaiter : ICriticalNotifyCompletion
@@ -57,14 +73,14 @@ public readonly struct Delivery : IEquatable<Delivery>
         /// <exception cref="RaftLogException">It could not be delivered.</exception>
         public RecordMetadata GetResult()
         {
-            if (!IsCompleted) _delivery._receipt.Completion.GetAwaiter().GetResult();
-            return _delivery._receipt.ResultOf(_delivery._index);
+            if (!IsCompleted) _delivery.Completion.GetAwaiter().GetResult();
+            return _delivery.ReadResult();
         }
 
         /// <inheritdoc/>
-        public void OnCompleted(Action continuation) => _delivery._receipt.Completion.GetAwaiter().OnCompleted(continuation);
+        public void OnCompleted(Action continuation) => _delivery.Completion.GetAwaiter().OnCompleted(continuation);
 
         /// <inheritdoc/>
-        public void UnsafeOnCompleted(Action continuation) => _delivery._receipt.Completion.GetAwaiter().UnsafeOnCompleted(continuation);
+        public void UnsafeOnCompleted(Action continuation) => _delivery.Completion.GetAwaiter().UnsafeOnCompleted(continuation);
     }
 }

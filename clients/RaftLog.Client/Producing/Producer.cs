@@ -14,7 +14,7 @@ namespace RaftLog.Client;
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
-public sealed class Producer<TKey, TValue> : IAsyncDisposable
+public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
 {
     // It has one of these two.
     private readonly RecordWriter<TKey, TValue>? _writer;
@@ -88,6 +88,9 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The producer has no <see cref="ProducerOptions{TKey,TValue}.TransactionalId"/>.</exception>
     public async ValueTask<Transaction<TKey, TValue>> BeginTransactionAsync(CancellationToken ct = default) =>
         new(Session, await Session.BeginAsync(ct).ConfigureAwait(false), _keys, _values);
+
+    async ValueTask<IRaftLogTransaction<TKey, TValue>> IRaftLogProducer<TKey, TValue>.BeginTransactionAsync(CancellationToken ct) =>
+        await BeginTransactionAsync(ct).ConfigureAwait(false);
 
     /// <summary>
     /// Sends what is on its way, for up to <see cref="ProducerOptions{TKey,TValue}.DisposeTimeout"/>, and takes no more. Does not throw for records that fail:

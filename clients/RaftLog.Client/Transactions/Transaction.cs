@@ -14,7 +14,7 @@ namespace RaftLog.Client;
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
-public sealed class Transaction<TKey, TValue> : IAsyncDisposable
+public sealed class Transaction<TKey, TValue> : IRaftLogTransaction<TKey, TValue>
 {
     private readonly TransactionSession _session;
     private readonly RecordWriter<TKey, TValue> _writer;
@@ -50,6 +50,9 @@ public sealed class Transaction<TKey, TValue> : IAsyncDisposable
     public Transaction<TOtherKey, TOtherValue> As<TOtherKey, TOtherValue>(
         ISerializer<TOtherKey>? keySerializer = null, ISerializer<TOtherValue>? valueSerializer = null) =>
         new(_session, Work, keySerializer ?? Serdes.Default<TOtherKey>(nameof(keySerializer)), valueSerializer ?? Serdes.Default<TOtherValue>(nameof(valueSerializer)));
+
+    IRaftLogTransaction<TOtherKey, TOtherValue> IRaftLogTransaction<TKey, TValue>.As<TOtherKey, TOtherValue>(
+        ISerializer<TOtherKey>? keySerializer, ISerializer<TOtherValue>? valueSerializer) => As(keySerializer, valueSerializer);
 
     /// <summary>
     /// Has a batch be done, for its consumer's group, exactly if this transaction is committed. Otherwise it comes again.
