@@ -3,8 +3,8 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Records that wait for their topic's metadata or for memory, in the order of the calls. Each topic has its own queue, so a missing topic holds up no other.
-/// Thread-safe.
+/// Records that wait for an async serializer, for their topic's metadata or for memory, in the order of the calls. Each topic has its own queue, so a missing
+/// topic holds up no other. Thread-safe.
 /// </summary>
 internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings settings, RecordAccumulator records)
 {
@@ -17,6 +17,15 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
     {
         if (!_hasAny) return false;
         lock (_gate) return _queues.ContainsKey(topic);
+    }
+
+    /// <summary>Completes when each record with async serializers that is queued now is in its batch or has failed. Never fails.</summary>
+    internal async Task WaitForAsyncRecordsAsync()
+    {
+        if (!_hasAny) return;
+        Task[] admissions;
+        lock (_gate) admissions = [.. _queues.Values.SelectMany(static queue => queue).Where(static a => a.IsAsync).Select(static a => a.Task)];
+        await Task.WhenAll(admissions).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Queues a record, and completes when it is in its batch.</summary>
@@ -47,12 +56,23 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
         for (var next = first; next is not null;)
         {
             var (admission, delivery, failure) = (next, default(Delivery), (Exception?)null);
+            var isLookingUp = false;
             try
             {
-                if (sharers > 0) (failure, sharers) = (lookupFailure!.ForAnother(), sharers - 1); // set together
-                else delivery = await AdmitAsync(await FindTopicAsync(topic, admission).ConfigureAwait(false), admission).ConfigureAwait(false);
+                if (sharers > 0)
+                {
+                    (failure, sharers) = (lookupFailure!.ForAnother(), sharers - 1); // set together
+                }
+                else
+                {
+                    if (admission.Record.Serialization is { } serialization) await serialization.ConfigureAwait(false);
+                    isLookingUp = true;
+                    var view = await FindTopicAsync(topic, admission).ConfigureAwait(false);
+                    isLookingUp = false;
+                    delivery = await AdmitAsync(view, admission).ConfigureAwait(false);
+                }
             }
-            catch (RaftLogException e)
+            catch (RaftLogException e) when (isLookingUp)
             {
                 failure = lookupFailure = e;
                 lock (_gate) sharers = queue.Count - 1;
@@ -96,6 +116,9 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
         private int _isClaimed;
 
         internal SerializedRecord Record => record;
+
+        /// <summary>Copied, because the record is reused once it is in its batch.</summary>
+        internal bool IsAsync { get; } = record.IsAsync;
 
         internal RecordOptions Options => options;
 

@@ -52,8 +52,8 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
         Writer.SendAsync(topic, key, default!, isTombstone: true, options, ct); // no value is looked at
 
     /// <summary>
-    /// Puts a record on its way. Waits only while the client's memory is full, or the topic is new to it. The <see cref="Delivery"/> can be awaited, too;
-    /// <see cref="FlushAsync"/> speaks for those that are not.
+    /// Puts a record on its way. Waits only for an async serializer, while the client's memory is full, or while the topic is new to the client.
+    /// The <see cref="Delivery"/> can be awaited, too; <see cref="FlushAsync"/> speaks for those that are not.
     /// </summary>
     /// <param name="topic">The topic. A broker that is configured so creates it.</param>
     /// <param name="key">Decides the partition: see <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>. Null for a record without a key.</param>
@@ -61,7 +61,8 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
     /// <param name="options">Headers, timestamp, partition.</param>
     /// <param name="ct">Ends the wait; the record is not sent then.</param>
     /// <exception cref="RaftLogException">There is no such topic.</exception>
-    public ValueTask<Delivery> EnqueueAsync(string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<Delivery> EnqueueAsync(
+        string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         Writer.EnqueueAsync(topic, key, value, options, ct);
 
     /// <summary>Sends all that was enqueued before the call, without linger, and waits for the answers.</summary>

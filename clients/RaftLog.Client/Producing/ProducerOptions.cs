@@ -9,10 +9,10 @@ namespace RaftLog.Client;
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed record ProducerOptions<TKey, TValue>
 {
-    /// <summary>Writes the keys; null for the default format of <typeparamref name="TKey"/>.</summary>
+    /// <summary>Writes the keys; may be an <see cref="IAsyncRecordSerializer{T}"/>; null for the default format of <typeparamref name="TKey"/>.</summary>
     public ISerializer<TKey>? KeySerializer { get; set; }
 
-    /// <summary>Writes the values; null for the default format of <typeparamref name="TValue"/>.</summary>
+    /// <summary>Writes the values; may be an <see cref="IAsyncRecordSerializer{T}"/>; null for the default format of <typeparamref name="TValue"/>.</summary>
     public ISerializer<TValue>? ValueSerializer { get; set; }
 
     /// <summary>

@@ -33,6 +33,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     private readonly Lazy<Task> _disposal;
     private TimeSpan _disposeTimeout;
     private int _idleBytes;
+    private volatile bool _isDisposing;
     private volatile bool _isDisposed;
 
     internal RecordAccumulator(RaftLogClient client, ProducerSettings settings, ConnectionSet connections)
@@ -64,7 +65,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>A record to serialize into; goes back with the call that takes it in, or with <see cref="Return"/>.</summary>
     internal SerializedRecord Rent()
     {
-        Disposal.ThrowIf(_isDisposed, typeof(Producer<,>));
+        Disposal.ThrowIf(_isDisposing, typeof(Producer<,>));
         if (!_idle.TryDequeue(out var record)) return new SerializedRecord();
         Interlocked.Add(ref _idleBytes, -record.Capacity - BufferOverheadBytes);
         return record;
@@ -81,13 +82,30 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>Takes a record in; at once if its topic is known and there is room. <paramref name="send"/> waits for its result; null when a flush does.</summary>
     internal ValueTask<Delivery> AddAsync(string topic, SerializedRecord record, in RecordOptions options, PendingSend? send, CancellationToken ct)
     {
-        if (_waiting.Has(topic) || !_client.Metadata.TryGetTopic(topic, out var view) || options.Partition >= view.Partitions.Length)
+        if (record.Serialization is not null || _waiting.Has(topic)
+            || !_client.Metadata.TryGetTopic(topic, out var view) || options.Partition >= view.Partitions.Length)
             return _waiting.AddAsync(topic, record, options, send, ct);
         var headers = HeadersOf(record);
         var bytes = BytesOf(record, headers);
         return _client.Memory.TryTake(bytes)
             ? ValueTask.FromResult(Append(view, record, options, headers, bytes, send))
             : _waiting.AddAsync(topic, record, options, send, ct);
+    }
+
+    /// <summary>Limits the wait for an async serializer, which may ignore its token: the topic's later records wait behind it.</summary>
+    /// <exception cref="RaftLogException">The serializer exceeded the delivery timeout.</exception>
+    internal async Task LimitSerializationAsync(string topic, Task serialization, CancellationToken ct)
+    {
+        await serialization.WaitAsync(_settings.DeliveryTimeout, Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!serialization.IsCompleted)
+        {
+            ct.ThrowIfCancellationRequested();
+            var problem = new Problem(ErrorCode.RequestTimedOut, Detail: "The async serializer did not complete within DeliveryTimeout.",
+                Remedy: "Check the service that the serializer calls, such as a schema registry.");
+            throw new RaftLogException($"Serializing a record for topic {topic}", problem, _settings.DeliveryTimeout);
+        }
+
+        await serialization.ConfigureAwait(false);
     }
 
     /// <summary>Sends everything that was added before, and waits for the answers.</summary>
@@ -99,15 +117,13 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>As <see cref="FlushAsync"/>, but leaves what failed to be told by the next flush or at the end.</summary>
     internal async Task SettleAsync(CancellationToken ct)
     {
-        var receipts = new List<Task>();
-        foreach (var line in _topics.Values.SelectMany(static t => t.All))
+        if (_waiting.WaitForAsyncRecordsAsync() is { IsCompleted: false } admitted)
         {
-            var before = receipts.Count;
-            line.Flush(receipts);
-            if (receipts.Count > before) _sender.Notice(line);
+            _ = FlushBatchesAsync(); // frees memory that those records may wait for
+            await admitted.WaitAsync(ct).ConfigureAwait(false);
         }
 
-        await Task.WhenAll(receipts).WaitAsync(ct).ConfigureAwait(false);
+        await FlushBatchesAsync().WaitAsync(ct).ConfigureAwait(false);
     }
 
     /// <summary>Waits for the answers for as long as an application that ends has time. When that is over, there is not much left for the disposal, either.</summary>
@@ -183,12 +199,38 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         }
     }
 
+    /// <summary>Sends the batches without linger. The task completes when all have their results, and never fails.</summary>
+    private Task FlushBatchesAsync()
+    {
+        var receipts = new List<Task>();
+        foreach (var line in _topics.Values.SelectMany(static t => t.All))
+        {
+            var before = receipts.Count;
+            line.Flush(receipts);
+            if (receipts.Count > before) _sender.Notice(line);
+        }
+
+        return Task.WhenAll(receipts);
+    }
+
     private async Task DisposeOnceAsync()
     {
+        _isDisposing = true;
+        var timeout = _disposeTimeout;
+
+        // The records of an aborted transaction are not worth waiting for.
+        if (_settings.Transactions is null && _waiting.WaitForAsyncRecordsAsync() is { IsCompleted: false } admitted)
+        {
+            var start = Time.GetTimestamp();
+            _ = FlushBatchesAsync();
+            await admitted.WaitAsync(timeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            timeout = TimeSpan.FromTicks(Math.Max(0, (timeout - Time.GetElapsedTime(start)).Ticks));
+        }
+
         _isDisposed = true;
         foreach (var line in _topics.Values.SelectMany(static t => t.All)) line.Close();
-        var settling = SettleAsync(CancellationToken.None);
-        await settling.WaitAsync(_disposeTimeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var settling = FlushBatchesAsync();
+        await settling.WaitAsync(timeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!settling.IsCompleted) _sender.GiveUp();
         await settling.ConfigureAwait(false);
 

@@ -6,6 +6,8 @@ namespace RaftLog.Client.Producing;
 /// <summary>Serializes and traces the records of a producer, or of one transaction, and hands them in. Thread-safe.</summary>
 internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISerializer<TKey> keys, ISerializer<TValue> values, TransactionWork? transaction)
 {
+    private readonly bool _isAsync = keys is IAsyncRecordSerializer<TKey> || values is IAsyncRecordSerializer<TValue>;
+
     internal RecordAccumulator Records => records;
 
     internal ValueTask<RecordMetadata> SendAsync(string topic, TKey? key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct) =>
@@ -93,7 +95,8 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         (record.Scope, record.Headers) = (scope, options.Headers);
         try
         {
-            record.Write(topic, key, keys, value, isTombstone, values);
+            if (_isAsync) Track(topic, record, record.WriteAsync(topic, key, keys, value, isTombstone, values, ct), ct);
+            else record.Write(topic, key, keys, value, isTombstone, values);
         }
         catch
         {
@@ -102,5 +105,11 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         }
 
         return transaction is null ? records.AddAsync(topic, record, options, send, ct) : transaction.AddAsync(topic, record, options, send, ct);
+    }
+
+    /// <summary>A record whose serialization is pending or has failed takes its place in the topic's queue, which awaits the result.</summary>
+    private void Track(string topic, SerializedRecord record, ValueTask serialization, CancellationToken ct)
+    {
+        if (!serialization.IsCompletedSuccessfully) record.Serialization = records.LimitSerializationAsync(topic, serialization.AsTask(), ct);
     }
 }

@@ -22,6 +22,12 @@ internal sealed class SerializedRecord
     /// <summary>The scope whose flush reports a failure; null if the caller awaits the result, or a transaction reports it.</summary>
     internal FlushScope? Scope { get; set; }
 
+    /// <summary>True if the record was written by <see cref="WriteAsync"/>.</summary>
+    internal bool IsAsync { get; private set; }
+
+    /// <summary>The async serialization, unless it succeeded at once. A record with a task is not reused before that task has succeeded.</summary>
+    internal Task? Serialization { get; set; }
+
     /// <summary>The sender's headers, set before the record is serialized; afterwards followed by those that serializers have added.</summary>
     internal IReadOnlyList<RecordHeader>? Headers { get; set; }
 
@@ -45,8 +51,7 @@ internal sealed class SerializedRecord
     /// <exception cref="Exception">Whatever a serializer throws.</exception>
     internal void Write<TKey, TValue>(string topic, TKey? key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values)
     {
-        _bytes.ResetWrittenCount();
-        _keyLength = _valueLength = -1;
+        Reset(isAsync: false);
         if (key is not null)
         {
             keys.Serialize(key, _bytes, new SerializationContext(topic, isKey: true, this));
@@ -56,5 +61,35 @@ internal sealed class SerializedRecord
         if (isTombstone || value is null) return;
         values.Serialize(value, _bytes, new SerializationContext(topic, isKey: false, this));
         _valueLength = _bytes.WrittenCount - Math.Max(_keyLength, 0);
+    }
+
+    /// <summary>As <see cref="Write"/>, but awaits async serializers.</summary>
+    internal async ValueTask WriteAsync<TKey, TValue>(
+        string topic, TKey? key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values, CancellationToken ct)
+    {
+        Reset(isAsync: true);
+        if (key is not null)
+        {
+            await SerializeAsync(key, keys, new SerializationContext(topic, isKey: true, this), ct).ConfigureAwait(false);
+            _keyLength = _bytes.WrittenCount;
+        }
+
+        if (isTombstone || value is null) return;
+        await SerializeAsync(value, values, new SerializationContext(topic, isKey: false, this), ct).ConfigureAwait(false);
+        _valueLength = _bytes.WrittenCount - Math.Max(_keyLength, 0);
+    }
+
+    private ValueTask SerializeAsync<T>(T value, ISerializer<T> serializer, SerializationContext context, CancellationToken ct)
+    {
+        if (serializer is IAsyncRecordSerializer<T> awaitable) return awaitable.SerializeAsync(value, _bytes, context, ct);
+        serializer.Serialize(value, _bytes, context);
+        return ValueTask.CompletedTask;
+    }
+
+    private void Reset(bool isAsync)
+    {
+        _bytes.ResetWrittenCount();
+        _keyLength = _valueLength = -1;
+        (IsAsync, Serialization) = (isAsync, null);
     }
 }

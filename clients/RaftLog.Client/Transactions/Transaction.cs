@@ -10,7 +10,8 @@ namespace RaftLog.Client;
 /// </summary>
 /// <remarks>
 /// Once a record or an offset has failed, the transaction cannot be committed, whether or not the program has looked. Dispose it and begin another. Only a
-/// call that ends before its record is serialized, as when the serializer throws, leaves the transaction as it was.
+/// call that ends before its record is serialized, as when a synchronous serializer throws, leaves the transaction as it was. With an
+/// <see cref="IAsyncRecordSerializer{T}"/>, a serialization failure fails the transaction: the program may not have awaited the call before it commits.
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
