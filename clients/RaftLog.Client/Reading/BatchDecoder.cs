@@ -1,4 +1,5 @@
 using System.Text;
+using RaftLog.Client.Serialization;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Reading;
@@ -13,6 +14,10 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     private const long TimestampMax = 253_402_300_799_999;
 
     private readonly List<ConsumedRecord<TKey, TValue>> _records = [];
+    private readonly bool _isAsync = keys is IAsyncRecordDeserializer<TKey> || values is IAsyncRecordDeserializer<TValue>;
+    private BatchDecoder<byte[], byte[]>? _rawDecoder;
+    private RecordFormatException? _preparedRefusal;
+    private bool _isPrepared;
 
     /// <summary>If somebody wants them: for each record of the last batch a number that is equal for equal keys; null for one without a key.</summary>
     internal List<int?>? KeyHashes { get; init; }
@@ -20,12 +25,31 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     /// <summary>The uncompressed size of the last batch.</summary>
     internal int Bytes { get; private set; }
 
+    /// <summary>Awaits async deserializers, so that <see cref="Decode"/>, which must follow for the same batch, does not block on them.</summary>
+    /// <exception cref="RaftLogException">The batch cannot be decompressed, or is malformed.</exception>
+    internal ValueTask PrepareAsync(in FetchedBatch batch, CancellationToken ct)
+    {
+        if (!_isAsync) return ValueTask.CompletedTask;
+
+        // Keys and values are copied first: the fetch's buffer may be released during an await.
+        _rawDecoder ??= new BatchDecoder<byte[], byte[]>(topic, Serdes.ByteArray, Serdes.ByteArray) { KeyHashes = KeyHashes };
+        var raw = _rawDecoder.Decode(batch, out _preparedRefusal);
+        Bytes = _rawDecoder.Bytes;
+        return DeserializeAllAsync(raw, ct);
+    }
+
     /// <summary>The records of a batch that are wanted, up to the first that a deserializer refuses; valid until the next call.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="refusal">Which record that is, and why; null when all could be read.</param>
     /// <exception cref="RaftLogException">The batch cannot be decompressed, or is malformed.</exception>
     internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in FetchedBatch batch, out RecordFormatException? refusal)
     {
+        if (_isPrepared)
+        {
+            (refusal, _isPrepared) = (_preparedRefusal, false);
+            return _records;
+        }
+
         refusal = null;
         _records.Clear();
         KeyHashes?.Clear();
@@ -52,6 +76,28 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
         }
 
         return records.Fault == RecordFault.None ? _records : throw Corrupt(batch, records.Fault);
+    }
+
+    private async ValueTask DeserializeAllAsync(IReadOnlyList<ConsumedRecord<byte[], byte[]>> raw, CancellationToken ct)
+    {
+        _records.Clear();
+        foreach (var record in raw)
+        {
+            ct.ThrowIfCancellationRequested();
+            try
+            {
+                _records.Add(await RawRecords.DeserializeAsync(record, keys, values, ct).ConfigureAwait(false));
+            }
+            catch (Exception e) when (e is not RaftLogException)
+            {
+                // A deserializer that was interrupted says nothing about the record.
+                ct.ThrowIfCancellationRequested();
+                _preparedRefusal = new RecordFormatException(new TopicPartition(topic, record.Partition), record.Offset, e);
+                break;
+            }
+        }
+
+        _isPrepared = true;
     }
 
     private ConsumedRecord<TKey, TValue> Read(int partition, long offset, RecordBatchHeader header, in RecordView record)

@@ -71,6 +71,7 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
         var fetcher = new TopicFetcher(_client, _connections, Topic, _limits) { OnReached = offsets is null ? null : (partition, next) => offsets[partition] = next };
         await foreach (var batch in fetcher.ReadAsync(from, until, ct).ConfigureAwait(false))
         {
+            await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
             var records = decoder.Decode(batch, out var refusal);
             foreach (var record in records)
             {

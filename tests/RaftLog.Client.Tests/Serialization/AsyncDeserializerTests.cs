@@ -1,0 +1,119 @@
+using RaftLog.Client.Tests.Brokers;
+
+namespace RaftLog.Client.Tests.Serialization;
+
+/// <summary>The topic has one batch with the values a, slow and b.</summary>
+public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLifetime
+{
+    private readonly RaftLogClient _client = broker.Connect();
+    private readonly Gates _gates = new("slow");
+    private readonly List<string> _read = [];
+    private string _topic = "";
+
+    public enum Loop
+    {
+        Reader,
+    }
+
+    public static TheoryData<Loop> Loops => [.. Enum.GetValues<Loop>()];
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _topic = await _client.CreateFilledAsync(partitions: 1, []);
+        await using var producer = _client.CreateProducer<string, string>(new() { Linger = TimeSpan.FromMinutes(1) });
+        foreach (var value in "a slow b".Split(' '))
+            await producer.EnqueueAsync(_topic, "k", value, new() { Headers = [RecordHeaders.Text("schema", "1")] }, Ct);
+        await producer.FlushAsync(Ct);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        return _client.DisposeAsync();
+    }
+
+    [Theory]
+    [MemberData(nameof(Loops))]
+    public async Task Records_are_delivered_in_order_and_the_deserializer_sees_their_headers(Loop loop)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        var reading = ReadAsync(loop, stop);
+        await _gates.WhenReachedAsync("slow");
+        _gates.Open("slow");
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+        Assert.Equal(["k=a/1", "k=slow/1", "k=b/1"], _read);
+    }
+
+    [Theory]
+    [MemberData(nameof(Loops))]
+    public async Task A_failure_is_a_RecordFormatException_after_the_records_before_it(Loop loop)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        var cause = new FormatException("Unknown schema.");
+        var reading = ReadAsync(loop, stop);
+        await _gates.WhenReachedAsync("slow");
+        _gates.Fail("slow", cause);
+
+        var failure = await Assert.ThrowsAsync<RecordFormatException>(() => reading);
+        Assert.Equal((_topic, 1, cause), (failure.Partition.Topic, failure.Offset, failure.InnerException));
+        Assert.Equal(["k=a/1"], _read);
+    }
+
+    [Theory]
+    [MemberData(nameof(Loops))]
+    public async Task Cancellation_reaches_the_deserializer_and_is_not_a_format_error(Loop loop)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        var reading = ReadAsync(loop, stop);
+        await _gates.WhenReachedAsync("slow");
+
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+    }
+
+    [Fact]
+    public async Task A_deserializer_of_a_derived_type_works_through_its_synchronous_method()
+    {
+        _gates.Open("slow");
+        await using var reader = _client.CreateReader<string, object>(_topic, new() { ValueDeserializer = new GatedDeserializer(_gates) });
+
+        Assert.Equal(["a/1", "slow/1", "b/1"], await reader.ReadAsync(Position.Earliest, Position.End, Ct).Select(static r => r.Value).ToListAsync(Ct));
+    }
+
+    /// <summary>Reads until the last record, and then cancels.</summary>
+    private async Task ReadAsync(Loop loop, CancellationTokenSource stop)
+    {
+        var values = new GatedDeserializer(_gates);
+        if (loop == Loop.Reader)
+        {
+            await using var reader = _client.CreateReader<string, string>(_topic, new() { ValueDeserializer = values });
+            await foreach (var record in reader.ReadAsync(Position.Earliest, ct: stop.Token)) await NoteAsync(record);
+        }
+
+        async ValueTask NoteAsync(ConsumedRecord<string, string> record)
+        {
+            _read.Add($"{record.Key}={record.Value}");
+            if (record.Offset == 2) await stop.CancelAsync();
+        }
+    }
+
+    private sealed class GatedDeserializer(Gates gates) : IAsyncRecordDeserializer<string>
+    {
+        public async ValueTask<string> DeserializeAsync(ReadOnlyMemory<byte> data, SerializationContext context, CancellationToken ct)
+        {
+            await Task.Yield();
+            await gates.PassAsync(Serdes.String.Deserialize(data.Span, context)).WaitAsync(ct);
+            return $"{Serdes.String.Deserialize(data.Span, context)}/{context.Headers.GetText("schema")}";
+        }
+    }
+}
+
+public class AsyncDeserializerTestsOnRaftLog(RaftLogBroker broker) : AsyncDeserializerTests(broker), IClassFixture<RaftLogBroker>;
+
+[Collection(KafkaBroker.Collection)]
+[Slow(SlowBecause.Processes)]
+public class AsyncDeserializerTestsOnKafka(KafkaBroker broker) : AsyncDeserializerTests(broker);
