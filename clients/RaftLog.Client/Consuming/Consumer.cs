@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Consuming;
-using RaftLog.Client.Reading;
 using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client;
@@ -17,7 +16,7 @@ namespace RaftLog.Client;
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
-public sealed class Consumer<TKey, TValue> : IAsyncDisposable
+public sealed partial class Consumer<TKey, TValue> : IAsyncDisposable
 {
     /// <summary>An estimate of what a record in a lane takes besides its key and value.</summary>
     private const int QueuedRecordBytes = 128;
@@ -61,12 +60,13 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     public async IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
         using var reading = _flow.Begin();
-        var decoders = new Dictionary<string, BatchDecoder<TKey, TValue>>();
+        var decoder = NewDecoder();
         while (true)
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
             var passage = batch.Passage;
-            var records = Decode(decoders, ref batch);
+            var records = decoder.Decode(batch, out var failure);
+            if (failure is not null) throw failure;
             for (var i = 0; i < records.Count && batch.IsWanted; i++)
             {
                 var offset = records[i].Offset;
@@ -87,8 +87,6 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
                 ct.ThrowIfCancellationRequested();
                 if (_flow.HasNews) await _flow.TendAsync(ct).ConfigureAwait(false);
             }
-
-            SkipRest(batch);
         }
     }
 
@@ -97,28 +95,17 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     public async IAsyncEnumerable<ConsumedBatch<TKey, TValue>> ReadBatchesAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
         using var reading = _flow.Begin(inBatches: true);
-        var decoders = new Dictionary<string, BatchDecoder<TKey, TValue>>();
+        var decoder = NewDecoder();
         var records = new List<ConsumedRecord<TKey, TValue>>();
         while (true)
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
             var passage = batch.Passage;
             records.Clear();
-            do
-            {
-                try
-                {
-                    records.AddRange(Decode(decoders, ref batch));
-                }
-                catch (RecordFormatException e) when (records.Count > 0)
-                {
-                    // Those before it come first.
-                    passage.Rewind(e.Offset);
-                    break;
-                }
-            }
-            while (!batch.IsCut && _flow.TryTakeMore(ref batch));
-            SkipRest(batch);
+            RecordFormatException? failure;
+            do records.AddRange(decoder.Decode(batch, out failure));
+            while (_flow.TryTakeMore(ref batch));
+            if (records.Count == 0 && failure is not null) throw failure;
             if (records.Count == 0) continue;
             if (_isExplicit)
             {
@@ -261,26 +248,22 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
 
     private async Task FeedAsync(WorkLanes<TKey, TValue> lanes, Ordering ordering, CancellationToken ct)
     {
-        var decoders = new Dictionary<string, BatchDecoder<TKey, TValue>>();
+        var decoder = NewDecoder(hashesKeys: true);
         while (true)
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
             var passage = batch.Passage;
-            IReadOnlyList<ConsumedRecord<TKey, TValue>> records;
-            try
-            {
-                records = Decode(decoders, ref batch, hashesKeys: true);
-            }
-            catch (RecordFormatException)
+            var records = decoder.Decode(batch, out var failure);
+            if (failure is not null)
             {
                 // The program may go on behind this record, so those before it are worked on first. One of them may fail.
                 await _flow.WaitAsync(lanes.DrainAsync(passage), ct).ConfigureAwait(false);
                 ct.ThrowIfCancellationRequested();
-                throw;
+                throw failure;
             }
 
-            var decoder = decoders[passage.Partition.Id.Topic];
-            var keys = decoder.KeyHashes!; // asked for
+            var decoded = decoder.Of(passage.Partition.Id.Topic);
+            var keys = decoded.KeyHashes!; // asked for
 
             // The partitions of a topic get consecutive lanes.
             var partitionLane = (passage.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue) + passage.Partition.Id.Partition;
@@ -299,7 +282,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
                     Ordering.PerPartition => partitionLane,
                     _ => null,
                 };
-                var bytes = ordering == Ordering.PerPartition && i == records.Count - 1 ? decoder.Bytes + ((long)records.Count * QueuedRecordBytes) : 0;
+                var bytes = ordering == Ordering.PerPartition && i == records.Count - 1 ? decoded.Bytes + ((long)records.Count * QueuedRecordBytes) : 0;
                 while (!lanes.TryAdd(records[i], passage, order, bytes) && batch.IsWanted)
                 {
                     var room = lanes.NextFinished();
@@ -311,8 +294,6 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
                 _flow.Pulse.Beat();
                 if (_flow.HasNews) await _flow.TendAsync(ct).ConfigureAwait(false);
             }
-
-            SkipRest(batch);
         }
     }
 
@@ -324,28 +305,5 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
         ConsumerLog.StalledByUnacknowledged(_log, _flow.Offsets.GroupId, passage.Partition.Id.Name, passage.Proven, OffsetTracker.UnfinishedMax);
     }
 
-    /// <summary>Has what follows the records that could be read come again, so that the program hears of it at its place.</summary>
-    private static void SkipRest(in ReadyBatch batch)
-    {
-        if (batch.IsCut && batch.IsWanted) batch.Passage.Rewind(batch.Batch.End);
-    }
-
-    /// <exception cref="RecordFormatException">The first record that is wanted cannot be read. If it is a later one, the batch is cut before that.</exception>
-    private IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(
-        Dictionary<string, BatchDecoder<TKey, TValue>> decoders, ref ReadyBatch batch, bool hashesKeys = false)
-    {
-        var partition = batch.Passage.Partition.Id.Name;
-        if (!decoders.TryGetValue(partition.Topic, out var decoder))
-            decoders[partition.Topic] = decoder = new BatchDecoder<TKey, TValue>(partition.Topic, _keys, _values) { KeyHashes = hashesKeys ? [] : null };
-        var records = decoder.Decode(batch.Batch, out var refusal);
-        if (refusal is null) return records;
-        if (records.Count == 0)
-        {
-            if (_isExplicit) batch.Passage.UnreadableOffset = refusal.Offset;
-            throw refusal;
-        }
-
-        batch = batch with { Batch = batch.Batch with { End = refusal.Offset } };
-        return records;
-    }
+    private ConsumerDecoder<TKey, TValue> NewDecoder(bool hashesKeys = false) => new(_flow, _keys, _values, hashesKeys);
 }

@@ -41,6 +41,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private Task? _committing;
     private int _readers;
 
+    /// <summary>The rest of a batch that was cut at an undeserializable record. It comes before all other batches.</summary>
+    private ReadyBatch? _rest;
+
     /// <summary>True while the start offsets of some partitions are looked up in the background.</summary>
     private bool _awaitsStarts;
 
@@ -70,6 +73,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     internal GroupOffsets Offsets => _offsets;
 
+    internal ConsumerSettings Settings => _settings;
+
     /// <summary>Waits until no record of these partitions is at work any more; null where asking for the next record says so.</summary>
     internal Func<IReadOnlyCollection<OwnedPartition>, Task>? Settle { get; set; }
 
@@ -97,8 +102,10 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     }
 
     /// <summary>The next batch with records, after all that there is to do before.</summary>
+    /// <param name="ct">Ends the reading.</param>
+    /// <param name="due">Once it is cancelled, the call returns the default value instead of waiting for a fetch. Call <see cref="Wake"/> then.</param>
     /// <exception cref="RaftLogException">The group refuses this consumer, or nothing could be read for as long as a call is tried.</exception>
-    internal async ValueTask<ReadyBatch> NextAsync(CancellationToken ct)
+    internal async ValueTask<ReadyBatch> NextAsync(CancellationToken ct, CancellationToken due = default)
     {
         using var cancellation = ct.UnsafeRegister(static news => ((AsyncSignal)news!).Set(), _news); // passed here
         await EnterAsync(ct).ConfigureAwait(false);
@@ -114,12 +121,13 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce)) _reached = null;
                 await ReachTargetAsync(ct).ConfigureAwait(false);
                 if (_offsets.IsTransactional) await TakeBackAsync(ct).ConfigureAwait(false);
-                if (_fetcher.TryTake(out var batch)) return batch;
+                if (TryTakeRest(out var batch) || _fetcher.TryTake(out batch)) return batch;
+                if (due.IsCancellationRequested) return default;
 
                 // What was skipped at the end, such as the marks of transactions, is not left to be read.
                 foreach (var partition in _owned.Values)
                 {
-                    if (!partition.IsRevoking && !partition.Passage.HasUnfinished && !_offsets.IsTransactional)
+                    if (!partition.IsRevoking && !partition.Passage.HasUnfinished && !partition.Passage.IsCollected && !_offsets.IsTransactional)
                         partition.Passage.Prove(partition.Passage.Cursor.Next);
                 }
 
@@ -140,7 +148,10 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     internal void Wake() => _news.Set();
 
     /// <summary>The next batch if it is here and follows this one in its partition.</summary>
-    internal bool TryTakeMore(ref ReadyBatch batch) => _fetcher.TryTakeMore(ref batch);
+    internal bool TryTakeMore(ref ReadyBatch batch) => _rest is null && _fetcher.TryTakeMore(ref batch);
+
+    /// <summary>Makes the records of the current batch from an offset on the next batch, without another fetch.</summary>
+    internal void PutBack(in ReadyBatch batch, long from) => _rest = batch with { Batch = batch.Batch with { From = from } };
 
     /// <summary>Gives up and takes partitions while the program is in the middle of a batch, which stays valid.</summary>
     internal async ValueTask TendAsync(CancellationToken ct)
@@ -261,6 +272,15 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _offsets.Dispose();
         _closing.Dispose();
         _end.Dispose();
+    }
+
+    private bool TryTakeRest(out ReadyBatch batch)
+    {
+        (batch, _rest) = (_rest.GetValueOrDefault(), null);
+        if (batch.Passage is null || !batch.IsWanted) return false;
+        if (!batch.Passage.Partition.IsPaused) return true;
+        batch.Passage.Rewind(batch.Batch.From);
+        return false;
     }
 
     private async ValueTask EnterAsync(CancellationToken ct)
@@ -469,6 +489,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     private void EndReading()
     {
+        _rest = null;
         _fetcher.Reset();
         Volatile.Write(ref _readers, 0);
     }

@@ -30,6 +30,9 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>True once the consumer has logged that too many of its records are unacknowledged.</summary>
     internal bool IsStallReported { get; set; }
 
+    /// <summary>True while some of its records wait for a batch to fill. The cursor is then ahead of what the program has processed.</summary>
+    internal bool IsCollected { get; set; }
+
     /// <summary>True while it waits for better metadata.</summary>
     internal bool IsBlocked { get; set; }
 

@@ -8,9 +8,6 @@ namespace RaftLog.Client.Consuming;
 /// <param name="Batch">Its bytes, and which of its records are wanted.</param>
 internal readonly record struct ReadyBatch(Passage Passage, PartitionCursor Cursor, FetchedBatch Batch)
 {
-    /// <summary>True when a record in it cannot be read, and it ends before that.</summary>
-    internal bool IsCut => Batch.End != long.MaxValue;
-
     /// <summary>False when the consumer was moved, or has lost the partition.</summary>
     internal bool IsWanted => !Passage.IsOver && ReferenceEquals(Passage.Cursor, Cursor);
 }

@@ -5,6 +5,8 @@ namespace RaftLog.Client.Telemetry;
 /// <summary>What a member of a group tells of itself.</summary>
 internal sealed class ConsumerTelemetry(RaftLogClientOptions options, string group)
 {
+    private static bool IsMeasured => Instruments.Spans.HasListeners() || Instruments.ProcessDuration.Enabled;
+
     /// <summary>The program gets records.</summary>
     internal void Consumed(TopicPartition partition, int records)
     {
@@ -16,17 +18,31 @@ internal sealed class ConsumerTelemetry(RaftLogClientOptions options, string gro
     /// </summary>
     internal ValueTask ProcessAsync<TKey, TValue>(
         Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, in ConsumedRecord<TKey, TValue> record, CancellationToken ct) =>
-        Instruments.Spans.HasListeners() || Instruments.ProcessDuration.Enabled ? MeasureAsync(handler, record, ct) : handler(record, ct);
+        IsMeasured
+            ? MeasureAsync(handler, record, Tags("process", "process", record.Topic, record.Partition), static (self, one, tags) => self.Begin(one, tags), ct)
+            : handler(record, ct);
 
-    private async ValueTask MeasureAsync<TKey, TValue>(
-        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ConsumedRecord<TKey, TValue> record, CancellationToken ct)
+    /// <summary>Runs a batch handler. Its span is linked to the trace of each record, and names the topic if the batch has only one.</summary>
+    internal ValueTask ProcessBatchAsync<TKey, TValue>(
+        Func<IReadOnlyList<ConsumedRecord<TKey, TValue>>, CancellationToken, ValueTask> handler,
+        IReadOnlyList<ConsumedRecord<TKey, TValue>> batch,
+        CancellationToken ct)
     {
-        var tags = Tags("process", "process", record.Topic, record.Partition);
-        using var span = Begin(record, tags);
+        if (!IsMeasured) return handler(batch, ct);
+        var topic = batch.All(r => r.Topic == batch[0].Topic) ? batch[0].Topic : null;
+        var tags = Instruments.Tags("process", "process", topic);
+        tags.Add("messaging.consumer.group.name", group);
+        return MeasureAsync(handler, batch, tags, (self, records, all) => self.Begin(records, topic, all), ct);
+    }
+
+    private async ValueTask MeasureAsync<T>(
+        Func<T, CancellationToken, ValueTask> handler, T work, TagList tags, Func<ConsumerTelemetry, T, TagList, Activity?> begin, CancellationToken ct)
+    {
+        using var span = begin(this, work, tags);
         var start = options.TimeProvider.GetTimestamp();
         try
         {
-            await handler(record, ct).ConfigureAwait(false);
+            await handler(work, ct).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -49,6 +65,15 @@ internal sealed class ConsumerTelemetry(RaftLogClientOptions options, string gro
         var origin = TraceContext.Of(record.Headers);
         return Instruments.Spans.StartActivity(
             $"process {record.Topic}", ActivityKind.Consumer, origin, tags, origin == default ? null : [new ActivityLink(origin)]);
+    }
+
+    private Activity? Begin<TKey, TValue>(IReadOnlyList<ConsumedRecord<TKey, TValue>> batch, string? topic, TagList tags)
+    {
+        if (!Instruments.Spans.HasListeners()) return null;
+        tags.Add("messaging.client.id", options.ClientId);
+        tags.Add("messaging.batch.message_count", batch.Count);
+        ActivityLink[] links = [.. batch.Select(static r => TraceContext.Of(r.Headers)).Where(static c => c != default).Select(static c => new ActivityLink(c))];
+        return Instruments.Spans.StartActivity(topic is null ? "process" : $"process {topic}", ActivityKind.Consumer, default(ActivityContext), tags, links);
     }
 
     private TagList Tags(string operation, string type, string topic, int partition)

@@ -29,7 +29,7 @@ internal static class Instruments
         Meter.CreateHistogram("messaging.process.duration", "s", "How long the program worked on a record.", tags: null, Seconds);
 
     /// <summary>What every span and metric says.</summary>
-    internal static TagList Tags(string operation, string type, string topic) => new(
+    internal static TagList Tags(string operation, string type, string? topic) => new(
         new("messaging.system", "kafka"), new("messaging.operation.name", operation), new("messaging.operation.type", type), new("messaging.destination.name", topic));
 
     /// <summary>The value of <c>error.type</c>: Kafka's name of the error, or the type of another exception.</summary>

@@ -1,0 +1,133 @@
+using RaftLog.Client.Telemetry;
+
+namespace RaftLog.Client.Consuming;
+
+/// <summary>
+/// Collects records of all partitions into batches by count and time. A collected record is not in the program's hands yet, so a rebalance drops it
+/// instead of waiting for it. One user at a time.
+/// </summary>
+internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDecoder<TKey, TValue> decoder, ConsumerTelemetry telemetry, BatchOptions options)
+{
+    private readonly Dictionary<Passage, List<ConsumedRecord<TKey, TValue>>> _collected = [];
+    private readonly bool _isExplicit = flow.Settings.AckMode == AckMode.Explicit;
+    private int _count;
+
+    /// <summary>The last fetched batch. Its records from <see cref="_taken"/> on did not fit yet.</summary>
+    private ReadyBatch _fetched;
+    private IReadOnlyList<ConsumedRecord<TKey, TValue>> _decoded = [];
+    private int _taken;
+
+    /// <summary>True if a partition of the delivered batch was revoked, lost or moved since.</summary>
+    internal bool HasEndedPassage => _collected.Keys.Any(static p => p.IsOver);
+
+    /// <summary>Delivers the next batch. Call <see cref="Complete"/> or <see cref="Redeliver"/> before the next call.</summary>
+    internal async ValueTask<ConsumedRecord<TKey, TValue>[]> CollectAsync(CancellationToken ct)
+    {
+        while (true)
+        {
+            await FillAsync(ct).ConfigureAwait(false);
+            ct.ThrowIfCancellationRequested();
+            if (flow.HasNews) await flow.TendAsync(ct).ConfigureAwait(false);
+            DropUnwanted();
+            if (_count > 0) return Deliver();
+        }
+    }
+
+    /// <summary>The program has processed the batch.</summary>
+    internal void Complete()
+    {
+        foreach (var (passage, records) in _collected)
+        {
+            if (!_isExplicit) passage.Prove(records[^1].Offset + 1);
+            passage.IsCollected = false;
+        }
+
+        Clear();
+    }
+
+    /// <summary>The program has not processed the batch: its records come again.</summary>
+    internal void Redeliver()
+    {
+        foreach (var passage in _collected.Keys.Where(static p => !p.IsOver)) passage.Partition.MoveTo(passage.Proven);
+        Clear();
+    }
+
+    private void Clear()
+    {
+        _collected.Clear();
+        _count = 0;
+        flow.Pulse.Beat();
+    }
+
+    /// <summary>Collects until the batch is full, its time is over, or the next record is undeserializable.</summary>
+    private async ValueTask FillAsync(CancellationToken ct)
+    {
+        using var due = new CancellationTokenSource(Timeout.InfiniteTimeSpan, flow.Pulse.Time);
+        using var waking = due.Token.UnsafeRegister(static state => ((ConsumerFlow)state!).Wake(), flow); // passed here
+        var isTimed = false;
+        while (true)
+        {
+            TakeDecoded();
+            if (_count == options.MaxRecords) return;
+            if (_count > 0 && !isTimed)
+            {
+                isTimed = true;
+                if (options.MaxWait == TimeSpan.Zero) await due.CancelAsync().ConfigureAwait(false);
+                else due.CancelAfter(options.MaxWait);
+            }
+
+            _fetched = await flow.NextAsync(ct, due.Token).ConfigureAwait(false);
+            if (_fetched.Passage is null) return;
+            (_decoded, _taken) = (decoder.Decode(_fetched, out var failure), 0);
+            if (failure is null) continue;
+            if (_count > 0) return;
+            throw failure;
+        }
+    }
+
+    private void TakeDecoded()
+    {
+        if (_taken == _decoded.Count) return;
+        if (!_fetched.IsWanted)
+        {
+            _taken = _decoded.Count;
+            return;
+        }
+
+        if (!_collected.TryGetValue(_fetched.Passage, out var records)) _collected[_fetched.Passage] = records = [];
+        _fetched.Passage.IsCollected = true;
+        for (; _taken < _decoded.Count && _count < options.MaxRecords; _count++) records.Add(_decoded[_taken++]);
+    }
+
+    private void DropUnwanted()
+    {
+        foreach (var (passage, records) in _collected)
+        {
+            if (!passage.IsOver && !passage.Partition.IsPaused) continue;
+            passage.Rewind(records[0].Offset);
+            passage.IsCollected = false;
+            _collected.Remove(passage);
+            _count -= records.Count;
+        }
+    }
+
+    private ConsumedRecord<TKey, TValue>[] Deliver()
+    {
+        var batch = new ConsumedRecord<TKey, TValue>[_count];
+        var at = 0;
+        foreach (var (passage, records) in _collected)
+        {
+            if (_isExplicit)
+            {
+                foreach (var record in records) passage.Begin(record.Offset);
+            }
+
+            passage.Deliver(records[^1].Offset + 1);
+            telemetry.Consumed(passage.Partition.Id.Name, records.Count);
+            records.CopyTo(batch, at);
+            at += records.Count;
+        }
+
+        return batch;
+    }
+}

@@ -1,0 +1,100 @@
+using System.Runtime.CompilerServices;
+using RaftLog.Client.Consuming;
+using RaftLog.Client.Producing;
+
+namespace RaftLog.Client;
+
+// Batches by count and time.
+public sealed partial class Consumer<TKey, TValue>
+{
+    /// <summary>
+    /// Reads batches of records from any partitions, limited by count and time. A batch is never empty, and is grouped by partition and in offset order.
+    /// Asking for the next batch proves the last. Use this instead of <c>ReadAsync().Chunk(n)</c>, which commits records before they are processed.
+    /// </summary>
+    /// <remarks>A rebalance or cancellation does not wait for an incomplete batch: the affected records are left out, and are not committed.</remarks>
+    /// <param name="options">The limits; null for 500 records and one second.</param>
+    /// <param name="ct">Ends the reading. The consumer stays in its group until it is disposed.</param>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    public async IAsyncEnumerable<IReadOnlyList<ConsumedRecord<TKey, TValue>>> CollectBatchesAsync(
+        BatchOptions? options = null, [EnumeratorCancellation] CancellationToken ct = default)
+    {
+        var collector = NewCollector(options);
+        using var reading = _flow.Begin();
+        while (true)
+        {
+            yield return await collector.CollectAsync(ct).ConfigureAwait(false);
+            collector.Complete();
+        }
+    }
+
+    /// <summary>
+    /// Calls a handler for each batch of <see cref="CollectBatchesAsync"/>, one batch at a time. A batch is proven when its handler has ended, or by
+    /// <see cref="Acknowledge"/> with <see cref="AckMode.Explicit"/>. A revocation waits for the handler. Ends only by <paramref name="ct"/> or an exception.
+    /// </summary>
+    /// <param name="handler">Processes one batch. If it throws, the exception comes out here, and a later call gets the records again.</param>
+    /// <param name="options">The limits; null for 500 records and one second.</param>
+    /// <param name="ct">Ends the reading, and is passed to the handler.</param>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    public async Task RunBatchesAsync(
+        Func<IReadOnlyList<ConsumedRecord<TKey, TValue>>, CancellationToken, ValueTask> handler, BatchOptions? options = null, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        var collector = NewCollector(options);
+        using var reading = _flow.Begin();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        using var call = _flow.BeginCall();
+        var (handled, processing) = (Task.CompletedTask, Task.CompletedTask);
+        _flow.Settle = _ => Volatile.Read(ref handled);
+        try
+        {
+            while (true)
+            {
+                processing = ProcessAsync(await collector.CollectAsync(ct).ConfigureAwait(false));
+                await _flow.WaitAsync(processing, ct).ConfigureAwait(false);
+                await processing.ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false);
+            await handled.ConfigureAwait(false);
+            _flow.Settle = null;
+            await processing.ConfigureAwait(false);
+        }
+
+        async Task ProcessAsync(ConsumedRecord<TKey, TValue>[] batch)
+        {
+            // DisposeAsync ends the passages and then waits for this task. Here the order is the opposite, so one of the two sees the other.
+            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _ = Interlocked.Exchange(ref handled, done.Task);
+            FlushScope.Current = new FlushScope();
+            try
+            {
+                if (collector.HasEndedPassage)
+                {
+                    collector.Redeliver();
+                    return;
+                }
+
+                // A hosted handler retries until it succeeds, so it has to be stopped when the reading fails.
+                await (_isHosted ? handler(batch, stop.Token) : _telemetry.ProcessBatchAsync(handler, batch, ct)).ConfigureAwait(false);
+                collector.Complete();
+            }
+            catch (OperationCanceledException) when (collector.HasEndedPassage || stop.IsCancellationRequested)
+            {
+                collector.Redeliver();
+            }
+            finally
+            {
+                done.SetResult();
+            }
+        }
+    }
+
+    private BatchCollector<TKey, TValue> NewCollector(BatchOptions? options)
+    {
+        options = options is null ? new BatchOptions() : options with { };
+        options.Check();
+        return new BatchCollector<TKey, TValue>(_flow, NewDecoder(), _telemetry, options);
+    }
+}

@@ -1,0 +1,30 @@
+using RaftLog.Client.Reading;
+
+namespace RaftLog.Client.Consuming;
+
+/// <summary>Deserializes the fetched batches of one reading loop.</summary>
+internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserializer<TKey> keys, IDeserializer<TValue> values, bool hashesKeys)
+{
+    private readonly Dictionary<string, BatchDecoder<TKey, TValue>> _decoders = [];
+
+    /// <summary>The decoder of a topic, which has the key hashes and the size of the topic's last batch.</summary>
+    internal BatchDecoder<TKey, TValue> Of(string topic)
+    {
+        if (!_decoders.TryGetValue(topic, out var decoder))
+            _decoders[topic] = decoder = new BatchDecoder<TKey, TValue>(topic, keys, values) { KeyHashes = hashesKeys ? [] : null };
+        return decoder;
+    }
+
+    /// <summary>The records before the first undeserializable one, valid until the next call. The rest of the batch becomes the flow's next batch.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="failure">Null unless the first record is undeserializable. So the program gets all earlier records before the failure.</param>
+    internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in ReadyBatch batch, out RecordFormatException? failure)
+    {
+        var records = Of(batch.Passage.Partition.Id.Topic).Decode(batch.Batch, out failure);
+        if (failure is null) return records;
+        flow.PutBack(batch, failure.Offset);
+        if (records.Count > 0) failure = null;
+        else if (flow.Settings.AckMode == AckMode.Explicit) batch.Passage.UnreadableOffset = failure.Offset;
+        return records;
+    }
+}
