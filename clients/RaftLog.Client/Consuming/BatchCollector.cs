@@ -81,7 +81,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
             (_decoded, _taken) = (decoder.Decode(_fetched, out var failure), 0);
             if (failure is null) continue;
             if (_count > 0) return;
-            throw failure;
+            await decoder.SkipAsync(_fetched, failure, ct).ConfigureAwait(false);
         }
     }
 

@@ -66,7 +66,7 @@ public sealed partial class Consumer<TKey, TValue> : IAsyncDisposable
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
             var passage = batch.Passage;
             var records = decoder.Decode(batch, out var failure);
-            if (failure is not null) throw failure;
+            if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
             for (var i = 0; i < records.Count && batch.IsWanted; i++)
             {
                 var offset = records[i].Offset;
@@ -105,7 +105,7 @@ public sealed partial class Consumer<TKey, TValue> : IAsyncDisposable
             RecordFormatException? failure;
             do records.AddRange(decoder.Decode(batch, out failure));
             while (_flow.TryTakeMore(ref batch));
-            if (records.Count == 0 && failure is not null) throw failure;
+            if (records.Count == 0 && failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
             if (records.Count == 0) continue;
             if (_isExplicit)
             {
@@ -254,12 +254,16 @@ public sealed partial class Consumer<TKey, TValue> : IAsyncDisposable
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
             var passage = batch.Passage;
             var records = decoder.Decode(batch, out var failure);
-            if (failure is not null)
+            try
+            {
+                if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
+            }
+            catch (Exception) when (!ct.IsCancellationRequested)
             {
                 // The program may go on behind this record, so those before it are worked on first. One of them may fail.
                 await _flow.WaitAsync(lanes.DrainAsync(passage), ct).ConfigureAwait(false);
                 ct.ThrowIfCancellationRequested();
-                throw failure;
+                throw;
             }
 
             var decoded = decoder.Of(passage.Partition.Id.Topic);

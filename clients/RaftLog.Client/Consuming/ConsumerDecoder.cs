@@ -23,8 +23,18 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
         var records = Of(batch.Passage.Partition.Id.Topic).Decode(batch.Batch, out failure);
         if (failure is null) return records;
         flow.PutBack(batch, failure.Offset);
-        if (records.Count > 0) failure = null;
-        else if (flow.Settings.AckMode == AckMode.Explicit) batch.Passage.UnreadableOffset = failure.Offset;
+        failure = records.Count == 0 ? failure.WithRecordOf(batch.Batch) : null;
         return records;
+    }
+
+    /// <summary>Skips an undeserializable record if the program wants that; otherwise throws. The record is committed with those around it.</summary>
+    internal async ValueTask SkipAsync(ReadyBatch batch, RecordFormatException failure, CancellationToken ct)
+    {
+        if (flow.Settings.AckMode == AckMode.Explicit) batch.Passage.UnreadableOffset = failure.Offset;
+        if (failure.IsRetriable || flow.Settings.OnDeserializationError is not { } onError) throw failure;
+        await onError(failure, ct).ConfigureAwait(false);
+        batch.Passage.UnreadableOffset = null;
+        flow.PutBack(batch, failure.Offset + 1);
+        ConsumerLog.RecordSkipped(flow.Log, flow.Offsets.GroupId, failure.Offset, failure.Partition, failure.InnerException?.Message);
     }
 }

@@ -75,6 +75,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     internal ConsumerSettings Settings => _settings;
 
+    internal ILogger Log => _log;
+
     /// <summary>Waits until no record of these partitions is at work any more; null where asking for the next record says so.</summary>
     internal Func<IReadOnlyCollection<OwnedPartition>, Task>? Settle { get; set; }
 

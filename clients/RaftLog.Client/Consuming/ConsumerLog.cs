@@ -57,4 +57,7 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(116, LogLevel.Warning, "Group {Group}: rejoining after the session timeout failed. The consumer has no partitions and keeps retrying. {Reason}")]
     internal static partial void RejoinFailed(ILogger logger, string group, string reason);
+
+    [LoggerMessage(130, LogLevel.Warning, "Group {Group}: skipped the undeserializable record at offset {Offset} of {Partition}. {Reason}")]
+    internal static partial void RecordSkipped(ILogger logger, string group, long offset, TopicPartition partition, string? reason);
 }

@@ -71,6 +71,16 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// <summary>Called after partitions went to others because the group did not hear from this consumer. Nothing can be committed any more.</summary>
     public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsLost { get; set; }
 
+    /// <summary>
+    /// Called for a record that cannot be deserialized. If the callback returns, the record is skipped; if it throws, the reading ends with that exception
+    /// and stays at the record. By default null: the reading ends with the <see cref="RecordFormatException"/>.
+    /// </summary>
+    /// <remarks>
+    /// A failure that <see cref="RecordFormatException.IsRetriable"/> is always thrown, so that an outage of a schema registry skips no valid records. Like
+    /// any record, a skipped one comes again if its offset was not committed.
+    /// </remarks>
+    public Func<RecordFormatException, CancellationToken, ValueTask>? OnDeserializationError { get; set; }
+
     /// <summary>Which records of transactions are read. By default those that are committed.</summary>
     public Isolation Isolation { get; set; }
 
@@ -115,6 +125,7 @@ public sealed record ConsumerOptions<TKey, TValue>
             OnAssigned = OnPartitionsAssigned,
             OnRevoked = OnPartitionsRevoked,
             OnLost = OnPartitionsLost,
+            OnDeserializationError = OnDeserializationError,
         };
     }
 }

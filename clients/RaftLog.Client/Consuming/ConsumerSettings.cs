@@ -23,4 +23,6 @@ internal sealed record ConsumerSettings
     internal Func<PartitionsChange, CancellationToken, ValueTask>? OnRevoked { get; init; }
 
     internal Func<PartitionsChange, CancellationToken, ValueTask>? OnLost { get; init; }
+
+    internal Func<RecordFormatException, CancellationToken, ValueTask>? OnDeserializationError { get; init; }
 }

@@ -3,15 +3,22 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client;
 
 /// <summary>
-/// A record that its deserializer refuses. All records before it in its partition were delivered. A consumer stays at it; to leave it out, call
-/// <see cref="Consumer{TKey,TValue}.SeekAsync"/> with the next offset, and read on. A reader goes on when it is called again with the next offset of each
+/// A record that its deserializer refuses. All records before it in its partition were delivered. A consumer stays at it, unless
+/// <see cref="ConsumerOptions{TKey,TValue}.OnDeserializationError"/> is set. A reader goes on when it is called again with the next offset of each
 /// partition in <see cref="Position.AtOffsets(IReadOnlyDictionary{int, long}, Position)"/>.
 /// </summary>
 public sealed class RecordFormatException : Exception
 {
+    /// <summary>Creates the exception, for example in a unit test.</summary>
+    /// <param name="record">The record as it is stored.</param>
+    /// <param name="cause">The exception of the deserializer.</param>
+    public RecordFormatException(ConsumedRecord<byte[], byte[]> record, Exception cause)
+        : this(new TopicPartition(record.Topic, record.Partition), record.Offset, cause ?? throw new ArgumentNullException(nameof(cause))) =>
+        Record = record;
+
     internal RecordFormatException(TopicPartition partition, long offset, Exception cause)
         : base($"The record at offset {offset} of {partition} cannot be deserialized: {cause.Message} {Advice(offset, cause)}", cause) =>
-        (Partition, Offset) = (partition, offset);
+        (Partition, Offset, IsRetriable) = (partition, offset, Outage.IsBehind(cause));
 
     /// <summary>Where it is.</summary>
     public TopicPartition Partition { get; }
@@ -19,7 +26,21 @@ public sealed class RecordFormatException : Exception
     /// <summary>Its offset.</summary>
     public long Offset { get; }
 
+    /// <summary>The record as it is stored: the bytes of its key and value, its headers and its timestamp.</summary>
+    public ConsumedRecord<byte[], byte[]> Record { get; private set; }
+
+    /// <summary>True if the deserializer failed with an I/O error or a timeout, as when a schema registry is down. The record itself may be valid.</summary>
+    public bool IsRetriable { get; }
+
+    /// <summary>Copies <see cref="Record"/> out of the batch that contains it.</summary>
+    internal RecordFormatException WithRecordOf(in FetchedBatch batch)
+    {
+        var decoder = new BatchDecoder<byte[], byte[]>(Partition.Topic, Serdes.ByteArray, Serdes.ByteArray);
+        if (decoder.Decode(batch with { From = Offset, End = Offset + 1 }, out _) is [var record]) Record = record;
+        return this;
+    }
+
     private static string Advice(long offset, Exception cause) => Outage.IsBehind(cause)
         ? "Something that the deserializer needs is away: read the record again later."
-        : $"To leave it out, go on at offset {offset + 1}.";
+        : $"To skip it, set OnDeserializationError in a consumer's options, or go on at offset {offset + 1}.";
 }
