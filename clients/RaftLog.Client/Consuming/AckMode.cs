@@ -10,7 +10,8 @@ public enum AckMode
     Explicit,
 
     /// <summary>
-    /// As <see cref="OnNext"/>, but nothing is committed without <see cref="Consumer{TKey,TValue}.CommitThroughAsync"/> or <see cref="Consumer{TKey,TValue}.CommitAsync"/>.
+    /// As <see cref="OnNext"/>, but nothing is committed without a call such as <see cref="Consumer{TKey,TValue}.CommitAsync"/>,
+    /// <see cref="Consumer{TKey,TValue}.CommitThroughAsync"/> or <see cref="Consumer{TKey,TValue}.CommitRecordsAsync"/>.
     /// </summary>
     Manual,
 

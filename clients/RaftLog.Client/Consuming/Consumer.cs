@@ -190,7 +190,8 @@ public sealed partial class Consumer<TKey, TValue> : IAsyncDisposable
 
     /// <summary>
     /// Marks a record of <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/> as done, with all before it in its partition, and commits as
-    /// <see cref="CommitAsync"/> does. For a batch, pass its last record.
+    /// <see cref="CommitAsync"/> does. For a batch, pass its last record. Records that the loop has already moved past are committed too: to commit no
+    /// more than given records, call <see cref="CommitRecordsAsync"/>.
     /// </summary>
     /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
     /// <exception cref="InvalidOperationException">The mode is <see cref="AckMode.Explicit"/> or <see cref="AckMode.Transactional"/>.</exception>

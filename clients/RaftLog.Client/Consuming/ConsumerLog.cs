@@ -60,4 +60,7 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(130, LogLevel.Warning, "Group {Group}: skipped the undeserializable record at offset {Offset} of {Partition}. {Reason}")]
     internal static partial void RecordSkipped(ILogger logger, string group, long offset, TopicPartition partition, string? reason);
+
+    [LoggerMessage(131, LogLevel.Warning, "Group {Group}: commit skipped for {Partitions}: not owned by this consumer, or the offset is ahead of its position")]
+    internal static partial void CommitSkipped(ILogger logger, string group, string partitions);
 }

@@ -85,14 +85,30 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             var unchanged = membership.Stamp == MemberStamp.NoMember && !IsTransactional
                 ? partitions.Where(p => MayCommit(p) && p.Committed >= 0 && p.Committable == p.Committed).ToList()
                 : [];
-            var hasSent = await SendAsync(partitions, isRenewal: false, patience, ct).ConfigureAwait(false);
+            var hasSent = await SendAsync(partitions, static p => p.Committable, isRenewal: false, patience, ct).ConfigureAwait(false);
             if (unchanged.Count == 0 || ((hasSent || !isRequested) && time.GetElapsedTime(_renewedAt) < RenewalInterval)) return;
 
             // An offset that differs was committed by another client, such as an operator's reset.
             var stored = await FetchStableAsync([.. unchanged.Select(static p => p.Id)], ct, patience).ConfigureAwait(false);
             unchanged.RemoveAll(p => stored.TryGetValue(p.Id.Name, out var offset) && offset >= 0 && offset != p.Committed);
-            await SendAsync(unchanged, isRenewal: true, patience, ct).ConfigureAwait(false);
+            await SendAsync(unchanged, static p => p.Committable, isRenewal: true, patience, ct).ConfigureAwait(false);
             _renewedAt = time.GetTimestamp();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Commits given offsets, except those below the partition's last commit.</summary>
+    /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
+    internal async Task CommitExactlyAsync(Dictionary<OwnedPartition, long> offsets, CancellationToken ct)
+    {
+        var patience = new Patience($"Committing offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
+        await _turn.WaitAsync(ct).ConfigureAwait(false);
+        try
+        {
+            await SendAsync(offsets.Keys, p => Math.Max(offsets[p], p.Committed), isRenewal: false, patience, ct).ConfigureAwait(false);
         }
         finally
         {
@@ -131,11 +147,12 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         || (code == ErrorCode.IllegalGeneration && stamp == membership.Stamp);
 
     /// <summary>Commits the offsets that have changed; for a renewal, the others too. False if there were none.</summary>
-    private async Task<bool> SendAsync(IReadOnlyCollection<OwnedPartition> partitions, bool isRenewal, Patience patience, CancellationToken ct)
+    private async Task<bool> SendAsync(
+        IReadOnlyCollection<OwnedPartition> partitions, Func<OwnedPartition, long> offsetOf, bool isRenewal, Patience patience, CancellationToken ct)
     {
         while (true)
         {
-            var due = partitions.Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0)).Select(static p => (Partition: p, Offset: p.Committable))
+            var due = partitions.Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0)).Select(p => (Partition: p, Offset: offsetOf(p)))
                 .Where(p => isRenewal || p.Offset != p.Partition.Committed).ToList();
             if (due.Count == 0) return false;
             var stamp = membership.Stamp;

@@ -80,7 +80,7 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>Proves a record and all before it, unless it is not one that this passage has delivered.</summary>
     internal void ProveThrough(long offset)
     {
-        if (offset >= Proven && offset < Volatile.Read(ref _delivered)) Prove(offset + 1);
+        if (offset >= Proven && offset < Volatile.Read(ref _delivered)) Raise(offset + 1);
     }
 
     /// <summary>A record is handed out, to be proven by <see cref="Finish"/>.</summary>
@@ -95,8 +95,15 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>A record that was handed out is done, maybe before earlier ones.</summary>
     internal void Finish(long offset)
     {
-        // Two that finish at once may come here in the wrong order.
-        if (!_tracker.Finish(offset, out var next)) return;
+        if (_tracker.Finish(offset, out var next)) Raise(next);
+    }
+
+    /// <summary>Fetches again from an offset on.</summary>
+    internal void Rewind(long offset) => Cursor = partition.NewCursor(offset);
+
+    /// <summary>As <see cref="Prove"/>, for concurrent callers, which may come in the wrong order.</summary>
+    private void Raise(long next)
+    {
         for (var proven = Proven; proven < next;)
         {
             var seen = Interlocked.CompareExchange(ref _proven, next, proven);
@@ -104,7 +111,4 @@ internal sealed class Passage(OwnedPartition partition, long start)
             proven = seen;
         }
     }
-
-    /// <summary>Fetches again from an offset on.</summary>
-    internal void Rewind(long offset) => Cursor = partition.NewCursor(offset);
 }

@@ -1,0 +1,59 @@
+using RaftLog.Client.Consuming;
+
+namespace RaftLog.Client;
+
+// Calls that read or set the offsets of single partitions.
+public sealed partial class Consumer<TKey, TValue>
+{
+    /// <summary>Commits the offset behind the last of these records in each of their partitions, as <see cref="CommitOffsetsAsync"/> does.</summary>
+    /// <param name="records">Processed records, in any order. Earlier records of their partitions count as processed too.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <inheritdoc cref="CommitOffsetsAsync" path="/returns|/exception"/>
+    public Task<IReadOnlyList<TopicPartition>> CommitRecordsAsync(IEnumerable<ConsumedRecord<TKey, TValue>> records, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(records);
+        var offsets = new Dictionary<TopicPartition, long>();
+        foreach (var record in records)
+        {
+            var partition = new TopicPartition(record.Topic, record.Partition);
+            offsets[partition] = Math.Max(offsets.GetValueOrDefault(partition), record.Offset + 1);
+        }
+
+        return CommitOffsetsAsync(offsets, ct);
+    }
+
+    /// <summary>
+    /// Commits exactly these offsets, however far the loop has read since. Needs <see cref="AckMode.Manual"/>. An offset below the consumer's last commit
+    /// changes nothing: to go back, or ahead of the delivered records, call <see cref="SeekAsync"/> and <see cref="CommitAsync"/>.
+    /// </summary>
+    /// <remarks>With <see cref="RunAsync"/>, whose records finish in any order, no offset beyond the first unfinished record is committed.</remarks>
+    /// <param name="offsets">For each partition the offset of the next record to process, which is the last processed offset plus one.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <returns>The partitions that were not committed, because the consumer does not own them or has not delivered the records before the offset.</returns>
+    /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
+    /// <exception cref="InvalidOperationException">The mode is not <see cref="AckMode.Manual"/>.</exception>
+    public async Task<IReadOnlyList<TopicPartition>> CommitOffsetsAsync(IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(offsets);
+        if (_flow.Settings.AckMode != AckMode.Manual)
+            throw new InvalidOperationException($"Committing given offsets needs AckMode.Manual. With AckMode.{_flow.Settings.AckMode}, other commits would overwrite them.");
+        foreach (var (name, offset) in offsets)
+        {
+            if (offset < 0) throw new ArgumentOutOfRangeException(nameof(offsets), offset, $"The offset of {name} is negative.");
+        }
+
+        var (accepted, skipped) = (new Dictionary<OwnedPartition, long>(), new List<TopicPartition>());
+        foreach (var (name, offset) in offsets)
+        {
+            // A later CommitAsync commits what is proven, which must not be less.
+            var partition = _flow.Owned.GetValueOrDefault(name);
+            partition?.Passage.ProveThrough(offset - 1);
+            if (partition is not null && offset <= partition.Committable) accepted[partition] = offset;
+            else skipped.Add(name);
+        }
+
+        if (skipped.Count > 0) ConsumerLog.CommitSkipped(_log, _flow.Offsets.GroupId, string.Join(", ", skipped));
+        if (accepted.Count > 0) await _flow.Offsets.CommitExactlyAsync(accepted, ct).ConfigureAwait(false);
+        return [.. skipped, .. accepted.Where(static p => p.Key.Committed < p.Value).Select(static p => p.Key.Id.Name)];
+    }
+}
