@@ -57,6 +57,7 @@ public sealed partial class Consumer<TKey, TValue> : IAsyncDisposable
     /// <param name="ct">Ends the reading. The consumer stays in its group until it is disposed.</param>
     /// <exception cref="RaftLogException">The group refuses this consumer, or nothing could be read for as long as a call is tried.</exception>
     /// <exception cref="RecordFormatException">A record cannot be deserialized. All before it in its partition were delivered, and a later call stays at it.</exception>
+    /// <exception cref="InvalidOffsetException">An offset is missing or out of range, and the options forbid a reset.</exception>
     public async IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
         using var reading = _flow.Begin();
@@ -133,6 +134,7 @@ public sealed partial class Consumer<TKey, TValue> : IAsyncDisposable
     /// <param name="ct">Ends the reading, and is handed to the handler.</param>
     /// <exception cref="RaftLogException">The group refuses this consumer, or nothing could be read for as long as a call is tried.</exception>
     /// <exception cref="RecordFormatException">A record cannot be deserialized. All before it in its partition were delivered, and a later call stays at it.</exception>
+    /// <exception cref="InvalidOffsetException">An offset is missing or out of range, and the options forbid a reset.</exception>
     public async Task RunAsync(
         Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions? options = null, CancellationToken ct = default)
     {
@@ -219,7 +221,18 @@ public sealed partial class Consumer<TKey, TValue> : IAsyncDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(position);
-        return _flow.SeekAsync([.. _flow.Owned.Values], topic, position, ct);
+        return _flow.SeekAsync([.. _flow.Owned.Values], topic, only: null, position, ct);
+    }
+
+    /// <summary>As <see cref="SeekAsync"/>, but for one partition. A partition that the consumer does not own is ignored.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="position">The new position.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">The partition has no leader to ask.</exception>
+    public Task SeekPartitionAsync(TopicPartition partition, Position position, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(position);
+        return _flow.SeekAsync([.. _flow.Owned.Values], partition.Topic, partition.Partition, position, ct);
     }
 
     /// <summary>Delivers no more records of some partitions, and keeps them. Those that it does not have are passed over.</summary>

@@ -125,14 +125,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 if (_offsets.IsTransactional) await TakeBackAsync(ct).ConfigureAwait(false);
                 if (TryTakeRest(out var batch) || _fetcher.TryTake(out batch)) return batch;
                 if (due.IsCancellationRequested) return default;
-
-                // What was skipped at the end, such as the marks of transactions, is not left to be read.
-                foreach (var partition in _owned.Values)
-                {
-                    if (!partition.IsRevoking && !partition.Passage.HasUnfinished && !partition.Passage.IsCollected && !_offsets.IsTransactional)
-                        partition.Passage.Prove(partition.Passage.Cursor.Next);
-                }
-
+                PrepareToFetch();
                 await _fetcher.AdvanceAsync(_owned.Values, news, ct, _end.Token).ConfigureAwait(false);
             }
         }
@@ -190,11 +183,13 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// </summary>
     internal Task CommitStartsAsync(CancellationToken ct) => _ending.HasBegun ? Task.CompletedTask : CommitAsync([.. _owned.Values], ct);
 
-    internal async Task SeekAsync(IReadOnlyCollection<OwnedPartition> partitions, string topic, Position position, CancellationToken ct)
+    /// <summary>Moves those of some partitions that belong to a topic; if a partition number is given, only that one.</summary>
+    internal async Task SeekAsync(IReadOnlyCollection<OwnedPartition> partitions, string topic, int? only, Position position, CancellationToken ct)
     {
         var moved = partitions.Where(p => p.Id.Topic == topic).ToDictionary(static p => p.Id.Partition);
         var early = partitions.Count == 0 ? _settings.Partitions ?? [] : [];
         List<int> numbers = [.. moved.Keys, .. early.Where(p => p.Topic == topic).Select(static p => p.Partition)];
+        if (only is not null) numbers.RemoveAll(number => number != only);
         if (numbers.Count == 0) return;
         var offsets = await OffsetLookup.FindAsync(_client, topic, position, ct, numbers, _settings.Limits.Isolation).ConfigureAwait(false);
         lock (_earlySeeks)
@@ -274,6 +269,20 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _offsets.Dispose();
         _closing.Dispose();
         _end.Dispose();
+    }
+
+    /// <summary>Called when all fetched records are handed out.</summary>
+    private void PrepareToFetch()
+    {
+        foreach (var partition in _owned.Values)
+        {
+            var passage = partition.Passage;
+            if (partition.IsRevoking) continue;
+            if (_settings.FailOnMissingOffset && !partition.HasStart) throw new InvalidOffsetException(partition.Id.Name, offset: null);
+
+            // What was skipped at the end, such as the marks of transactions, is not left to be read.
+            if (!passage.HasUnfinished && !passage.IsCollected && !_offsets.IsTransactional) passage.Prove(passage.Cursor.Next);
+        }
     }
 
     private bool TryTakeRest(out ReadyBatch batch)
@@ -414,7 +423,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         GroupPartition[] added = [.. target.Partitions.Where(p => !_owned.ContainsKey(p.Name))];
         if (added.Length > 0)
         {
-            var started = await _offsets.StartAsync(added, _settings.StartAt, _settings.Limits.Isolation, ct).ConfigureAwait(false);
+            var startAt = _settings.FailOnMissingOffset ? null : _settings.StartAt;
+            var started = await _offsets.StartAsync(added, startAt, _settings.Limits.Isolation, ct).ConfigureAwait(false);
             lock (_earlySeeks)
             {
                 foreach (var partition in started)
@@ -436,7 +446,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         ConsumerLog.Assigned(_log, _settings.Group.GroupId, NamesOf(unannounced));
     }
 
-    private static bool IsReadyToAnnounce(OwnedPartition partition) => partition is { IsAnnounced: false, IsRevoking: false, HasStart: true };
+    private bool IsReadyToAnnounce(OwnedPartition partition) =>
+        partition is { IsAnnounced: false, IsRevoking: false } && (partition.HasStart || _settings.FailOnMissingOffset);
 
     private async ValueTask CallBackAsync(Func<PartitionsChange, CancellationToken, ValueTask>? callback, OwnedPartition[] partitions, CancellationToken ct)
     {

@@ -42,6 +42,18 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// </summary>
     public Position StartAt { get; set; } = Position.Earliest;
 
+    /// <summary>
+    /// True to throw an <see cref="InvalidOffsetException"/> for a partition without a committed offset, instead of starting at <see cref="StartAt"/>. A seek
+    /// in <see cref="OnPartitionsAssigned"/> counts as an offset. Together with <see cref="FailOnOffsetOutOfRange"/> this is <c>auto.offset.reset=none</c>.
+    /// </summary>
+    public bool FailOnMissingOffset { get; set; }
+
+    /// <summary>
+    /// True to throw an <see cref="InvalidOffsetException"/> when a partition no longer has the next offset. By default the consumer logs a warning and
+    /// continues at the first retained record, or at <see cref="StartAt"/> if the offset is beyond the end.
+    /// </summary>
+    public bool FailOnOffsetOutOfRange { get; set; }
+
     /// <summary>How often offsets are committed. They are also committed before a partition is given up, and on dispose. By default 5 seconds.</summary>
     public TimeSpan CommitInterval { get; set; } = TimeSpan.FromSeconds(5);
 
@@ -121,6 +133,8 @@ public sealed record ConsumerOptions<TKey, TValue>
             Limits = new FetchLimits(FetchWaitMax, FetchBytesMax, PartitionBytesMax, Isolation),
             AckMode = AckMode,
             StartAt = StartAt,
+            FailOnMissingOffset = FailOnMissingOffset,
+            FailOnOffsetOutOfRange = FailOnOffsetOutOfRange,
             CommitInterval = CommitInterval,
             OnAssigned = OnPartitionsAssigned,
             OnRevoked = OnPartitionsRevoked,

@@ -18,6 +18,10 @@ internal sealed record ConsumerSettings
 
     internal required TimeSpan CommitInterval { get; init; }
 
+    internal bool FailOnMissingOffset { get; init; }
+
+    internal bool FailOnOffsetOutOfRange { get; init; }
+
     internal Func<PartitionsChange, CancellationToken, ValueTask>? OnAssigned { get; init; }
 
     internal Func<PartitionsChange, CancellationToken, ValueTask>? OnRevoked { get; init; }

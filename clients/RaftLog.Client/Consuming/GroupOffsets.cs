@@ -29,10 +29,10 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
 
     /// <summary>
     /// Where to start: behind what the group has committed, or at a position where it has nothing. A partition whose leader does not respond soon starts at
-    /// <see cref="OwnedPartition.UnknownOffset"/>, so that it does not hold up the others.
+    /// <see cref="OwnedPartition.UnknownOffset"/>, so that it does not hold up the others. Without a position, all that have no offset do.
     /// </summary>
     /// <exception cref="RaftLogException">The coordinator did not respond for as long as a call is tried, or a leader refused.</exception>
-    internal async Task<List<OwnedPartition>> StartAsync(IReadOnlyCollection<GroupPartition> partitions, Position startAt, Isolation isolation, CancellationToken ct)
+    internal async Task<List<OwnedPartition>> StartAsync(IReadOnlyCollection<GroupPartition> partitions, Position? startAt, Isolation isolation, CancellationToken ct)
     {
         var committed = await FetchAsync(partitions, ct).ConfigureAwait(false);
         var started = new List<OwnedPartition>(partitions.Count);
@@ -47,6 +47,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             }
         }
 
+        if (startAt is null) return started;
         using var limit = new CancellationTokenSource(client.Calls.LookTimeout, client.Options.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
         var lookups = started.Where(static p => p.Committed < 0)

@@ -26,5 +26,5 @@ public sealed class PartitionsChange
     /// <param name="position">Where; partitions that it does not name stay where they are.</param>
     /// <param name="ct">Ends the wait.</param>
     /// <exception cref="RaftLogException">A partition has no leader to ask.</exception>
-    public Task SeekAsync(string topic, Position position, CancellationToken ct = default) => _flow.SeekAsync(_partitions, topic, position, ct);
+    public Task SeekAsync(string topic, Position position, CancellationToken ct = default) => _flow.SeekAsync(_partitions, topic, only: null, position, ct);
 }
