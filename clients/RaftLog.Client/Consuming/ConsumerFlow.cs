@@ -118,15 +118,22 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 ct.ThrowIfCancellationRequested();
                 Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
                 var news = _news.Next;
-                _membership.Resume();
-                CheckTopicIds();
-                if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce)) _reached = null;
-                await ReachTargetAsync(ct).ConfigureAwait(false);
-                if (_offsets.IsTransactional) await TakeBackAsync(ct).ConfigureAwait(false);
-                if (TryTakeRest(out var batch) || _fetcher.TryTake(out batch)) return batch;
-                if (due.IsCancellationRequested) return default;
-                PrepareToFetch();
-                await _fetcher.AdvanceAsync(_owned.Values, news, ct, _end.Token).ConfigureAwait(false);
+                try
+                {
+                    _membership.Resume();
+                    CheckTopicIds();
+                    if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce)) _reached = null;
+                    await ReachTargetAsync(ct).ConfigureAwait(false);
+                    if (_offsets.IsTransactional) await TakeBackAsync(ct).ConfigureAwait(false);
+                    if (TryTakeRest(out var batch) || _fetcher.TryTake(out batch)) return batch;
+                    if (due.IsCancellationRequested) return default;
+                    PrepareToFetch();
+                    await _fetcher.AdvanceAsync(_owned.Values, news, ct, _end.Token).ConfigureAwait(false);
+                }
+                catch (RaftLogException e) when (e.IsRetriable && _settings.RetryIndefinitely)
+                {
+                    await PauseAfterAsync(e, ct).ConfigureAwait(false);
+                }
             }
         }
         catch (OperationCanceledException) when (_ending.HasBegun && !ct.IsCancellationRequested)
@@ -154,8 +161,19 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         await EnterAsync(ct).ConfigureAwait(false);
         try
         {
-            Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
-            await ReachTargetAsync(ct).ConfigureAwait(false);
+            do
+            {
+                Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
+                try
+                {
+                    await ReachTargetAsync(ct).ConfigureAwait(false);
+                }
+                catch (RaftLogException e) when (e.IsRetriable && _settings.RetryIndefinitely)
+                {
+                    await PauseAfterAsync(e, ct).ConfigureAwait(false);
+                }
+            }
+            while (_reached is null);
         }
         finally
         {
@@ -269,6 +287,12 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _offsets.Dispose();
         _closing.Dispose();
         _end.Dispose();
+    }
+
+    private Task PauseAfterAsync(RaftLogException failure, CancellationToken ct)
+    {
+        ConsumerLog.ReadFailed(_log, _settings.Group.GroupId, failure.Message);
+        return Task.Delay(_client.Options.RetryBackoff, _client.Options.TimeProvider, ct);
     }
 
     /// <summary>Called when all fetched records are handed out.</summary>

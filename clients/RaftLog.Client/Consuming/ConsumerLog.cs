@@ -63,4 +63,7 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(131, LogLevel.Warning, "Group {Group}: commit skipped for {Partitions}: not owned by this consumer, or the offset is ahead of its position")]
     internal static partial void CommitSkipped(ILogger logger, string group, string partitions);
+
+    [LoggerMessage(132, LogLevel.Warning, "Group {Group}: reading failed and is retried, because RetryIndefinitely is set. {Reason}")]
+    internal static partial void ReadFailed(ILogger logger, string group, string reason);
 }

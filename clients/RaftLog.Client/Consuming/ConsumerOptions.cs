@@ -70,6 +70,13 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// </summary>
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(45);
 
+    /// <summary>
+    /// True to keep reading through an outage of any length: a <see cref="RaftLogException"/> that <see cref="RaftLogException.IsRetriable"/>, also from a
+    /// partition callback, is logged as a warning and retried. By default it ends the reading after <see cref="RaftLogClientOptions.CallTimeout"/> or twice that.
+    /// </summary>
+    /// <remarks>Permanent errors, such as a denied authorization, still end the reading. Calls such as <c>CommitAsync</c> keep their timeout.</remarks>
+    public bool RetryIndefinitely { get; set; }
+
     /// <summary>Called before records of new partitions come: the place to start somewhere else.</summary>
     /// <remarks>Their start offsets are known by then. A partition whose leader is slow or missing comes in a later call.</remarks>
     public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsAssigned { get; set; }
@@ -136,6 +143,7 @@ public sealed record ConsumerOptions<TKey, TValue>
             FailOnMissingOffset = FailOnMissingOffset,
             FailOnOffsetOutOfRange = FailOnOffsetOutOfRange,
             CommitInterval = CommitInterval,
+            RetryIndefinitely = RetryIndefinitely,
             OnAssigned = OnPartitionsAssigned,
             OnRevoked = OnPartitionsRevoked,
             OnLost = OnPartitionsLost,

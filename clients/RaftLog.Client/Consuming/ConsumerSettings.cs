@@ -18,6 +18,8 @@ internal sealed record ConsumerSettings
 
     internal required TimeSpan CommitInterval { get; init; }
 
+    internal bool RetryIndefinitely { get; init; }
+
     internal bool FailOnMissingOffset { get; init; }
 
     internal bool FailOnOffsetOutOfRange { get; init; }
