@@ -5,6 +5,18 @@ namespace RaftLog.Client;
 // Calls that read or set the offsets of single partitions.
 public sealed partial class Consumer<TKey, TValue>
 {
+    /// <summary>
+    /// The offset of the next record that the consumer delivers from a partition. With <see cref="RunAsync"/> or <see cref="AckMode.Explicit"/>, where records
+    /// finish in any order, it is the offset of the first unfinished record. Sends no request.
+    /// </summary>
+    /// <returns>Null if the consumer does not own the partition, or has no offset in it yet.</returns>
+    public long? GetPosition(TopicPartition partition) =>
+        _flow.Owned.TryGetValue(partition, out var owned) && _flow.HasPosition(owned) ? owned.Passage.Position : null;
+
+    /// <summary>The position and lag of each owned partition, paused or not. Asks the leaders for the end offsets. Empty before the first read.</summary>
+    /// <exception cref="RaftLogException">A partition had no leader for as long as a call is tried.</exception>
+    public Task<IReadOnlyDictionary<TopicPartition, PartitionLag>> GetLagAsync(CancellationToken ct = default) => _flow.Lag.GetAsync(ct);
+
     /// <summary>Commits the offset behind the last of these records in each of their partitions, as <see cref="CommitOffsetsAsync"/> does.</summary>
     /// <param name="records">Processed records, in any order. Earlier records of their partitions count as processed too.</param>
     /// <param name="ct">Ends the wait.</param>

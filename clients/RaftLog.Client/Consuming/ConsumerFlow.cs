@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
 using RaftLog.Client.Reading;
+using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client.Consuming;
 
@@ -38,7 +39,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     /// <summary>Completes when the handlers of the revoked partitions have ended; null if no revocation waits for any.</summary>
     private Task? _settling;
-    private Task? _committing;
+    private Task? _timers;
     private int _readers;
 
     /// <summary>The rest of a batch that was cut at an undeserializable record. It comes before all other batches.</summary>
@@ -61,7 +62,10 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _offsets = new GroupOffsets(client, settings.Group, coordinator, _membership) { IsTransactional = settings.AckMode == AckMode.Transactional };
         _connections = new ConnectionSet(client.Services);
         _fetcher = new PassageFetcher(client, _connections, settings, _closing.Token);
+        Lag = new LagMonitor(client, this);
     }
+
+    internal LagMonitor Lag { get; }
 
     /// <summary>To be told of each record that the program asks for.</summary>
     internal Pulse Pulse { get; }
@@ -99,7 +103,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             else partition.MoveTo(partition.Passage.Proven);
         }
 
-        _committing ??= _settings.AckMode == AckMode.Manual ? Task.CompletedTask : CommitNowAndThenAsync();
+        _timers ??= Task.WhenAll(_settings.AckMode == AckMode.Manual ? Task.CompletedTask : CommitNowAndThenAsync(), Lag.RunAsync(_end.Token));
         return new Reading(this);
     }
 
@@ -145,6 +149,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             Leave();
         }
     }
+
+    /// <summary>False also for a lost partition that is still in <see cref="Owned"/>, because the program is stuck in a record.</summary>
+    internal bool HasPosition(OwnedPartition partition) => partition is { IsVisible: true, HasStart: true, IsGone: false } && !_membership.Target.IsLost;
 
     /// <summary>Has the reader look again at what there is to fetch.</summary>
     internal void Wake() => _news.Set();
@@ -282,7 +289,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private async Task CloseAsync()
     {
         await _end.CancelAsync().ConfigureAwait(false);
-        if (_committing is { } committing) await committing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_timers is { } timers) await timers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _connections.Dispose();
         _offsets.Dispose();
         _closing.Dispose();
@@ -305,7 +312,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             if (_settings.FailOnMissingOffset && !partition.HasStart) throw new InvalidOffsetException(partition.Id.Name, offset: null);
 
             // What was skipped at the end, such as the marks of transactions, is not left to be read.
-            if (!passage.HasUnfinished && !passage.IsCollected && !_offsets.IsTransactional) passage.Prove(passage.Cursor.Next);
+            if (passage.HasUnfinished || passage.IsCollected) continue;
+            if (_offsets.IsTransactional) passage.Deliver(passage.Cursor.Next);
+            else passage.Prove(passage.Cursor.Next);
         }
     }
 

@@ -15,6 +15,7 @@ internal sealed class OwnedPartition
     private volatile Passage[] _unacknowledged = [];
     private volatile bool _isPaused;
     private volatile bool _isGone;
+    private long _endOffset = UnknownOffset;
 
     internal OwnedPartition(GroupPartition id, Guid topicId, long start, long committed)
     {
@@ -57,6 +58,13 @@ internal sealed class OwnedPartition
 
     /// <summary>What the coordinator has stored last; -1 when it has nothing.</summary>
     internal long Committed { get; set; }
+
+    /// <summary>The last known high watermark, or with read_committed the last stable offset; negative while unknown.</summary>
+    internal long EndOffset
+    {
+        get => Volatile.Read(ref _endOffset);
+        set => Volatile.Write(ref _endOffset, value);
+    }
 
     /// <summary>The offset to commit: that of the first record that is not proven.</summary>
     internal long Committable

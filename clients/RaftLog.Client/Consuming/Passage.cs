@@ -42,6 +42,9 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>The lowest offset whose record is not proven: what there is to commit.</summary>
     internal long Proven => Volatile.Read(ref _proven);
 
+    /// <summary>The offset behind the delivered records; where records finish in any order, that of the first unfinished one.</summary>
+    internal long Position => HasUnfinished ? Proven : Math.Max(Proven, Volatile.Read(ref _delivered));
+
     /// <summary>True while records are out that <see cref="Finish"/> is to prove.</summary>
     internal bool HasUnfinished => !_tracker.IsEmpty;
 
@@ -99,7 +102,11 @@ internal sealed class Passage(OwnedPartition partition, long start)
     }
 
     /// <summary>Fetches again from an offset on.</summary>
-    internal void Rewind(long offset) => Cursor = partition.NewCursor(offset);
+    internal void Rewind(long offset)
+    {
+        Cursor = partition.NewCursor(offset);
+        if (offset < _delivered) Deliver(offset);
+    }
 
     /// <summary>As <see cref="Prove"/>, for concurrent callers, which may come in the wrong order.</summary>
     private void Raise(long next)

@@ -28,6 +28,16 @@ internal static class Instruments
     internal static Histogram<double> ProcessDuration { get; } =
         Meter.CreateHistogram("messaging.process.duration", "s", "How long the program worked on a record.", tags: null, Seconds);
 
+    // The conventions have no names for these two.
+    internal static ObservableGauge<long> Lag { get; } = Meter.CreateObservableGauge(
+        "raftlog.client.consumer.lag",
+        static () => LagMonitor.Observe(static p => p.EndOffset < 0 ? null : p.Lag),
+        "{message}",
+        "Offsets between a consumer's position and the end of a partition.");
+
+    internal static ObservableGauge<long> ConsumerPosition { get; } = Meter.CreateObservableGauge(
+        "raftlog.client.consumer.position", static () => LagMonitor.Observe(static p => p.Position), "{offset}", "A consumer's position in a partition.");
+
     /// <summary>What every span and metric says.</summary>
     internal static TagList Tags(string operation, string type, string? topic) => new(
         new("messaging.system", "kafka"), new("messaging.operation.name", operation), new("messaging.operation.type", type), new("messaging.destination.name", topic));

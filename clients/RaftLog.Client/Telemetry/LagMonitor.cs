@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using RaftLog.Client.Consuming;
+using RaftLog.Client.Reading;
+
+namespace RaftLog.Client.Telemetry;
+
+/// <summary>Reports the position and lag of one consumer's partitions, to calls and to the gauges. Thread-safe.</summary>
+internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
+{
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);
+    private static readonly ConcurrentDictionary<LagMonitor, bool> Running = new();
+
+    /// <summary>One measurement for each owned partition of each consumer in the process. So a series ends with the ownership.</summary>
+    /// <param name="measure">Returns null for a value that is not known yet.</param>
+    internal static IEnumerable<Measurement<long>> Observe(Func<PartitionLag, long?> measure) => Running.Keys.SelectMany(m => m.Measure(measure));
+
+    /// <summary>Asks the leaders for the end offsets.</summary>
+    /// <exception cref="RaftLogException">A partition had no leader for as long as a call is tried.</exception>
+    internal async Task<IReadOnlyDictionary<TopicPartition, PartitionLag>> GetAsync(CancellationToken ct)
+    {
+        OwnedPartition[] partitions = [.. flow.Owned.Values.Where(flow.HasPosition)];
+        await RefreshAsync(partitions, ct).ConfigureAwait(false);
+        return partitions.Where(flow.HasPosition).ToDictionary(static p => p.Id.Name, LagOf);
+    }
+
+    /// <summary>
+    /// Feeds the gauges until the consumer ends. Fetch responses carry the end offsets, but a paused partition or a stuck program fetches nothing, and that
+    /// is when the lag matters. So the end offsets are also looked up, as long as the lag gauge has a listener.
+    /// </summary>
+    internal async Task RunAsync(CancellationToken ct)
+    {
+        // The gauges are published when Instruments is initialized, and an idle consumer uses no other instrument.
+        _ = Instruments.ConsumerPosition;
+        Running[this] = true;
+        try
+        {
+            using var timer = new PeriodicTimer(RefreshInterval, client.Options.TimeProvider);
+            while (await timer.WaitForNextTickAsync(ct).ConfigureAwait(false))
+            {
+                if (!Instruments.Lag.Enabled) continue;
+
+                // After a failure the gauge keeps the last known end offset.
+                var led = flow.Owned.Values.Where(p => flow.HasPosition(p) && client.Metadata.View.TryGetLeader(p.Id.Name, out _));
+                await RefreshAsync(led, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+        finally
+        {
+            Running.TryRemove(this, out _);
+        }
+    }
+
+    private static PartitionLag LagOf(OwnedPartition partition) => new(partition.Passage.Position, partition.EndOffset);
+
+    private IEnumerable<Measurement<long>> Measure(Func<PartitionLag, long?> measure)
+    {
+        foreach (var partition in flow.Owned.Values.Where(flow.HasPosition))
+        {
+            if (measure(LagOf(partition)) is not { } value) continue;
+            yield return new Measurement<long>(
+                value,
+                new KeyValuePair<string, object?>("messaging.system", "kafka"),
+                new KeyValuePair<string, object?>("messaging.consumer.group.name", flow.Offsets.GroupId),
+                new KeyValuePair<string, object?>("messaging.destination.name", partition.Id.Topic),
+                new KeyValuePair<string, object?>("messaging.destination.partition.id", $"{partition.Id.Partition}"));
+        }
+    }
+
+    /// <summary>One lookup for each topic and leader, so that an unreachable leader does not hide the results of the others.</summary>
+    private Task RefreshAsync(IEnumerable<OwnedPartition> partitions, CancellationToken ct)
+    {
+        var byLeader = client.Metadata.View.ByLeader(partitions, static p => p.Id.Name);
+        return Task.WhenAll(byLeader.SelectMany(static led => led.GroupBy(static p => p.Id.Topic)).Select(async topic =>
+        {
+            List<int> numbers = [.. topic.Select(static p => p.Id.Partition)];
+            var ends = await OffsetLookup.FindAsync(client, topic.Key, Position.End, ct, numbers, flow.Settings.Limits.Isolation).ConfigureAwait(false);
+            foreach (var partition in topic) partition.EndOffset = ends[partition.Id.Partition];
+        }));
+    }
+}
