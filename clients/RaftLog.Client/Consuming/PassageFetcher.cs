@@ -26,6 +26,9 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     private Patience? _patience;
     private bool _worksElsewhere;
 
+    /// <summary>When the first fetch failed since the last successful one. An outage can span several periods of <see cref="_patience"/>.</summary>
+    private long? _failingSince;
+
     /// <summary>True once a fetch has succeeded for some partition.</summary>
     private bool _hasFetched;
 
@@ -203,6 +206,8 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
 
     private Problem? Take(in Part part, FetchResponse.PartitionData answer, BrokerAddress leader)
     {
+        part.Passage.Partition.EndOffset = settings.Limits.Isolation == Isolation.ReadCommitted ? answer.LastStableOffset : answer.HighWatermark;
+        _failingSince = null;
         _batches.Clear();
         var problem = part.Cursor.Take(answer, _batches, leader);
         foreach (var batch in _batches) _ready.Enqueue(new ReadyBatch(part.Passage, part.Cursor, batch));
@@ -243,6 +248,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
 
         // The program may have moved the consumer meanwhile.
         if (part.Passage.IsOver) return true;
+        if (settings.FailOnOffsetOutOfRange) throw new InvalidOffsetException(partition.Id.Name, at);
         ConsumerLog.OffsetGone(_log, settings.Group.GroupId, partition.Id.Name, at, start);
         partition.MoveTo(start);
         return true;
@@ -256,6 +262,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     {
         _patience ??= new Patience($"Reading as group {settings.Group.GroupId}", client.Options.CallTimeout, client.Options);
         if (!problem.MayPass && problem.Code != ErrorCode.OffsetOutOfRange) throw _patience.Failure(problem);
+        _failingSince ??= client.Options.TimeProvider.GetTimestamp();
         passage.IsBlocked = true;
         _blocked.Add(passage);
         _repair ??= RepairAsync(_patience, problem, ct);
@@ -280,7 +287,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         catch (RaftLogException e)
         {
             _patience = null;
-            if (!_worksElsewhere) throw;
+            if (!_worksElsewhere) throw new RaftLogException(e.What, e.Problem, _failingSince is { } since ? client.Options.TimeProvider.GetElapsedTime(since) : e.Elapsed);
             _worksElsewhere = false;
             ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
         }
