@@ -66,4 +66,10 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(132, LogLevel.Warning, "Group {Group}: reading failed and is retried, because RetryIndefinitely is set. {Reason}")]
     internal static partial void ReadFailed(ILogger logger, string group, string reason);
+
+    [LoggerMessage(133, LogLevel.Information, "Group {Group}: topic pattern {Pattern} now matches {Topics}")]
+    internal static partial void PatternMatches(ILogger logger, string group, string pattern, string topics);
+
+    [LoggerMessage(134, LogLevel.Warning, "Group {Group}: topic pattern {Pattern} matches no topic yet. A pattern must match the whole name")]
+    internal static partial void PatternMatchesNothing(ILogger logger, string group, string pattern);
 }

@@ -14,6 +14,16 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// <summary>The topics to read. One that does not exist yet is read when it does, from <see cref="StartAt"/> on; the log warns of it.</summary>
     public IReadOnlyCollection<string> Topics { get; set; } = [];
 
+    /// <summary>
+    /// A regular expression for topics to read, instead of or in addition to <see cref="Topics"/>. It must match the whole name, as <c>orders-.*</c> does, and
+    /// never matches internal topics. The syntax is .NET's without lookarounds and backreferences, in both group protocols.
+    /// </summary>
+    /// <remarks>A new topic is read from <see cref="StartAt"/> on: with <see cref="Position.End"/>, records written before it is noticed are skipped.</remarks>
+    public string? TopicPattern { get; set; }
+
+    /// <summary>How often the consumer lists all topics to find new matches of <see cref="TopicPattern"/>; at most once per heartbeat. By default 30 seconds.</summary>
+    public TimeSpan TopicPatternRefreshInterval { get; set; } = TimeSpan.FromSeconds(30);
+
     /// <summary>Instead of <see cref="Topics"/>: exactly these partitions, which the consumer then shares with nobody. Offsets are the group's.</summary>
     /// <remarks>
     /// Unchanged offsets are committed again every minute, and by a <c>CommitAsync</c> with nothing new, so that they do not expire. That skips offsets that
@@ -119,7 +129,9 @@ public sealed record ConsumerOptions<TKey, TValue>
     internal ConsumerSettings Check()
     {
         if (string.IsNullOrEmpty(GroupId)) throw new ArgumentException("Name the group: it shares the partitions and keeps the offsets. To read without one, call CreateReader.", nameof(GroupId));
-        if ((Topics.Count > 0) == (Partitions is { Count: > 0 })) throw new ArgumentException("Name either Topics or Partitions.", nameof(Topics));
+        var pattern = string.IsNullOrEmpty(TopicPattern) ? null : new TopicPattern(TopicPattern, TopicPatternRefreshInterval);
+        if ((Topics.Count > 0 || pattern is not null) == (Partitions is { Count: > 0 }))
+            throw new ArgumentException("Name either Topics or Partitions. A TopicPattern counts as Topics.", nameof(Topics));
         if (Topics.Any(string.IsNullOrEmpty) || Partitions?.Any(static p => string.IsNullOrEmpty(p.Topic) || p.Partition < 0) == true)
             throw new ArgumentException("A topic has no name, or a partition is negative.", nameof(Topics));
         if (InstanceId is { Length: 0 }) throw new ArgumentException("An InstanceId is null or has characters.", nameof(InstanceId));
@@ -133,9 +145,11 @@ public sealed record ConsumerOptions<TKey, TValue>
         RaftLogClientOptions.CheckPositive(CommitInterval, nameof(CommitInterval));
         RaftLogClientOptions.CheckPositive(ProcessingTimeMax, nameof(ProcessingTimeMax));
         RaftLogClientOptions.CheckPositive(SessionTimeout, nameof(SessionTimeout));
+        RaftLogClientOptions.CheckPositive(TopicPatternRefreshInterval, nameof(TopicPatternRefreshInterval));
+        var group = new GroupSettings(GroupId, [.. Topics.Distinct(StringComparer.Ordinal)], InstanceId, ProcessingTimeMax);
         return new ConsumerSettings
         {
-            Group = AlterGroup(new GroupSettings(GroupId, [.. Topics.Distinct(StringComparer.Ordinal)], InstanceId, ProcessingTimeMax) { SessionTimeout = SessionTimeout }),
+            Group = AlterGroup(group with { SessionTimeout = SessionTimeout, Pattern = pattern }),
             Partitions = Partitions is null ? null : [.. Partitions.Distinct()],
             Limits = new FetchLimits(FetchWaitMax, FetchBytesMax, PartitionBytesMax, Isolation),
             AckMode = AckMode,

@@ -23,6 +23,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
 
     private TimeSpan _interval = TimeSpan.FromSeconds(5);
     private readonly Holdings _holdings = new();
+    private IReadOnlyList<string> _topics = settings.Topics;
     private IReadOnlyList<string> _missing = settings.Topics;
     private int _epoch = JoinEpoch;
 
@@ -49,6 +50,8 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
 
     public bool HasLeft { get; private set; }
 
+    public void Subscribe(IReadOnlyList<string> topics) => (_topics, _saysAll) = (topics, true);
+
     public IWireMessage? Next(bool isDue)
     {
         if (HasLeft) return null;
@@ -72,7 +75,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
         if (_saysAll)
         {
             request.RebalanceTimeoutMs = (int)settings.RebalanceTimeout.TotalMilliseconds;
-            request.SubscribedTopicNames = [.. settings.Topics];
+            request.SubscribedTopicNames = [.. _topics];
         }
 
         if (_saysAll || isNews) request.TopicPartitions = Rows(_telling);
@@ -170,7 +173,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
         foreach (var row in assignment.TopicPartitions)
         {
             if (topics.TryGetValue(row.TopicId, out var name)) partitions.UnionWith(row.Partitions.Select(p => new GroupPartition(row.TopicId, name, p)));
-            else _missing = settings.Topics;
+            else _missing = _topics;
         }
 
         // Once the metadata has the topic, a full answer brings the rest.

@@ -21,7 +21,6 @@ internal sealed class GroupMembership : IMembership
     private readonly CancellationTokenSource _leaving = new();
     private readonly CancellationTokenSource _end = new();
     private readonly RaftLogClient _client;
-    private readonly GroupSettings _settings;
     private readonly Coordinator _coordinator;
     private readonly ConnectionSet _connections;
     private readonly BrokerCalls _calls;
@@ -30,6 +29,8 @@ internal sealed class GroupMembership : IMembership
     private readonly ILogger _log;
     private readonly TopicCheck _topics;
     private readonly ITimer _sessionTimer;
+    private readonly PatternWatch? _pattern;
+    private GroupSettings _settings;
     private IGroupMember _member;
     private volatile GroupTarget _target;
     private volatile MemberStamp? _stamp;
@@ -60,6 +61,7 @@ internal sealed class GroupMembership : IMembership
 
         // A host tells of missing topics itself.
         _topics = new TopicCheck(settings.IsHosted ? [] : settings.Topics, client.Calls.LookTimeout, client.Options.TimeProvider);
+        _pattern = settings.Pattern is { } pattern ? new PatternWatch(client, settings, pattern) : null;
         _member = settings.IsClassic
             ? new ClassicProtocolMember(settings, () => client.Metadata.View)
             : new ConsumerProtocolMember(settings, Guid.NewGuid().ToString(), () => client.Metadata.View);
@@ -199,10 +201,18 @@ internal sealed class GroupMembership : IMembership
     private async Task LookForTopicsAsync(Patience? patience)
     {
         foreach (var topic in _settings.Topics) _client.Metadata.TryGetTopic(topic, out _);
-        string[] wanted = [.. _member.MissingTopics.Union(_topics.Unseen)];
-        if (wanted.Length == 0) return;
         try
         {
+            // A classic leader assigns the topics that a join names, so a join must not name a deleted one.
+            var isJoining = _member is ClassicProtocolMember { IsAboutToJoin: true };
+            if (_pattern is not null && !_isEnding && await _pattern.RefreshAsync(isJoining, patience, _end.Token).ConfigureAwait(false) is { } topics)
+            {
+                _settings = _settings with { Topics = topics };
+                lock (_gate) _member.Subscribe(topics);
+            }
+
+            string[] wanted = [.. _member.MissingTopics.Union(_topics.Unseen)];
+            if (wanted.Length == 0) return;
             var answer = await _client.Metadata.AskAsync(wanted, mayCreate: false, _end.Token, patience).ConfigureAwait(false);
             foreach (var topic in _topics.Take(answer)) ConsumerLog.NoTopic(_log, _settings.GroupId, topic);
         }

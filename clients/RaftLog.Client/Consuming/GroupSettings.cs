@@ -7,6 +7,9 @@ namespace RaftLog.Client.Consuming;
 /// <param name="RebalanceTimeout">How long it may take to give partitions up.</param>
 internal sealed record GroupSettings(string GroupId, IReadOnlyList<string> Topics, string? InstanceId, TimeSpan RebalanceTimeout)
 {
+    /// <summary>Selects topics in addition to <see cref="Topics"/>; null for none.</summary>
+    internal TopicPattern? Pattern { get; init; }
+
     /// <summary>How long the member keeps its partitions without a successful heartbeat.</summary>
     internal TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(45);
 

@@ -21,6 +21,9 @@ internal interface IGroupMember
     /// <summary>True once it has left for good.</summary>
     bool HasLeft { get; }
 
+    /// <summary>Replaces the subscribed topics. Not while a request is in flight.</summary>
+    void Subscribe(IReadOnlyList<string> topics);
+
     /// <summary>The next request; null while there is nothing to say.</summary>
     /// <param name="isDue">True when <see cref="Interval"/> is over.</param>
     IWireMessage? Next(bool isDue);

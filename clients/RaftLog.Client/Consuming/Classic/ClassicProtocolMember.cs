@@ -17,6 +17,8 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 {
     private readonly bool _isCooperative = settings.Assignors is [StickyAssignor.Name];
     private readonly Holdings _holdings = new();
+    private IReadOnlyList<string> _topics = settings.Topics;
+    private bool _hasNewTopics;
     private List<GroupSubscription> _members = [];
     private Dictionary<string, int> _sizes = [];
     private List<string> _missing = [];
@@ -50,6 +52,11 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     /// <summary>True while it rejoins without any partitions.</summary>
     internal bool IsJoiningEmptyHanded => _phase is Phase.Joining or Phase.Syncing && _holdings.With(Target).Count == 0;
 
+    /// <summary>True if its next request is a join.</summary>
+    internal bool IsAboutToJoin => _phase == Phase.Joining && !_isLeaving && !Target.IsLost;
+
+    public void Subscribe(IReadOnlyList<string> topics) => (_topics, _hasNewTopics) = (topics, true);
+
     public IWireMessage? Next(bool isDue)
     {
         if (HasLeft) return null;
@@ -63,7 +70,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         }
 
         if (Target.IsLost) return null;
-        if (_phase == Phase.Stable && _leads && Sizes().Any(s => _sizes[s.Key] != s.Value)) Rebalance();
+        if (_phase == Phase.Stable && (_hasNewTopics || (_leads && Sizes().Any(s => _sizes[s.Key] != s.Value)))) Rebalance();
         return _phase switch
         {
             Phase.Joining => Join(),
@@ -126,7 +133,8 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 
     private JoinGroupRequest Join()
     {
-        var subscription = GroupSubscription.Encode(settings.Topics, _holdings.With(Target), _generation);
+        _hasNewTopics = false;
+        var subscription = GroupSubscription.Encode(_topics, _holdings.With(Target), _generation);
         return new JoinGroupRequest
         {
             GroupId = settings.GroupId,
@@ -193,6 +201,10 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         _phase = Phase.Stable;
         var partitions = GroupAssignment.Decode(synced.Assignment);
         if (!partitions.SetEquals(Target.Partitions)) Target = new GroupTarget(partitions);
+
+        // A restarted static member gets its old assignment, although its pattern may match other topics now. Alone, it has no other member to notice that.
+        if (settings is { Pattern: not null, InstanceId: not null } && !_assigns && _members.Count == 1)
+            _hasNewTopics |= !partitions.Select(static p => p.Topic).ToHashSet().SetEquals(_sizes.Where(static s => s.Value > 0).Select(static s => s.Key));
         return null;
     }
 
