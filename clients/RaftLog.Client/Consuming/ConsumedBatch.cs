@@ -9,9 +9,22 @@ namespace RaftLog.Client;
 public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<TKey, TValue>>
 {
     private readonly ConsumedRecord<TKey, TValue>[] _records;
+    private readonly BatchOrigin? _origin;
+
+    /// <summary>Creates a batch, for example in a unit test. A transaction cannot take its offsets.</summary>
+    /// <param name="records">At least one record, all of the same partition.</param>
+    /// <exception cref="ArgumentException">There is no record, or the records are of several partitions.</exception>
+    public ConsumedBatch(IEnumerable<ConsumedRecord<TKey, TValue>> records)
+    {
+        ArgumentNullException.ThrowIfNull(records);
+        _records = [.. records];
+        if (_records.DistinctBy(static r => (r.Topic, r.Partition)).Count() != 1)
+            throw new ArgumentException("A batch needs at least one record, and all records must be of the same partition.", nameof(records));
+        (Topic, Partition) = (_records[0].Topic, _records[0].Partition);
+    }
 
     internal ConsumedBatch(string topic, int partition, ConsumedRecord<TKey, TValue>[] records, BatchOrigin origin) =>
-        (Topic, Partition, _records, Origin) = (topic, partition, records, origin);
+        (Topic, Partition, _records, _origin) = (topic, partition, records, origin);
 
     /// <summary>The topic.</summary>
     public string Topic { get; }
@@ -22,7 +35,8 @@ public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<T
     /// <summary>How many records; at least one.</summary>
     public int Count => _records.Length;
 
-    internal BatchOrigin Origin { get; }
+    internal BatchOrigin Origin =>
+        _origin ?? throw new InvalidOperationException("This batch was not read by a consumer, so it has no offsets to commit. Pass a batch of ReadBatchesAsync.");
 
     /// <summary>One of the records.</summary>
     public ConsumedRecord<TKey, TValue> this[int index] => _records[index];

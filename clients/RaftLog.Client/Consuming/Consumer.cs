@@ -16,7 +16,7 @@ namespace RaftLog.Client;
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
-public sealed partial class Consumer<TKey, TValue> : IAsyncDisposable
+public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TValue>
 {
     /// <summary>An estimate of what a record in a lane takes besides its key and value.</summary>
     private const int QueuedRecordBytes = 128;

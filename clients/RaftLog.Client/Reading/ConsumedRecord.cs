@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using RaftLog.Records;
 
 namespace RaftLog.Client;
@@ -7,6 +8,15 @@ namespace RaftLog.Client;
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public readonly record struct ConsumedRecord<TKey, TValue>
 {
+    /// <summary>Creates a record without headers at the Unix epoch, for example in a unit test. A null value makes it a tombstone.</summary>
+    [SetsRequiredMembers]
+    public ConsumedRecord(string topic, int partition, long offset, TKey? key, TValue? value)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        (Topic, Partition, Offset, Key, Value) = (topic, partition, offset, key, value);
+        (Timestamp, IsTombstone, Headers) = (DateTimeOffset.UnixEpoch, value is null, []);
+    }
+
     /// <summary>The topic.</summary>
     public required string Topic { get; init; }
 
