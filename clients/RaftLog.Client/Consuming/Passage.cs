@@ -30,6 +30,9 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>True once the consumer has logged that too many of its records are unacknowledged.</summary>
     internal bool IsStallReported { get; set; }
 
+    /// <summary>True while some of its records wait for a batch to fill. The cursor is then ahead of what the program has processed.</summary>
+    internal bool IsCollected { get; set; }
+
     /// <summary>True while it waits for better metadata.</summary>
     internal bool IsBlocked { get; set; }
 
@@ -38,6 +41,9 @@ internal sealed class Passage(OwnedPartition partition, long start)
 
     /// <summary>The lowest offset whose record is not proven: what there is to commit.</summary>
     internal long Proven => Volatile.Read(ref _proven);
+
+    /// <summary>The offset behind the delivered records; where records finish in any order, that of the first unfinished one.</summary>
+    internal long Position => HasUnfinished ? Proven : Math.Max(Proven, Volatile.Read(ref _delivered));
 
     /// <summary>True while records are out that <see cref="Finish"/> is to prove.</summary>
     internal bool HasUnfinished => !_tracker.IsEmpty;
@@ -77,7 +83,7 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>Proves a record and all before it, unless it is not one that this passage has delivered.</summary>
     internal void ProveThrough(long offset)
     {
-        if (offset >= Proven && offset < Volatile.Read(ref _delivered)) Prove(offset + 1);
+        if (offset >= Proven && offset < Volatile.Read(ref _delivered)) Raise(offset + 1);
     }
 
     /// <summary>A record is handed out, to be proven by <see cref="Finish"/>.</summary>
@@ -92,8 +98,19 @@ internal sealed class Passage(OwnedPartition partition, long start)
     /// <summary>A record that was handed out is done, maybe before earlier ones.</summary>
     internal void Finish(long offset)
     {
-        // Two that finish at once may come here in the wrong order.
-        if (!_tracker.Finish(offset, out var next)) return;
+        if (_tracker.Finish(offset, out var next)) Raise(next);
+    }
+
+    /// <summary>Fetches again from an offset on.</summary>
+    internal void Rewind(long offset)
+    {
+        Cursor = partition.NewCursor(offset);
+        if (offset < _delivered) Deliver(offset);
+    }
+
+    /// <summary>As <see cref="Prove"/>, for concurrent callers, which may come in the wrong order.</summary>
+    private void Raise(long next)
+    {
         for (var proven = Proven; proven < next;)
         {
             var seen = Interlocked.CompareExchange(ref _proven, next, proven);
@@ -101,7 +118,4 @@ internal sealed class Passage(OwnedPartition partition, long start)
             proven = seen;
         }
     }
-
-    /// <summary>Fetches again from an offset on.</summary>
-    internal void Rewind(long offset) => Cursor = partition.NewCursor(offset);
 }
