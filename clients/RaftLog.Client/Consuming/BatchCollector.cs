@@ -78,6 +78,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
 
             _fetched = await flow.NextAsync(ct, due.Token).ConfigureAwait(false);
             if (_fetched.Passage is null) return;
+            await decoder.PrepareAsync(_fetched, ct).ConfigureAwait(false);
             (_decoded, _taken) = (decoder.Decode(_fetched, out var failure), 0);
             if (failure is null) continue;
             if (_count > 0) return;

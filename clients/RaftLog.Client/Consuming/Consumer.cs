@@ -66,6 +66,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
             var passage = batch.Passage;
+            await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
             var records = decoder.Decode(batch, out var failure);
             if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
             for (var i = 0; i < records.Count && batch.IsWanted; i++)
@@ -104,10 +105,14 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             var passage = batch.Passage;
             records.Clear();
             RecordFormatException? failure;
-            do records.AddRange(decoder.Decode(batch, out failure));
+            do
+            {
+                await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
+                records.AddRange(decoder.Decode(batch, out failure));
+            }
             while (_flow.TryTakeMore(ref batch));
             if (records.Count == 0 && failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
-            if (records.Count == 0) continue;
+            if (records.Count == 0 || passage.IsOver) continue;
             if (_isExplicit)
             {
                 foreach (var record in records) passage.Begin(record.Offset);
@@ -267,6 +272,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
             var passage = batch.Passage;
+            await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
             var records = decoder.Decode(batch, out var failure);
             try
             {

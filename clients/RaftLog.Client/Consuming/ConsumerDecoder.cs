@@ -15,6 +15,9 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
         return decoder;
     }
 
+    /// <summary>Awaits async deserializers. <see cref="Decode"/> must follow for the same batch.</summary>
+    internal ValueTask PrepareAsync(in ReadyBatch batch, CancellationToken ct) => Of(batch.Passage.Partition.Id.Topic).PrepareAsync(batch.Batch, ct);
+
     /// <summary>The records before the first undeserializable one, valid until the next call. The rest of the batch becomes the flow's next batch.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="failure">Null unless the first record is undeserializable. So the program gets all earlier records before the failure.</param>
@@ -22,6 +25,13 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
     {
         var records = Of(batch.Passage.Partition.Id.Topic).Decode(batch.Batch, out failure);
         if (failure is null) return records;
+        if (!batch.IsWanted)
+        {
+            // The consumer was moved or disposed during deserialization, and the batch's bytes may be released.
+            failure = null;
+            return [];
+        }
+
         flow.PutBack(batch, failure.Offset);
         failure = records.Count == 0 ? failure.WithRecordOf(batch.Batch) : null;
         return records;

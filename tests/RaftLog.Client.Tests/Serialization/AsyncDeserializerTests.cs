@@ -9,10 +9,15 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
     private readonly Gates _gates = new("slow");
     private readonly List<string> _read = [];
     private string _topic = "";
+    private Consumer<string, string>? _consumer;
 
     public enum Loop
     {
         Reader,
+        Records,
+        Batches,
+        CollectedBatches,
+        Handlers,
     }
 
     public static TheoryData<Loop> Loops => [.. Enum.GetValues<Loop>()];
@@ -75,6 +80,25 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
     }
 
+    [Theory]
+    [InlineData(Loop.Records, true)]
+    [InlineData(Loop.Batches, false)]
+    [InlineData(Loop.CollectedBatches, false)]
+    [InlineData(Loop.Handlers, false)]
+    public async Task A_seek_during_deserialization_discards_the_batch(Loop loop, bool fails)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        var reading = ReadAsync(loop, stop);
+        await _gates.WhenReachedAsync("slow");
+
+        await _consumer!.SeekAsync(_topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 2 }), Ct);
+        if (fails) _gates.Fail("slow", new FormatException());
+        else _gates.Open("slow");
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+        Assert.Equal(["k=b/1"], _read);
+    }
+
     [Fact]
     public async Task A_deserializer_of_a_derived_type_works_through_its_synchronous_method()
     {
@@ -92,7 +116,24 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
         {
             await using var reader = _client.CreateReader<string, string>(_topic, new() { ValueDeserializer = values });
             await foreach (var record in reader.ReadAsync(Position.Earliest, ct: stop.Token)) await NoteAsync(record);
+            return;
         }
+
+        await using var consumer = _consumer = _client.CreateConsumer<string, string>(
+            new() { GroupId = _topic, Topics = [_topic], ValueDeserializer = values, FetchWaitMax = TimeSpan.FromMilliseconds(20) });
+        if (loop == Loop.Handlers)
+        {
+            await consumer.RunAsync((record, _) => NoteAsync(record), ct: stop.Token);
+            return;
+        }
+
+        var records = loop switch
+        {
+            Loop.Records => consumer.ReadAsync(stop.Token),
+            Loop.Batches => consumer.ReadBatchesAsync(stop.Token).SelectMany(static batch => batch),
+            _ => consumer.CollectBatchesAsync(new() { MaxWait = TimeSpan.Zero }, stop.Token).SelectMany(static batch => batch),
+        };
+        await foreach (var record in records) await NoteAsync(record);
 
         async ValueTask NoteAsync(ConsumedRecord<string, string> record)
         {
