@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Consuming;
-using RaftLog.Client.Reading;
 using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client;
@@ -17,7 +16,7 @@ namespace RaftLog.Client;
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
-public sealed class Consumer<TKey, TValue> : IAsyncDisposable
+public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TValue>
 {
     /// <summary>An estimate of what a record in a lane takes besides its key and value.</summary>
     private const int QueuedRecordBytes = 128;
@@ -58,15 +57,18 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     /// <param name="ct">Ends the reading. The consumer stays in its group until it is disposed.</param>
     /// <exception cref="RaftLogException">The group refuses this consumer, or nothing could be read for as long as a call is tried.</exception>
     /// <exception cref="RecordFormatException">A record cannot be deserialized. All before it in its partition were delivered, and a later call stays at it.</exception>
+    /// <exception cref="InvalidOffsetException">An offset is missing or out of range, and the options forbid a reset.</exception>
     public async IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
         using var reading = _flow.Begin();
-        var decoders = new Dictionary<string, BatchDecoder<TKey, TValue>>();
+        var decoder = NewDecoder();
         while (true)
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
             var passage = batch.Passage;
-            var records = Decode(decoders, ref batch);
+            await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
+            var records = decoder.Decode(batch, out var failure);
+            if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
             for (var i = 0; i < records.Count && batch.IsWanted; i++)
             {
                 var offset = records[i].Offset;
@@ -87,8 +89,6 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
                 ct.ThrowIfCancellationRequested();
                 if (_flow.HasNews) await _flow.TendAsync(ct).ConfigureAwait(false);
             }
-
-            SkipRest(batch);
         }
     }
 
@@ -97,29 +97,22 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     public async IAsyncEnumerable<ConsumedBatch<TKey, TValue>> ReadBatchesAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
         using var reading = _flow.Begin(inBatches: true);
-        var decoders = new Dictionary<string, BatchDecoder<TKey, TValue>>();
+        var decoder = NewDecoder();
         var records = new List<ConsumedRecord<TKey, TValue>>();
         while (true)
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
             var passage = batch.Passage;
             records.Clear();
+            RecordFormatException? failure;
             do
             {
-                try
-                {
-                    records.AddRange(Decode(decoders, ref batch));
-                }
-                catch (RecordFormatException e) when (records.Count > 0)
-                {
-                    // Those before it come first.
-                    passage.Rewind(e.Offset);
-                    break;
-                }
+                await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
+                records.AddRange(decoder.Decode(batch, out failure));
             }
-            while (!batch.IsCut && _flow.TryTakeMore(ref batch));
-            SkipRest(batch);
-            if (records.Count == 0) continue;
+            while (_flow.TryTakeMore(ref batch));
+            if (records.Count == 0 && failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
+            if (records.Count == 0 || passage.IsOver) continue;
             if (_isExplicit)
             {
                 foreach (var record in records) passage.Begin(record.Offset);
@@ -146,6 +139,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     /// <param name="ct">Ends the reading, and is handed to the handler.</param>
     /// <exception cref="RaftLogException">The group refuses this consumer, or nothing could be read for as long as a call is tried.</exception>
     /// <exception cref="RecordFormatException">A record cannot be deserialized. All before it in its partition were delivered, and a later call stays at it.</exception>
+    /// <exception cref="InvalidOffsetException">An offset is missing or out of range, and the options forbid a reset.</exception>
     public async Task RunAsync(
         Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions? options = null, CancellationToken ct = default)
     {
@@ -203,7 +197,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
 
     /// <summary>
     /// Marks a record of <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/> as done, with all before it in its partition, and commits as
-    /// <see cref="CommitAsync"/> does. For a batch, pass its last record.
+    /// <see cref="CommitAsync"/> does. For a batch, pass its last record. Records that the loop has already moved past are committed too: to commit no
+    /// more than given records, call <see cref="CommitRecordsAsync"/>.
     /// </summary>
     /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
     /// <exception cref="InvalidOperationException">The mode is <see cref="AckMode.Explicit"/> or <see cref="AckMode.Transactional"/>.</exception>
@@ -231,7 +226,18 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(position);
-        return _flow.SeekAsync([.. _flow.Owned.Values], topic, position, ct);
+        return _flow.SeekAsync([.. _flow.Owned.Values], topic, only: null, position, ct);
+    }
+
+    /// <summary>As <see cref="SeekAsync"/>, but for one partition. A partition that the consumer does not own is ignored.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="position">The new position.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="RaftLogException">The partition has no leader to ask.</exception>
+    public Task SeekPartitionAsync(TopicPartition partition, Position position, CancellationToken ct = default)
+    {
+        ArgumentNullException.ThrowIfNull(position);
+        return _flow.SeekAsync([.. _flow.Owned.Values], partition.Topic, partition.Partition, position, ct);
     }
 
     /// <summary>Delivers no more records of some partitions, and keeps them. Those that it does not have are passed over.</summary>
@@ -261,17 +267,18 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
 
     private async Task FeedAsync(WorkLanes<TKey, TValue> lanes, Ordering ordering, CancellationToken ct)
     {
-        var decoders = new Dictionary<string, BatchDecoder<TKey, TValue>>();
+        var decoder = NewDecoder(hashesKeys: true);
         while (true)
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
             var passage = batch.Passage;
-            IReadOnlyList<ConsumedRecord<TKey, TValue>> records;
+            await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
+            var records = decoder.Decode(batch, out var failure);
             try
             {
-                records = Decode(decoders, ref batch, hashesKeys: true);
+                if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
             }
-            catch (RecordFormatException)
+            catch (Exception) when (!ct.IsCancellationRequested)
             {
                 // The program may go on behind this record, so those before it are worked on first. One of them may fail.
                 await _flow.WaitAsync(lanes.DrainAsync(passage), ct).ConfigureAwait(false);
@@ -279,8 +286,8 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
                 throw;
             }
 
-            var decoder = decoders[passage.Partition.Id.Topic];
-            var keys = decoder.KeyHashes!; // asked for
+            var decoded = decoder.Of(passage.Partition.Id.Topic);
+            var keys = decoded.KeyHashes!; // asked for
 
             // The partitions of a topic get consecutive lanes.
             var partitionLane = (passage.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue) + passage.Partition.Id.Partition;
@@ -299,7 +306,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
                     Ordering.PerPartition => partitionLane,
                     _ => null,
                 };
-                var bytes = ordering == Ordering.PerPartition && i == records.Count - 1 ? decoder.Bytes + ((long)records.Count * QueuedRecordBytes) : 0;
+                var bytes = ordering == Ordering.PerPartition && i == records.Count - 1 ? decoded.Bytes + ((long)records.Count * QueuedRecordBytes) : 0;
                 while (!lanes.TryAdd(records[i], passage, order, bytes) && batch.IsWanted)
                 {
                     var room = lanes.NextFinished();
@@ -311,8 +318,6 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
                 _flow.Pulse.Beat();
                 if (_flow.HasNews) await _flow.TendAsync(ct).ConfigureAwait(false);
             }
-
-            SkipRest(batch);
         }
     }
 
@@ -324,28 +329,5 @@ public sealed class Consumer<TKey, TValue> : IAsyncDisposable
         ConsumerLog.StalledByUnacknowledged(_log, _flow.Offsets.GroupId, passage.Partition.Id.Name, passage.Proven, OffsetTracker.UnfinishedMax);
     }
 
-    /// <summary>Has what follows the records that could be read come again, so that the program hears of it at its place.</summary>
-    private static void SkipRest(in ReadyBatch batch)
-    {
-        if (batch.IsCut && batch.IsWanted) batch.Passage.Rewind(batch.Batch.End);
-    }
-
-    /// <exception cref="RecordFormatException">The first record that is wanted cannot be read. If it is a later one, the batch is cut before that.</exception>
-    private IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(
-        Dictionary<string, BatchDecoder<TKey, TValue>> decoders, ref ReadyBatch batch, bool hashesKeys = false)
-    {
-        var partition = batch.Passage.Partition.Id.Name;
-        if (!decoders.TryGetValue(partition.Topic, out var decoder))
-            decoders[partition.Topic] = decoder = new BatchDecoder<TKey, TValue>(partition.Topic, _keys, _values) { KeyHashes = hashesKeys ? [] : null };
-        var records = decoder.Decode(batch.Batch, out var refusal);
-        if (refusal is null) return records;
-        if (records.Count == 0)
-        {
-            if (_isExplicit) batch.Passage.UnreadableOffset = refusal.Offset;
-            throw refusal;
-        }
-
-        batch = batch with { Batch = batch.Batch with { End = refusal.Offset } };
-        return records;
-    }
+    private ConsumerDecoder<TKey, TValue> NewDecoder(bool hashesKeys = false) => new(_flow, _keys, _values, hashesKeys);
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
 using RaftLog.Client.Reading;
+using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client.Consuming;
 
@@ -38,8 +39,11 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     /// <summary>Completes when the handlers of the revoked partitions have ended; null if no revocation waits for any.</summary>
     private Task? _settling;
-    private Task? _committing;
+    private Task? _timers;
     private int _readers;
+
+    /// <summary>The rest of a batch that was cut at an undeserializable record. It comes before all other batches.</summary>
+    private ReadyBatch? _rest;
 
     /// <summary>True while the start offsets of some partitions are looked up in the background.</summary>
     private bool _awaitsStarts;
@@ -58,7 +62,10 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _offsets = new GroupOffsets(client, settings.Group, coordinator, _membership) { IsTransactional = settings.AckMode == AckMode.Transactional };
         _connections = new ConnectionSet(client.Services);
         _fetcher = new PassageFetcher(client, _connections, settings, _closing.Token);
+        Lag = new LagMonitor(client, this);
     }
+
+    internal LagMonitor Lag { get; }
 
     /// <summary>To be told of each record that the program asks for.</summary>
     internal Pulse Pulse { get; }
@@ -69,6 +76,10 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     internal IReadOnlyDictionary<TopicPartition, OwnedPartition> Owned => _owned;
 
     internal GroupOffsets Offsets => _offsets;
+
+    internal ConsumerSettings Settings => _settings;
+
+    internal ILogger Log => _log;
 
     /// <summary>Waits until no record of these partitions is at work any more; null where asking for the next record says so.</summary>
     internal Func<IReadOnlyCollection<OwnedPartition>, Task>? Settle { get; set; }
@@ -92,13 +103,15 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             else partition.MoveTo(partition.Passage.Proven);
         }
 
-        _committing ??= _settings.AckMode == AckMode.Manual ? Task.CompletedTask : CommitNowAndThenAsync();
+        _timers ??= Task.WhenAll(_settings.AckMode == AckMode.Manual ? Task.CompletedTask : CommitNowAndThenAsync(), Lag.RunAsync(_end.Token));
         return new Reading(this);
     }
 
     /// <summary>The next batch with records, after all that there is to do before.</summary>
+    /// <param name="ct">Ends the reading.</param>
+    /// <param name="due">Once it is cancelled, the call returns the default value instead of waiting for a fetch. Call <see cref="Wake"/> then.</param>
     /// <exception cref="RaftLogException">The group refuses this consumer, or nothing could be read for as long as a call is tried.</exception>
-    internal async ValueTask<ReadyBatch> NextAsync(CancellationToken ct)
+    internal async ValueTask<ReadyBatch> NextAsync(CancellationToken ct, CancellationToken due = default)
     {
         using var cancellation = ct.UnsafeRegister(static news => ((AsyncSignal)news!).Set(), _news); // passed here
         await EnterAsync(ct).ConfigureAwait(false);
@@ -109,21 +122,22 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 ct.ThrowIfCancellationRequested();
                 Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
                 var news = _news.Next;
-                _membership.Resume();
-                CheckTopicIds();
-                if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce)) _reached = null;
-                await ReachTargetAsync(ct).ConfigureAwait(false);
-                if (_offsets.IsTransactional) await TakeBackAsync(ct).ConfigureAwait(false);
-                if (_fetcher.TryTake(out var batch)) return batch;
-
-                // What was skipped at the end, such as the marks of transactions, is not left to be read.
-                foreach (var partition in _owned.Values)
+                try
                 {
-                    if (!partition.IsRevoking && !partition.Passage.HasUnfinished && !_offsets.IsTransactional)
-                        partition.Passage.Prove(partition.Passage.Cursor.Next);
+                    _membership.Resume();
+                    CheckTopicIds();
+                    if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce)) _reached = null;
+                    await ReachTargetAsync(ct).ConfigureAwait(false);
+                    if (_offsets.IsTransactional) await TakeBackAsync(ct).ConfigureAwait(false);
+                    if (TryTakeRest(out var batch) || _fetcher.TryTake(out batch)) return batch;
+                    if (due.IsCancellationRequested) return default;
+                    PrepareToFetch();
+                    await _fetcher.AdvanceAsync(_owned.Values, news, ct, _end.Token).ConfigureAwait(false);
                 }
-
-                await _fetcher.AdvanceAsync(_owned.Values, news, ct, _end.Token).ConfigureAwait(false);
+                catch (RaftLogException e) when (e.IsRetriable && _settings.RetryIndefinitely)
+                {
+                    await PauseAfterAsync(e, ct).ConfigureAwait(false);
+                }
             }
         }
         catch (OperationCanceledException) when (_ending.HasBegun && !ct.IsCancellationRequested)
@@ -136,11 +150,17 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
     }
 
+    /// <summary>False also for a lost partition that is still in <see cref="Owned"/>, because the program is stuck in a record.</summary>
+    internal bool HasPosition(OwnedPartition partition) => partition is { IsVisible: true, HasStart: true, IsGone: false } && !_membership.Target.IsLost;
+
     /// <summary>Has the reader look again at what there is to fetch.</summary>
     internal void Wake() => _news.Set();
 
     /// <summary>The next batch if it is here and follows this one in its partition.</summary>
-    internal bool TryTakeMore(ref ReadyBatch batch) => _fetcher.TryTakeMore(ref batch);
+    internal bool TryTakeMore(ref ReadyBatch batch) => _rest is null && _fetcher.TryTakeMore(ref batch);
+
+    /// <summary>Makes the records of the current batch from an offset on the next batch, without another fetch.</summary>
+    internal void PutBack(in ReadyBatch batch, long from) => _rest = batch with { Batch = batch.Batch with { From = from } };
 
     /// <summary>Gives up and takes partitions while the program is in the middle of a batch, which stays valid.</summary>
     internal async ValueTask TendAsync(CancellationToken ct)
@@ -148,8 +168,19 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         await EnterAsync(ct).ConfigureAwait(false);
         try
         {
-            Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
-            await ReachTargetAsync(ct).ConfigureAwait(false);
+            do
+            {
+                Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
+                try
+                {
+                    await ReachTargetAsync(ct).ConfigureAwait(false);
+                }
+                catch (RaftLogException e) when (e.IsRetriable && _settings.RetryIndefinitely)
+                {
+                    await PauseAfterAsync(e, ct).ConfigureAwait(false);
+                }
+            }
+            while (_reached is null);
         }
         finally
         {
@@ -177,11 +208,13 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// </summary>
     internal Task CommitStartsAsync(CancellationToken ct) => _ending.HasBegun ? Task.CompletedTask : CommitAsync([.. _owned.Values], ct);
 
-    internal async Task SeekAsync(IReadOnlyCollection<OwnedPartition> partitions, string topic, Position position, CancellationToken ct)
+    /// <summary>Moves those of some partitions that belong to a topic; if a partition number is given, only that one.</summary>
+    internal async Task SeekAsync(IReadOnlyCollection<OwnedPartition> partitions, string topic, int? only, Position position, CancellationToken ct)
     {
         var moved = partitions.Where(p => p.Id.Topic == topic).ToDictionary(static p => p.Id.Partition);
         var early = partitions.Count == 0 ? _settings.Partitions ?? [] : [];
         List<int> numbers = [.. moved.Keys, .. early.Where(p => p.Topic == topic).Select(static p => p.Partition)];
+        if (only is not null) numbers.RemoveAll(number => number != only);
         if (numbers.Count == 0) return;
         var offsets = await OffsetLookup.FindAsync(_client, topic, position, ct, numbers, _settings.Limits.Isolation).ConfigureAwait(false);
         lock (_earlySeeks)
@@ -256,11 +289,42 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private async Task CloseAsync()
     {
         await _end.CancelAsync().ConfigureAwait(false);
-        if (_committing is { } committing) await committing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_timers is { } timers) await timers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _connections.Dispose();
         _offsets.Dispose();
         _closing.Dispose();
         _end.Dispose();
+    }
+
+    private Task PauseAfterAsync(RaftLogException failure, CancellationToken ct)
+    {
+        ConsumerLog.ReadFailed(_log, _settings.Group.GroupId, failure.Message);
+        return Task.Delay(_client.Options.RetryBackoff, _client.Options.TimeProvider, ct);
+    }
+
+    /// <summary>Called when all fetched records are handed out.</summary>
+    private void PrepareToFetch()
+    {
+        foreach (var partition in _owned.Values)
+        {
+            var passage = partition.Passage;
+            if (partition.IsRevoking) continue;
+            if (_settings.FailOnMissingOffset && !partition.HasStart) throw new InvalidOffsetException(partition.Id.Name, offset: null);
+
+            // What was skipped at the end, such as the marks of transactions, is not left to be read.
+            if (passage.HasUnfinished || passage.IsCollected) continue;
+            if (_offsets.IsTransactional) passage.Deliver(passage.Cursor.Next);
+            else passage.Prove(passage.Cursor.Next);
+        }
+    }
+
+    private bool TryTakeRest(out ReadyBatch batch)
+    {
+        (batch, _rest) = (_rest.GetValueOrDefault(), null);
+        if (batch.Passage is null || !batch.IsWanted) return false;
+        if (!batch.Passage.Partition.IsPaused) return true;
+        batch.Passage.Rewind(batch.Batch.From);
+        return false;
     }
 
     private async ValueTask EnterAsync(CancellationToken ct)
@@ -392,7 +456,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         GroupPartition[] added = [.. target.Partitions.Where(p => !_owned.ContainsKey(p.Name))];
         if (added.Length > 0)
         {
-            var started = await _offsets.StartAsync(added, _settings.StartAt, _settings.Limits.Isolation, ct).ConfigureAwait(false);
+            var startAt = _settings.FailOnMissingOffset ? null : _settings.StartAt;
+            var started = await _offsets.StartAsync(added, startAt, _settings.Limits.Isolation, ct).ConfigureAwait(false);
             lock (_earlySeeks)
             {
                 foreach (var partition in started)
@@ -414,7 +479,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         ConsumerLog.Assigned(_log, _settings.Group.GroupId, NamesOf(unannounced));
     }
 
-    private static bool IsReadyToAnnounce(OwnedPartition partition) => partition is { IsAnnounced: false, IsRevoking: false, HasStart: true };
+    private bool IsReadyToAnnounce(OwnedPartition partition) =>
+        partition is { IsAnnounced: false, IsRevoking: false } && (partition.HasStart || _settings.FailOnMissingOffset);
 
     private async ValueTask CallBackAsync(Func<PartitionsChange, CancellationToken, ValueTask>? callback, OwnedPartition[] partitions, CancellationToken ct)
     {
@@ -469,6 +535,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     private void EndReading()
     {
+        _rest = null;
         _fetcher.Reset();
         Volatile.Write(ref _readers, 0);
     }

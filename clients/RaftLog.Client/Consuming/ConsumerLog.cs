@@ -57,4 +57,19 @@ internal static partial class ConsumerLog
 
     [LoggerMessage(116, LogLevel.Warning, "Group {Group}: rejoining after the session timeout failed. The consumer has no partitions and keeps retrying. {Reason}")]
     internal static partial void RejoinFailed(ILogger logger, string group, string reason);
+
+    [LoggerMessage(130, LogLevel.Warning, "Group {Group}: skipped the undeserializable record at offset {Offset} of {Partition}. {Reason}")]
+    internal static partial void RecordSkipped(ILogger logger, string group, long offset, TopicPartition partition, string? reason);
+
+    [LoggerMessage(131, LogLevel.Warning, "Group {Group}: commit skipped for {Partitions}: not owned by this consumer, or the offset is ahead of its position")]
+    internal static partial void CommitSkipped(ILogger logger, string group, string partitions);
+
+    [LoggerMessage(132, LogLevel.Warning, "Group {Group}: reading failed and is retried, because RetryIndefinitely is set. {Reason}")]
+    internal static partial void ReadFailed(ILogger logger, string group, string reason);
+
+    [LoggerMessage(133, LogLevel.Information, "Group {Group}: topic pattern {Pattern} now matches {Topics}")]
+    internal static partial void PatternMatches(ILogger logger, string group, string pattern, string topics);
+
+    [LoggerMessage(134, LogLevel.Warning, "Group {Group}: topic pattern {Pattern} matches no topic yet. A pattern must match the whole name")]
+    internal static partial void PatternMatchesNothing(ILogger logger, string group, string pattern);
 }

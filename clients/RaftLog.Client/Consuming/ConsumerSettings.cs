@@ -18,9 +18,17 @@ internal sealed record ConsumerSettings
 
     internal required TimeSpan CommitInterval { get; init; }
 
+    internal bool RetryIndefinitely { get; init; }
+
+    internal bool FailOnMissingOffset { get; init; }
+
+    internal bool FailOnOffsetOutOfRange { get; init; }
+
     internal Func<PartitionsChange, CancellationToken, ValueTask>? OnAssigned { get; init; }
 
     internal Func<PartitionsChange, CancellationToken, ValueTask>? OnRevoked { get; init; }
 
     internal Func<PartitionsChange, CancellationToken, ValueTask>? OnLost { get; init; }
+
+    internal Func<RecordFormatException, CancellationToken, ValueTask>? OnDeserializationError { get; init; }
 }

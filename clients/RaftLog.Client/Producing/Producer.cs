@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using RaftLog.Client.Producing;
 using RaftLog.Client.Transactions;
 
@@ -13,7 +14,7 @@ namespace RaftLog.Client;
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
-public sealed class Producer<TKey, TValue> : IAsyncDisposable
+public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
 {
     // It has one of these two.
     private readonly RecordWriter<TKey, TValue>? _writer;
@@ -35,31 +36,33 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// Sends a record and waits until the cluster has it. For many records call <see cref="EnqueueAsync"/>: who awaits each one sends one at a time.
     /// </summary>
     /// <param name="topic">The topic. A broker that is configured so creates it.</param>
-    /// <param name="key">Decides the partition, as with Kafka's Java clients. Null for any partition; <typeparamref name="TKey"/> is <c>string?</c> then.</param>
+    /// <param name="key">Decides the partition: see <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>. Null for a record without a key.</param>
     /// <param name="value">The value; null for a tombstone.</param>
     /// <param name="options">Headers, timestamp, partition.</param>
     /// <param name="ct">Ends the wait. A record that is on its way stays so.</param>
     /// <returns>Where it was written. Await it once, as any <see cref="ValueTask{TResult}"/>.</returns>
     /// <exception cref="RaftLogException">It could not be delivered in time, or was refused.</exception>
-    public ValueTask<RecordMetadata> SendAsync(string topic, TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<RecordMetadata> SendAsync(
+        string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         Writer.SendAsync(topic, key, value, isTombstone: false, options, ct);
 
     /// <summary>Sends a record without a value: a compacted topic forgets the key.</summary>
     /// <inheritdoc cref="SendAsync(string, TKey, TValue, RecordOptions, CancellationToken)"/>
-    public ValueTask<RecordMetadata> SendTombstoneAsync(string topic, TKey key, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<RecordMetadata> SendTombstoneAsync(string topic, [AllowNull] TKey key, RecordOptions options = default, CancellationToken ct = default) =>
         Writer.SendAsync(topic, key, default!, isTombstone: true, options, ct); // no value is looked at
 
     /// <summary>
-    /// Puts a record on its way. Waits only while the client's memory is full, or the topic is new to it. The <see cref="Delivery"/> can be awaited, too;
-    /// <see cref="FlushAsync"/> speaks for those that are not.
+    /// Puts a record on its way. Waits only for an async serializer, while the client's memory is full, or while the topic is new to the client.
+    /// The <see cref="Delivery"/> can be awaited, too; <see cref="FlushAsync"/> speaks for those that are not.
     /// </summary>
     /// <param name="topic">The topic. A broker that is configured so creates it.</param>
-    /// <param name="key">Decides the partition, as with Kafka's Java clients. Null for any partition; <typeparamref name="TKey"/> is <c>string?</c> then.</param>
+    /// <param name="key">Decides the partition: see <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>. Null for a record without a key.</param>
     /// <param name="value">The value; null for a tombstone.</param>
     /// <param name="options">Headers, timestamp, partition.</param>
     /// <param name="ct">Ends the wait; the record is not sent then.</param>
     /// <exception cref="RaftLogException">There is no such topic.</exception>
-    public ValueTask<Delivery> EnqueueAsync(string topic, TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<Delivery> EnqueueAsync(
+        string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         Writer.EnqueueAsync(topic, key, value, options, ct);
 
     /// <summary>Sends all that was enqueued before the call, without linger, and waits for the answers.</summary>
@@ -86,6 +89,9 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The producer has no <see cref="ProducerOptions{TKey,TValue}.TransactionalId"/>.</exception>
     public async ValueTask<Transaction<TKey, TValue>> BeginTransactionAsync(CancellationToken ct = default) =>
         new(Session, await Session.BeginAsync(ct).ConfigureAwait(false), _keys, _values);
+
+    async ValueTask<IRaftLogTransaction<TKey, TValue>> IRaftLogProducer<TKey, TValue>.BeginTransactionAsync(CancellationToken ct) =>
+        await BeginTransactionAsync(ct).ConfigureAwait(false);
 
     /// <summary>
     /// Sends what is on its way, for up to <see cref="ProducerOptions{TKey,TValue}.DisposeTimeout"/>, and takes no more. Does not throw for records that fail:

@@ -33,11 +33,13 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     private readonly Lazy<Task> _disposal;
     private TimeSpan _disposeTimeout;
     private int _idleBytes;
+    private volatile bool _isDisposing;
     private volatile bool _isDisposed;
 
     internal RecordAccumulator(RaftLogClient client, ProducerSettings settings, ConnectionSet connections)
     {
         (_client, _settings) = (client, settings);
+        Sends = new PendingSends(lingers: settings.Linger > TimeSpan.Zero);
         _builders = new BuilderPool(settings);
         _waiting = new AdmissionQueues(client, settings, this);
         _sender = new BatchSender(client, settings, connections, _builders, _report, Sends);
@@ -50,7 +52,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     internal string ClientId => _client.Options.ClientId;
 
     /// <summary>Those who wait for their records' results.</summary>
-    internal PendingSends Sends { get; } = new();
+    internal PendingSends Sends { get; }
 
     /// <summary>True when every record has its result.</summary>
     internal bool IsEmpty => _topics.Values.SelectMany(static t => t.All).All(static line => line.IsEmpty);
@@ -63,7 +65,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>A record to serialize into; goes back with the call that takes it in, or with <see cref="Return"/>.</summary>
     internal SerializedRecord Rent()
     {
-        Disposal.ThrowIf(_isDisposed, typeof(Producer<,>));
+        Disposal.ThrowIf(_isDisposing, typeof(Producer<,>));
         if (!_idle.TryDequeue(out var record)) return new SerializedRecord();
         Interlocked.Add(ref _idleBytes, -record.Capacity - BufferOverheadBytes);
         return record;
@@ -72,6 +74,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     internal void Return(SerializedRecord record)
     {
         if (record.Capacity > BufferBytesMax || Volatile.Read(ref _idleBytes) >= IdleBytesMax) return;
+        record.ClearHeaders();
         Interlocked.Add(ref _idleBytes, record.Capacity + BufferOverheadBytes);
         _idle.Enqueue(record);
     }
@@ -79,13 +82,30 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>Takes a record in; at once if its topic is known and there is room. <paramref name="send"/> waits for its result; null when a flush does.</summary>
     internal ValueTask<Delivery> AddAsync(string topic, SerializedRecord record, in RecordOptions options, PendingSend? send, CancellationToken ct)
     {
-        if (_waiting.Has(topic) || !_client.Metadata.TryGetTopic(topic, out var view) || options.Partition >= view.Partitions.Length)
+        if (record.Serialization is not null || _waiting.Has(topic)
+            || !_client.Metadata.TryGetTopic(topic, out var view) || options.Partition >= view.Partitions.Length)
             return _waiting.AddAsync(topic, record, options, send, ct);
-        var headers = HeadersOf(options);
+        var headers = HeadersOf(record);
         var bytes = BytesOf(record, headers);
         return _client.Memory.TryTake(bytes)
             ? ValueTask.FromResult(Append(view, record, options, headers, bytes, send))
             : _waiting.AddAsync(topic, record, options, send, ct);
+    }
+
+    /// <summary>Limits the wait for an async serializer, which may ignore its token: the topic's later records wait behind it.</summary>
+    /// <exception cref="RaftLogException">The serializer exceeded the delivery timeout.</exception>
+    internal async Task LimitSerializationAsync(string topic, Task serialization, CancellationToken ct)
+    {
+        await serialization.WaitAsync(_settings.DeliveryTimeout, Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!serialization.IsCompleted)
+        {
+            ct.ThrowIfCancellationRequested();
+            var problem = new Problem(ErrorCode.RequestTimedOut, Detail: "The async serializer did not complete within DeliveryTimeout.",
+                Remedy: "Check the service that the serializer calls, such as a schema registry.");
+            throw new RaftLogException($"Serializing a record for topic {topic}", problem, _settings.DeliveryTimeout);
+        }
+
+        await serialization.ConfigureAwait(false);
     }
 
     /// <summary>Sends everything that was added before, and waits for the answers.</summary>
@@ -97,15 +117,13 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>As <see cref="FlushAsync"/>, but leaves what failed to be told by the next flush or at the end.</summary>
     internal async Task SettleAsync(CancellationToken ct)
     {
-        var receipts = new List<Task>();
-        foreach (var line in _topics.Values.SelectMany(static t => t.All))
+        if (_waiting.WaitForAsyncRecordsAsync() is { IsCompleted: false } admitted)
         {
-            var before = receipts.Count;
-            line.Flush(receipts);
-            if (receipts.Count > before) _sender.Notice(line);
+            _ = FlushBatchesAsync(); // frees memory that those records may wait for
+            await admitted.WaitAsync(ct).ConfigureAwait(false);
         }
 
-        await Task.WhenAll(receipts).WaitAsync(ct).ConfigureAwait(false);
+        await FlushBatchesAsync().WaitAsync(ct).ConfigureAwait(false);
     }
 
     /// <summary>Waits for the answers for as long as an application that ends has time. When that is over, there is not much left for the disposal, either.</summary>
@@ -124,9 +142,9 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>Takes no more records, and sends those it has. What is left when the time for that is over fails.</summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);
 
-    internal static ReadOnlySpan<RecordHeader> HeadersOf(in RecordOptions options)
+    internal static ReadOnlySpan<RecordHeader> HeadersOf(SerializedRecord record)
     {
-        var headers = options.Headers switch
+        var headers = record.Headers switch
         {
             null => [],
             RecordHeader[] array => array,
@@ -135,7 +153,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         };
         foreach (var header in headers)
         {
-            if (header.Key is null) throw new ArgumentException("A header needs a key.", nameof(options));
+            if (header.Key is null) throw new ArgumentException("A header in RecordOptions.Headers has no key.");
         }
 
         return headers;
@@ -153,6 +171,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     internal Delivery Append(
         TopicView topic, SerializedRecord record, in RecordOptions options, ReadOnlySpan<RecordHeader> headers, int bytes, PendingSend? send)
     {
+        var isLone = send is not null && (send.IsLone = Sends.Begin());
         try
         {
             var lines = _topics.GetOrAdd(topic.Name, _createLines);
@@ -166,7 +185,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
             if (full is not null) _builders.Return(full.Seal(_client.Services.Frames));
             if (full is not null || isNews)
             {
-                if (send is null || _settings.Linger > TimeSpan.Zero) _sender.Notice(line);
+                if (send is null || (_settings.Linger > TimeSpan.Zero && !isLone)) _sender.Notice(line);
                 else _sender.Serve(line);
             }
 
@@ -174,17 +193,44 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         }
         catch
         {
+            if (send is not null) Sends.End();
             _client.Memory.Return(bytes);
             throw;
         }
     }
 
+    /// <summary>Sends the batches without linger. The task completes when all have their results, and never fails.</summary>
+    private Task FlushBatchesAsync()
+    {
+        var receipts = new List<Task>();
+        foreach (var line in _topics.Values.SelectMany(static t => t.All))
+        {
+            var before = receipts.Count;
+            line.Flush(receipts);
+            if (receipts.Count > before) _sender.Notice(line);
+        }
+
+        return Task.WhenAll(receipts);
+    }
+
     private async Task DisposeOnceAsync()
     {
+        _isDisposing = true;
+        var timeout = _disposeTimeout;
+
+        // The records of an aborted transaction are not worth waiting for.
+        if (_settings.Transactions is null && _waiting.WaitForAsyncRecordsAsync() is { IsCompleted: false } admitted)
+        {
+            var start = Time.GetTimestamp();
+            _ = FlushBatchesAsync();
+            await admitted.WaitAsync(timeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            timeout = TimeSpan.FromTicks(Math.Max(0, (timeout - Time.GetElapsedTime(start)).Ticks));
+        }
+
         _isDisposed = true;
         foreach (var line in _topics.Values.SelectMany(static t => t.All)) line.Close();
-        var settling = SettleAsync(CancellationToken.None);
-        await settling.WaitAsync(_disposeTimeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var settling = FlushBatchesAsync();
+        await settling.WaitAsync(timeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!settling.IsCompleted) _sender.GiveUp();
         await settling.ConfigureAwait(false);
 
@@ -194,7 +240,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         _client.Forget(this);
     }
 
-    private static int PartitionOf(TopicView topic, TopicLines lines, SerializedRecord record, in RecordOptions options, int bytes)
+    private int PartitionOf(TopicView topic, TopicLines lines, SerializedRecord record, in RecordOptions options, int bytes)
     {
         if (options.Partition is { } chosen)
         {
@@ -204,7 +250,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
                     nameof(options), chosen, $"Topic {topic.Name} has no partition {chosen}: they count from 0 to {topic.Partitions.Length - 1}.");
         }
 
-        return record.Key.IsNull ? lines.Sticky.Next(topic, bytes) : Murmur2.PartitionOf(record.Key.Span, topic.Partitions.Length);
+        return (options.Partitioner ?? _settings.Partitioner).PartitionOf(topic.Name, record.Key, topic.Partitions.Length) ?? lines.Sticky.Next(topic, bytes);
     }
 
     private PartitionLine CreateLine(TopicPartition partition) => new(partition, _times, _settings.BatchBytes, Time, _client.Memory);

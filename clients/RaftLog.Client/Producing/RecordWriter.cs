@@ -6,14 +6,16 @@ namespace RaftLog.Client.Producing;
 /// <summary>Serializes and traces the records of a producer, or of one transaction, and hands them in. Thread-safe.</summary>
 internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISerializer<TKey> keys, ISerializer<TValue> values, TransactionWork? transaction)
 {
+    private readonly bool _isAsync = keys is IAsyncRecordSerializer<TKey> || values is IAsyncRecordSerializer<TValue>;
+
     internal RecordAccumulator Records => records;
 
-    internal ValueTask<RecordMetadata> SendAsync(string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct) =>
+    internal ValueTask<RecordMetadata> SendAsync(string topic, TKey? key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct) =>
         ProducerTelemetry.IsTraced
             ? SendTracedAsync(topic, key, value, isTombstone, options, ct)
             : SendUntracedAsync(topic, key, value, isTombstone, options, ct);
 
-    internal ValueTask<Delivery> EnqueueAsync(string topic, TKey key, TValue value, in RecordOptions options, CancellationToken ct)
+    internal ValueTask<Delivery> EnqueueAsync(string topic, TKey? key, TValue value, in RecordOptions options, CancellationToken ct)
     {
         var scope = transaction is null ? records.EnterScope() : null;
         return ProducerTelemetry.IsTraced
@@ -36,7 +38,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         return await result.ConfigureAwait(false);
     }
 
-    private ValueTask<RecordMetadata> SendUntracedAsync(string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct)
+    private ValueTask<RecordMetadata> SendUntracedAsync(string topic, TKey? key, TValue value, bool isTombstone, in RecordOptions options, CancellationToken ct)
     {
         var send = records.Sends.Rent();
         var result = send.WaitAsync(ct);
@@ -52,7 +54,8 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         }
     }
 
-    private async ValueTask<RecordMetadata> SendTracedAsync(string topic, TKey key, TValue value, bool isTombstone, RecordOptions options, CancellationToken ct)
+    private async ValueTask<RecordMetadata> SendTracedAsync(
+        string topic, TKey? key, TValue value, bool isTombstone, RecordOptions options, CancellationToken ct)
     {
         using var span = ProducerTelemetry.BeginSend(topic, records.ClientId);
         try
@@ -68,7 +71,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         }
     }
 
-    private async ValueTask<Delivery> EnqueueTracedAsync(string topic, TKey key, TValue value, RecordOptions options, FlushScope? scope, CancellationToken ct)
+    private async ValueTask<Delivery> EnqueueTracedAsync(string topic, TKey? key, TValue value, RecordOptions options, FlushScope? scope, CancellationToken ct)
     {
         using var span = ProducerTelemetry.BeginCreate(topic, records.ClientId);
         try
@@ -83,16 +86,17 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
     }
 
     private ValueTask<Delivery> AddAsync(
-        string topic, TKey key, TValue value, bool isTombstone, in RecordOptions options, PendingSend? send, FlushScope? scope, CancellationToken ct)
+        string topic, TKey? key, TValue value, bool isTombstone, in RecordOptions options, PendingSend? send, FlushScope? scope, CancellationToken ct)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ct.ThrowIfCancellationRequested();
         transaction?.ThrowUnlessOpen();
         var record = records.Rent();
-        record.Scope = scope;
+        (record.Scope, record.Headers) = (scope, options.Headers);
         try
         {
-            record.Write(topic, key, keys, value, isTombstone, values);
+            if (_isAsync) Track(topic, record, record.WriteAsync(topic, key, keys, value, isTombstone, values, ct), ct);
+            else record.Write(topic, key, keys, value, isTombstone, values);
         }
         catch
         {
@@ -101,5 +105,11 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         }
 
         return transaction is null ? records.AddAsync(topic, record, options, send, ct) : transaction.AddAsync(topic, record, options, send, ct);
+    }
+
+    /// <summary>A record whose serialization is pending or has failed takes its place in the topic's queue, which awaits the result.</summary>
+    private void Track(string topic, SerializedRecord record, ValueTask serialization, CancellationToken ct)
+    {
+        if (!serialization.IsCompletedSuccessfully) record.Serialization = records.LimitSerializationAsync(topic, serialization.AsTask(), ct);
     }
 }

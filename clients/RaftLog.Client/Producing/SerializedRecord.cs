@@ -3,10 +3,11 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>A key and a value on their way into a batch. Used again for other records; one owner at a time.</summary>
+/// <summary>A key, a value and headers on their way into a batch. Used again for other records; one owner at a time.</summary>
 internal sealed class SerializedRecord
 {
     private readonly ArrayBufferWriter<byte> _bytes = new();
+    private List<RecordHeader>? _ownHeaders;
     private int _keyLength;
     private int _valueLength;
 
@@ -21,20 +22,74 @@ internal sealed class SerializedRecord
     /// <summary>The scope whose flush reports a failure; null if the caller awaits the result, or a transaction reports it.</summary>
     internal FlushScope? Scope { get; set; }
 
+    /// <summary>True if the record was written by <see cref="WriteAsync"/>.</summary>
+    internal bool IsAsync { get; private set; }
+
+    /// <summary>The async serialization, unless it succeeded at once. A record with a task is not reused before that task has succeeded.</summary>
+    internal Task? Serialization { get; set; }
+
+    /// <summary>The sender's headers, set before the record is serialized; afterwards followed by those that serializers have added.</summary>
+    internal IReadOnlyList<RecordHeader>? Headers { get; set; }
+
+    /// <summary>Appends a header to a copy of the sender's list, which other records may share.</summary>
+    internal void AddHeader(RecordHeader header)
+    {
+        _ownHeaders ??= [];
+        if (!ReferenceEquals(Headers, _ownHeaders)) _ownHeaders.AddRange(Headers ?? []);
+        _ownHeaders.Add(header);
+        Headers = _ownHeaders;
+    }
+
+    /// <summary>Releases the headers before the record returns to the pool.</summary>
+    internal void ClearHeaders()
+    {
+        Headers = null;
+        _ownHeaders?.Clear();
+    }
+
     /// <summary>Takes a key and a value.</summary>
     /// <exception cref="Exception">Whatever a serializer throws.</exception>
-    internal void Write<TKey, TValue>(string topic, TKey key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values)
+    internal void Write<TKey, TValue>(string topic, TKey? key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values)
     {
-        _bytes.ResetWrittenCount();
-        _keyLength = _valueLength = -1;
+        Reset(isAsync: false);
         if (key is not null)
         {
-            keys.Serialize(key, _bytes, new SerializationContext(topic, IsKey: true));
+            keys.Serialize(key, _bytes, new SerializationContext(topic, isKey: true, this));
             _keyLength = _bytes.WrittenCount;
         }
 
         if (isTombstone || value is null) return;
-        values.Serialize(value, _bytes, new SerializationContext(topic, IsKey: false));
+        values.Serialize(value, _bytes, new SerializationContext(topic, isKey: false, this));
         _valueLength = _bytes.WrittenCount - Math.Max(_keyLength, 0);
+    }
+
+    /// <summary>As <see cref="Write"/>, but awaits async serializers.</summary>
+    internal async ValueTask WriteAsync<TKey, TValue>(
+        string topic, TKey? key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values, CancellationToken ct)
+    {
+        Reset(isAsync: true);
+        if (key is not null)
+        {
+            await SerializeAsync(key, keys, new SerializationContext(topic, isKey: true, this), ct).ConfigureAwait(false);
+            _keyLength = _bytes.WrittenCount;
+        }
+
+        if (isTombstone || value is null) return;
+        await SerializeAsync(value, values, new SerializationContext(topic, isKey: false, this), ct).ConfigureAwait(false);
+        _valueLength = _bytes.WrittenCount - Math.Max(_keyLength, 0);
+    }
+
+    private ValueTask SerializeAsync<T>(T value, ISerializer<T> serializer, SerializationContext context, CancellationToken ct)
+    {
+        if (serializer is IAsyncRecordSerializer<T> awaitable) return awaitable.SerializeAsync(value, _bytes, context, ct);
+        serializer.Serialize(value, _bytes, context);
+        return ValueTask.CompletedTask;
+    }
+
+    private void Reset(bool isAsync)
+    {
+        _bytes.ResetWrittenCount();
+        _keyLength = _valueLength = -1;
+        (IsAsync, Serialization) = (isAsync, null);
     }
 }

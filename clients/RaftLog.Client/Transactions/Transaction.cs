@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using RaftLog.Client.Producing;
 using RaftLog.Client.Transactions;
 
@@ -9,11 +10,12 @@ namespace RaftLog.Client;
 /// </summary>
 /// <remarks>
 /// Once a record or an offset has failed, the transaction cannot be committed, whether or not the program has looked. Dispose it and begin another. Only a
-/// call that ends before its record is serialized, as when the serializer throws, leaves the transaction as it was.
+/// call that ends before its record is serialized, as when a synchronous serializer throws, leaves the transaction as it was. With an
+/// <see cref="IAsyncRecordSerializer{T}"/>, a serialization failure fails the transaction: the program may not have awaited the call before it commits.
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
-public sealed class Transaction<TKey, TValue> : IAsyncDisposable
+public sealed class Transaction<TKey, TValue> : IRaftLogTransaction<TKey, TValue>
 {
     private readonly TransactionSession _session;
     private readonly RecordWriter<TKey, TValue> _writer;
@@ -28,16 +30,18 @@ public sealed class Transaction<TKey, TValue> : IAsyncDisposable
 
     /// <summary>Sends a record and waits until the cluster has it. It counts only after the commit.</summary>
     /// <inheritdoc cref="Producer{TKey,TValue}.SendAsync"/>
-    public ValueTask<RecordMetadata> SendAsync(string topic, TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<RecordMetadata> SendAsync(
+        string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         _writer.SendAsync(topic, key, value, isTombstone: false, options, ct);
 
     /// <inheritdoc cref="Producer{TKey,TValue}.SendTombstoneAsync"/>
-    public ValueTask<RecordMetadata> SendTombstoneAsync(string topic, TKey key, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<RecordMetadata> SendTombstoneAsync(string topic, [AllowNull] TKey key, RecordOptions options = default, CancellationToken ct = default) =>
         _writer.SendAsync(topic, key, default!, isTombstone: true, options, ct); // no value is looked at
 
     /// <summary>Puts a record on its way. <see cref="CommitAsync"/> waits for it, and fails if it does.</summary>
     /// <inheritdoc cref="Producer{TKey,TValue}.EnqueueAsync"/>
-    public ValueTask<Delivery> EnqueueAsync(string topic, TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
+    public ValueTask<Delivery> EnqueueAsync(
+        string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         _writer.EnqueueAsync(topic, key, value, options, ct);
 
     /// <summary>The same transaction for records of other types. What ends one of the two ends both.</summary>
@@ -47,6 +51,9 @@ public sealed class Transaction<TKey, TValue> : IAsyncDisposable
     public Transaction<TOtherKey, TOtherValue> As<TOtherKey, TOtherValue>(
         ISerializer<TOtherKey>? keySerializer = null, ISerializer<TOtherValue>? valueSerializer = null) =>
         new(_session, Work, keySerializer ?? Serdes.Default<TOtherKey>(nameof(keySerializer)), valueSerializer ?? Serdes.Default<TOtherValue>(nameof(valueSerializer)));
+
+    IRaftLogTransaction<TOtherKey, TOtherValue> IRaftLogTransaction<TKey, TValue>.As<TOtherKey, TOtherValue>(
+        ISerializer<TOtherKey>? keySerializer, ISerializer<TOtherValue>? valueSerializer) => As(keySerializer, valueSerializer);
 
     /// <summary>
     /// Has a batch be done, for its consumer's group, exactly if this transaction is committed. Otherwise it comes again.

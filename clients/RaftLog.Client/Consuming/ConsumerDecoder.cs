@@ -1,0 +1,50 @@
+using RaftLog.Client.Reading;
+
+namespace RaftLog.Client.Consuming;
+
+/// <summary>Deserializes the fetched batches of one reading loop.</summary>
+internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserializer<TKey> keys, IDeserializer<TValue> values, bool hashesKeys)
+{
+    private readonly Dictionary<string, BatchDecoder<TKey, TValue>> _decoders = [];
+
+    /// <summary>The decoder of a topic, which has the key hashes and the size of the topic's last batch.</summary>
+    internal BatchDecoder<TKey, TValue> Of(string topic)
+    {
+        if (!_decoders.TryGetValue(topic, out var decoder))
+            _decoders[topic] = decoder = new BatchDecoder<TKey, TValue>(topic, keys, values) { KeyHashes = hashesKeys ? [] : null };
+        return decoder;
+    }
+
+    /// <summary>Awaits async deserializers. <see cref="Decode"/> must follow for the same batch.</summary>
+    internal ValueTask PrepareAsync(in ReadyBatch batch, CancellationToken ct) => Of(batch.Passage.Partition.Id.Topic).PrepareAsync(batch.Batch, ct);
+
+    /// <summary>The records before the first undeserializable one, valid until the next call. The rest of the batch becomes the flow's next batch.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="failure">Null unless the first record is undeserializable. So the program gets all earlier records before the failure.</param>
+    internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in ReadyBatch batch, out RecordFormatException? failure)
+    {
+        var records = Of(batch.Passage.Partition.Id.Topic).Decode(batch.Batch, out failure);
+        if (failure is null) return records;
+        if (!batch.IsWanted)
+        {
+            // The consumer was moved or disposed during deserialization, and the batch's bytes may be released.
+            failure = null;
+            return [];
+        }
+
+        flow.PutBack(batch, failure.Offset);
+        failure = records.Count == 0 ? failure.WithRecordOf(batch.Batch) : null;
+        return records;
+    }
+
+    /// <summary>Skips an undeserializable record if the program wants that; otherwise throws. The record is committed with those around it.</summary>
+    internal async ValueTask SkipAsync(ReadyBatch batch, RecordFormatException failure, CancellationToken ct)
+    {
+        if (flow.Settings.AckMode == AckMode.Explicit) batch.Passage.UnreadableOffset = failure.Offset;
+        if (failure.IsRetriable || flow.Settings.OnDeserializationError is not { } onError) throw failure;
+        await onError(failure, ct).ConfigureAwait(false);
+        batch.Passage.UnreadableOffset = null;
+        flow.PutBack(batch, failure.Offset + 1);
+        ConsumerLog.RecordSkipped(flow.Log, flow.Offsets.GroupId, failure.Offset, failure.Partition, failure.InnerException?.Message);
+    }
+}
