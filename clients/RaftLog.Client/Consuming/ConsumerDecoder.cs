@@ -30,6 +30,7 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
     /// <summary>Skips an undeserializable record if the program wants that; otherwise throws. The record is committed with those around it.</summary>
     internal async ValueTask SkipAsync(ReadyBatch batch, RecordFormatException failure, CancellationToken ct)
     {
+        if (!batch.IsWanted) return;
         if (flow.Settings.AckMode == AckMode.Explicit) batch.Passage.UnreadableOffset = failure.Offset;
         if (failure.IsRetriable || flow.Settings.OnDeserializationError is not { } onError) throw failure;
         await onError(failure, ct).ConfigureAwait(false);
