@@ -7,7 +7,8 @@ public sealed record BatchOptions
     public int MaxRecords { get; set; } = 500;
 
     /// <summary>
-    /// The longest wait for more records, from the first record of a batch. With zero, a batch has only records that are already fetched. By default one second.
+    /// The longest wait for more records, from the first record of a batch. With zero, a batch has only records that are already fetched.
+    /// By default one second.
     /// </summary>
     public TimeSpan MaxWait { get; set; } = TimeSpan.FromSeconds(1);
 

@@ -36,7 +36,7 @@ public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<T
     public int Count => _records.Length;
 
     internal BatchOrigin Origin =>
-        _origin ?? throw new InvalidOperationException("This batch was not read by a consumer, so it has no offsets to commit. Pass a batch of ReadBatchesAsync.");
+        _origin ?? throw new InvalidOperationException("This batch was not read by a consumer. A transaction needs a batch of ReadBatchesAsync.");
 
     /// <summary>One of the records.</summary>
     public ConsumedRecord<TKey, TValue> this[int index] => _records[index];

@@ -48,7 +48,7 @@ public sealed partial class Consumer<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(offsets);
         if (_flow.Settings.AckMode != AckMode.Manual)
-            throw new InvalidOperationException($"Committing given offsets needs AckMode.Manual. With AckMode.{_flow.Settings.AckMode}, other commits would overwrite them.");
+            throw new InvalidOperationException($"AckMode is {_flow.Settings.AckMode}. To commit given records or offsets, set it to Manual.");
         foreach (var (name, offset) in offsets)
         {
             if (offset < 0) throw new ArgumentOutOfRangeException(nameof(offsets), offset, $"The offset of {name} is negative.");

@@ -21,7 +21,7 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// <remarks>A new topic is read from <see cref="StartAt"/> on: with <see cref="Position.End"/>, records written before it is noticed are skipped.</remarks>
     public string? TopicPattern { get; set; }
 
-    /// <summary>How often the consumer lists all topics to find new matches of <see cref="TopicPattern"/>; at most once per heartbeat. By default 30 seconds.</summary>
+    /// <summary>How often the consumer lists all topics to find new matches of <see cref="TopicPattern"/>. By default 30 seconds.</summary>
     public TimeSpan TopicPatternRefreshInterval { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Instead of <see cref="Topics"/>: exactly these partitions, which the consumer then shares with nobody. Offsets are the group's.</summary>
@@ -82,7 +82,8 @@ public sealed record ConsumerOptions<TKey, TValue>
 
     /// <summary>
     /// True to keep reading through an outage of any length: a <see cref="RaftLogException"/> that <see cref="RaftLogException.IsRetriable"/>, also from a
-    /// partition callback, is logged as a warning and retried. By default it ends the reading after <see cref="RaftLogClientOptions.CallTimeout"/> or twice that.
+    /// partition callback, is logged as a warning and retried. By default it ends the reading after <see cref="RaftLogClientOptions.CallTimeout"/> or
+    /// twice that.
     /// </summary>
     /// <remarks>Permanent errors, such as a denied authorization, still end the reading. Calls such as <c>CommitAsync</c> keep their timeout.</remarks>
     public bool RetryIndefinitely { get; set; }

@@ -32,7 +32,8 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     /// <see cref="OwnedPartition.UnknownOffset"/>, so that it does not hold up the others. Without a position, all that have no offset do.
     /// </summary>
     /// <exception cref="RaftLogException">The coordinator did not respond for as long as a call is tried, or a leader refused.</exception>
-    internal async Task<List<OwnedPartition>> StartAsync(IReadOnlyCollection<GroupPartition> partitions, Position? startAt, Isolation isolation, CancellationToken ct)
+    internal async Task<List<OwnedPartition>> StartAsync(
+        IReadOnlyCollection<GroupPartition> partitions, Position? startAt, Isolation isolation, CancellationToken ct)
     {
         var committed = await FetchAsync(partitions, ct).ConfigureAwait(false);
         var started = new List<OwnedPartition>(partitions.Count);

@@ -5,6 +5,6 @@ namespace RaftLog.Client;
 /// <param name="EndOffset">The last stable offset; with <see cref="Isolation.ReadUncommitted"/>, the high watermark.</param>
 public readonly record struct PartitionLag(long Position, long EndOffset)
 {
-    /// <summary>The number of offsets left to read. Transaction markers, aborted records and compacted records count until the consumer has passed them.</summary>
+    /// <summary>The number of offsets left to read. Transaction markers and aborted or compacted records count until they are passed.</summary>
     public long Lag => Math.Max(0, EndOffset - Position);
 }

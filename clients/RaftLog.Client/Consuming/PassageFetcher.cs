@@ -287,7 +287,8 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         catch (RaftLogException e)
         {
             _patience = null;
-            if (!_worksElsewhere) throw new RaftLogException(e.What, e.Problem, _failingSince is { } since ? client.Options.TimeProvider.GetElapsedTime(since) : e.Elapsed);
+            var elapsed = _failingSince is { } since ? client.Options.TimeProvider.GetElapsedTime(since) : e.Elapsed;
+            if (!_worksElsewhere) throw new RaftLogException(e.What, e.Problem, elapsed);
             _worksElsewhere = false;
             ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
         }

@@ -72,7 +72,8 @@ internal sealed class ConsumerTelemetry(RaftLogClientOptions options, string gro
         if (!Instruments.Spans.HasListeners()) return null;
         tags.Add("messaging.client.id", options.ClientId);
         tags.Add("messaging.batch.message_count", batch.Count);
-        ActivityLink[] links = [.. batch.Select(static r => TraceContext.Of(r.Headers)).Where(static c => c != default).Select(static c => new ActivityLink(c))];
+        ActivityLink[] links =
+            [.. batch.Select(static r => TraceContext.Of(r.Headers)).Where(static c => c != default).Select(static c => new ActivityLink(c))];
         return Instruments.Spans.StartActivity(topic is null ? "process" : $"process {topic}", ActivityKind.Consumer, default(ActivityContext), tags, links);
     }
 

@@ -147,7 +147,8 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
         var batches = new ConcurrentQueue<IReadOnlyList<ConsumedRecord<string, int>>>();
         await using var running = new Background(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.RunBatchesAsync(HandleAsync, Of(2), ct)));
         await Waiting.UntilAsync(() => !batches.IsEmpty);
-        for (var partition = 0; partition < 2; partition++) await client.CreateProducer<string, int>().SendAsync(topic, "k", 1, new() { Partition = partition }, Ct);
+        for (var partition = 0; partition < 2; partition++)
+            await client.CreateProducer<string, int>().SendAsync(topic, "k", 1, new() { Partition = partition }, Ct);
 
         Assert.Equal(givesUp ? 0 : 1, (await second.ReadAsync(Ct).FirstAsync(Ct)).Offset);
         if (!givesUp) return;
@@ -158,8 +159,9 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
         {
             using var revoked = CancellationTokenSource.CreateLinkedTokenSource([ct, .. batch.Select(r => first.EndingOf(r))]);
             batches.Enqueue(batch);
-            await new TaskCompletionSource().Task.WaitAsync(revoked.Token).ConfigureAwait(
-                givesUp ? ConfigureAwaitOptions.ContinueOnCapturedContext : ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            await new TaskCompletionSource().Task.WaitAsync(revoked.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            if (givesUp) revoked.Token.ThrowIfCancellationRequested();
         }
     }
 
