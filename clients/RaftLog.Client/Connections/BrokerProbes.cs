@@ -61,6 +61,23 @@ internal sealed class BrokerProbes(RaftLogClientOptions options, BrokerCalls cal
         if (!hasResponse) NoteNoResponse(start, timeout);
     }
 
+    /// <summary>Sends one broker a request whose response does not matter. Never fails.</summary>
+    internal async Task NotifyAsync<TRequest, TResponse>(BrokerAddress broker, TRequest request, short versionMax)
+        where TRequest : class, IKafkaMessage<TRequest>
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        try
+        {
+            var connection = await calls.ConnectAsync(broker, Timeout, CancellationToken.None).ConfigureAwait(false);
+            using var answer = await connection.CallAsync<TRequest, TResponse>(request, Timeout, CancellationToken.None, versionMax: versionMax)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is CallFailedException or ObjectDisposedException or OperationCanceledException)
+        {
+            // The broker is unreachable, or the client is disposed.
+        }
+    }
+
     private TimeSpan Timeout
     {
         get => TimeSpan.FromTicks(Volatile.Read(ref _timeoutTicks));

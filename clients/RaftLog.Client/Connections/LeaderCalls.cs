@@ -12,21 +12,23 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
     /// <param name="waitMax">How long the broker is asked to wait before it answers.</param>
     /// <param name="ct">Ends the wait.</param>
     /// <param name="patience">How long the call that this belongs to is tried; null when it has no end.</param>
+    /// <param name="versionMax">See <see cref="PendingCall.VersionMax"/>.</param>
     /// <exception cref="CallFailedException">It did not answer.</exception>
     internal async Task<Answer<TResponse>> AskAsync<TRequest, TResponse>(
         BrokerAddress leader,
-        IReadOnlyCollection<TopicPartition> partitions,
+        IEnumerable<TopicPartition> partitions,
         TRequest request,
         TimeSpan waitMax,
         CancellationToken ct,
-        Patience? patience = null)
+        Patience? patience = null,
+        short versionMax = short.MaxValue)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         var watch = new LeaderWatch(metadata, leader, partitions, waitMax);
         var connection = await ConnectAsync(leader, watch, patience, ct).ConfigureAwait(false);
         var timeout = options.RequestTimeout + waitMax;
-        return await connection.CallAsync<TRequest, TResponse>(request, patience?.Limit(timeout) ?? timeout, ct, watch).ConfigureAwait(false);
+        return await connection.CallAsync<TRequest, TResponse>(request, patience?.Limit(timeout) ?? timeout, ct, watch, versionMax).ConfigureAwait(false);
     }
 
     /// <summary>Asks the leaders of a topic's partitions until each partition has its result.</summary>

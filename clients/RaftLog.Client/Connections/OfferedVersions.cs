@@ -40,7 +40,6 @@ internal sealed class OfferedVersions
     /// <summary>The newest version for a request that may lack topic ids, as with brokers that have none.</summary>
     internal static short VersionMaxOf(IWireMessage request) => request switch
     {
-        FetchRequest fetch when fetch.Topics.Exists(static t => t.TopicId == Guid.Empty) => 12,
         OffsetCommitRequest commit when commit.Topics.Exists(static t => t.TopicId == Guid.Empty) => 9,
         _ => short.MaxValue,
     };

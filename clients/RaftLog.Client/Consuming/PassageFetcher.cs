@@ -15,7 +15,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     private static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(25);
 
     private readonly ILogger _log = ConsumerLog.Of(client);
-    private readonly LeaderCalls _leaders = new(client.Options, client.Metadata, connections);
+    private readonly FetchSessions _sessions = new FetchSessions(client, connections).CloseOn(closing);
     private readonly List<Fetch<Part>> _fetches = [];
     private readonly Queue<ReadyBatch> _ready = new();
     private readonly List<Passage> _blocked = [];
@@ -79,7 +79,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
             return;
         }
 
-        await TakeAsync(finished, _answer.Body, reader, ct).ConfigureAwait(false);
+        await TakeAsync(finished, reader, ct).ConfigureAwait(false);
         StartFetches(partitions, ct);
     }
 
@@ -129,7 +129,9 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         {
             if (_fetches.Exists(f => f.Leader == leader)) continue;
             Part[] all = [.. parts.OrderBy(static p => p.Cursor.Rotation.Place)];
-            _fetches.Add(new Fetch<Part>(leader, all, FetchAsync(leader, all, limits, ct)));
+            foreach (var (_, cursor) in all) cursor.IsFetching = true;
+            _fetches.Add(_sessions.Start(leader, all,
+                static p => new FetchPosition(p.Passage.Partition.Id.Name, p.Passage.Partition.TopicId, p.Cursor.Next), limits, ct));
         }
     }
 
@@ -142,14 +144,6 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
             var lookup = OffsetLookup.FindAsync(client, group.Key.Topic, settings.StartAt, ct, [.. group.Select(static p => p.Id.Partition)], settings.Limits.Isolation);
             foreach (var partition in group) _starts[partition] = lookup;
         }
-    }
-
-    private async Task<Answer<FetchResponse>> FetchAsync(BrokerAddress leader, Part[] parts, FetchLimits limits, CancellationToken ct)
-    {
-        foreach (var (_, cursor) in parts) cursor.IsFetching = true;
-        var request = limits.NewRequest(parts.Select(static p => (p.Passage.Partition.Id.Topic, p.Passage.Partition.TopicId, p.Cursor)));
-        TopicPartition[] partitions = [.. parts.Select(static p => p.Passage.Partition.Id.Name)];
-        return await _leaders.AskAsync<FetchRequest, FetchResponse>(leader, partitions, request, limits.WaitMax, ct).ConfigureAwait(false);
     }
 
     /// <summary>Moves partitions to the start offsets that have been found. A lookup that failed is begun again with the next fetches.</summary>
@@ -180,22 +174,18 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         return true;
     }
 
-    private async Task TakeAsync(Fetch<Part> fetch, FetchResponse response, CancellationToken reader, CancellationToken ct)
+    private async Task TakeAsync(Fetch<Part> fetch, CancellationToken reader, CancellationToken ct)
     {
-        var hint = 0;
-        foreach (var topic in response.Responses)
+        foreach (var (index, row) in fetch.Rows)
         {
-            foreach (var row in topic.Partitions)
-            {
-                if (!TryFind(fetch.Cursors, topic, row.PartitionIndex, ref hint, out var part)) continue;
-                if (part.Passage.IsOver || !ReferenceEquals(part.Passage.Cursor, part.Cursor)) continue;
-                var code = Problem.ByName(row.ErrorCode);
-                var problem = code == ErrorCode.None
-                    ? Take(part, row, fetch.Leader)
-                    : new Problem(code, fetch.Leader.ToString(), $"{part.Passage.Partition.Id.Name} at offset {part.Cursor.Next}: {code.DefaultMessage()}");
-                if (problem is null) _worksElsewhere = _hasFetched = true;
-                else if (problem.Code != ErrorCode.OffsetOutOfRange || !await TryMoveAsync(part, reader).ConfigureAwait(false)) Block(part.Passage, problem, ct);
-            }
+            var part = fetch.Cursors[index];
+            if (part.Passage.IsOver || !ReferenceEquals(part.Passage.Cursor, part.Cursor)) continue;
+            var code = Problem.ByName(row.ErrorCode);
+            var problem = code == ErrorCode.None
+                ? Take(part, row, fetch.Leader)
+                : new Problem(code, fetch.Leader.ToString(), $"{part.Passage.Partition.Id.Name} at offset {part.Cursor.Next}: {code.DefaultMessage()}");
+            if (problem is null) _worksElsewhere = _hasFetched = true;
+            else if (problem.Code != ErrorCode.OffsetOutOfRange || !await TryMoveAsync(part, reader).ConfigureAwait(false)) Block(part.Passage, problem, ct);
         }
 
         if (_blocked.Count == 0) _patience = null;
@@ -207,21 +197,6 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         var problem = part.Cursor.Take(answer, _batches, leader);
         foreach (var batch in _batches) _ready.Enqueue(new ReadyBatch(part.Passage, part.Cursor, batch));
         return problem;
-    }
-
-    /// <summary>Answers have the order of the request, so the next row is usually the next part.</summary>
-    private static bool TryFind(Part[] parts, FetchResponse.FetchableTopicResponse topic, int partition, ref int hint, out Part found)
-    {
-        for (var i = 0; i < parts.Length; i++)
-        {
-            found = parts[(hint + i) % parts.Length];
-            if (found.Cursor.Partition != partition || !found.Passage.Partition.IsOf(topic.Topic, topic.TopicId)) continue;
-            hint = (hint + i + 1) % parts.Length;
-            return true;
-        }
-
-        found = default;
-        return false;
     }
 
     /// <summary>

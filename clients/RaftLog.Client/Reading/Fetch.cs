@@ -7,7 +7,8 @@ namespace RaftLog.Client.Reading;
 /// <param name="Leader">Who was asked.</param>
 /// <param name="Cursors">The partitions.</param>
 /// <param name="Answer">What comes.</param>
-internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, Task<Answer<FetchResponse>> Answer)
+/// <param name="Rows">The response's rows once it has arrived; valid until the next fetch from this leader starts.</param>
+internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, Task<Answer<FetchResponse>> Answer, List<FetchRow> Rows)
 {
     internal Problem? Problem { get; private set; }
 

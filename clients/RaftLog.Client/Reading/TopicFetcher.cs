@@ -10,7 +10,7 @@ namespace RaftLog.Client.Reading;
 /// </summary>
 internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connections, string topic, FetchLimits limits)
 {
-    private readonly LeaderCalls _leaders = new(client.Options, client.Metadata, connections);
+    private readonly FetchSessions _sessions = new(client, connections);
     private readonly List<Fetch<PartitionCursor>> _fetches = [];
     private readonly List<FetchedBatch> _batches = [];
     private Patience? _searchPauses;
@@ -75,6 +75,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
             await end.CancelAsync().ConfigureAwait(false);
             foreach (var fetch in _fetches) fetch.Abandon();
             _fetches.Clear();
+            await _sessions.CloseAsync().ConfigureAwait(false);
         }
     }
 
@@ -131,7 +132,8 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         PartitionCursor[] cursors = [.. _cursors
             .Where(c => !c.IsAtEnd && !c.IsFetching && view.TryGetLeader(new TopicPartition(topic, c.Partition), out var its) && its == leader)
             .OrderBy(static c => c.Rotation.Place)];
-        _fetches.Add(new Fetch<PartitionCursor>(leader, cursors, FetchAsync(leader, cursors, ct)));
+        foreach (var cursor in cursors) cursor.IsFetching = true;
+        _fetches.Add(_sessions.Start(leader, cursors, c => new FetchPosition(new TopicPartition(topic, c.Partition), _topicId, c.Next), limits, ct));
     }
 
     /// <summary>Looks after a pause whether partitions without a leader have one, while others are read.</summary>
@@ -159,42 +161,21 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         return fetch;
     }
 
-    private async Task<Answer<FetchResponse>> FetchAsync(BrokerAddress leader, PartitionCursor[] cursors, CancellationToken ct)
-    {
-        foreach (var cursor in cursors) cursor.IsFetching = true;
-        var request = limits.NewRequest(cursors.Select(c => (topic, _topicId, c)));
-        TopicPartition[] partitions = [.. cursors.Select(c => new TopicPartition(topic, c.Partition))];
-        return await _leaders.AskAsync<FetchRequest, FetchResponse>(leader, partitions, request, limits.WaitMax, ct).ConfigureAwait(false);
-    }
-
     /// <summary>Takes the batches out of an answer and moves the cursors behind them.</summary>
     /// <returns>A problem with some partition; null when there is none.</returns>
     private async ValueTask<Problem?> TakeAsync(Fetch<PartitionCursor> fetch, FetchResponse response, CancellationToken ct)
     {
         if (response.ErrorCode != ErrorCode.None) return new Problem(response.ErrorCode, fetch.Leader.ToString());
         Problem? problem = null;
-        foreach (var row in response.Responses)
+        foreach (var (index, partition) in fetch.Rows)
         {
-            foreach (var partition in row.Partitions)
-            {
-                if (Find(fetch.Cursors, partition.PartitionIndex) is not { } cursor) continue;
-                if (partition.ErrorCode == ErrorCode.None) problem = cursor.Take(partition, _batches, fetch.Leader) ?? problem;
-                else if (partition.ErrorCode != ErrorCode.OffsetOutOfRange || !await SkipDeletedAsync(cursor, ct).ConfigureAwait(false))
-                    problem = new Problem(Problem.ByName(partition.ErrorCode), fetch.Leader.ToString(), Describe(cursor, partition.ErrorCode));
-            }
+            var cursor = fetch.Cursors[index];
+            if (partition.ErrorCode == ErrorCode.None) problem = cursor.Take(partition, _batches, fetch.Leader) ?? problem;
+            else if (partition.ErrorCode != ErrorCode.OffsetOutOfRange || !await SkipDeletedAsync(cursor, ct).ConfigureAwait(false))
+                problem = new Problem(Problem.ByName(partition.ErrorCode), fetch.Leader.ToString(), Describe(cursor, partition.ErrorCode));
         }
 
         return problem;
-    }
-
-    private static PartitionCursor? Find(PartitionCursor[] cursors, int partition)
-    {
-        foreach (var cursor in cursors)
-        {
-            if (cursor.Partition == partition) return cursor;
-        }
-
-        return null;
     }
 
     /// <summary>

@@ -39,6 +39,9 @@ internal sealed class FaultyDoor : IAsyncDisposable
     /// <summary>How many requests of an API have come.</summary>
     internal ConcurrentDictionary<ApiKey, int> Requests { get; } = new();
 
+    /// <summary>Called with each request's API and frame.</summary>
+    internal Action<ApiKey, byte[]>? OnRequest { get; set; }
+
     /// <summary>Plans a fault for each of the next requests of an API.</summary>
     internal void Plan(ApiKey api, params Fault[] faults)
     {
@@ -119,6 +122,7 @@ internal sealed class FaultyDoor : IAsyncDisposable
             var frame = await ReadAsync(client.GetStream());
             var api = (ApiKey)BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(sizeof(int)));
             Requests.AddOrUpdate(api, 1, static (_, count) => count + 1);
+            OnRequest?.Invoke(api, frame);
             var (fault, release) = _faults.TryGetValue(api, out var planned) && planned.TryDequeue(out var next) ? next : (Fault.None, Task.CompletedTask);
             if (fault == Fault.CutBeforeRequest) throw new IOException("Cut, as planned.");
             var own = fault is Fault.AnswerNotLeader or Fault.AnswerUnknownTopic ? Refusal(frame) : null;

@@ -1,0 +1,82 @@
+using RaftLog.Client.Connections;
+
+namespace RaftLog.Client.Reading;
+
+/// <summary>
+/// Sends the fetches of one consumer, or of one call of a reader, with a <see cref="FetchSession"/> for each leader.
+/// One user at a time; any thread may close it.
+/// </summary>
+internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connections)
+{
+    /// <summary>The longest wait for brokers to close their sessions. A broker evicts a session that stays open.</summary>
+    private static readonly TimeSpan CloseWaitMax = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock _gate = new();
+    private readonly LeaderCalls _leaders = new(client.Options, client.Metadata, connections);
+    private readonly Dictionary<BrokerAddress, (FetchSession Session, Task LastFetch)> _sessions = [];
+    private Task? _closing;
+
+    /// <summary>Starts a fetch.</summary>
+    /// <param name="leader">The leader of the partitions.</param>
+    /// <param name="cursors">All partitions that are wanted from this leader now, in the order of their <see cref="FetchRotation"/>.</param>
+    /// <param name="positionOf">Returns a partition and its offset.</param>
+    /// <param name="limits">Only the wait may differ between fetches.</param>
+    /// <param name="ct">Ends the wait for the response.</param>
+    internal Fetch<TCursor> Start<TCursor>(
+        BrokerAddress leader, TCursor[] cursors, Converter<TCursor, FetchPosition> positionOf, FetchLimits limits, CancellationToken ct)
+    {
+        (FetchSession Session, Task LastFetch) state;
+        lock (_gate)
+        {
+            if (!_sessions.TryGetValue(leader, out state)) state = (new FetchSession(), Task.CompletedTask);
+        }
+
+        var rows = new List<FetchRow>(cursors.Length);
+        var answer = FetchAsync(leader, state.Session, state.LastFetch, Array.ConvertAll(cursors, positionOf), limits, rows, ct);
+        lock (_gate) _sessions[leader] = (state.Session, answer);
+        return new Fetch<TCursor>(leader, cursors, answer, rows);
+    }
+
+    /// <summary>Frees the sessions at the brokers. Never fails; a second call returns the same task.</summary>
+    internal Task CloseAsync()
+    {
+        lock (_gate) return _closing ??= CloseAllAsync();
+    }
+
+    /// <summary>Starts <see cref="CloseAsync"/> when a token is cancelled, so that it runs in parallel with the owner's last requests.</summary>
+    internal FetchSessions CloseOn(CancellationToken closing)
+    {
+        closing.UnsafeRegister(static sessions => _ = ((FetchSessions)sessions!).CloseAsync(), this); // passed here
+        return this;
+    }
+
+    private async Task<Answer<FetchResponse>> FetchAsync(
+        BrokerAddress leader, FetchSession session, Task lastFetch, FetchPosition[] positions, FetchLimits limits, List<FetchRow> rows, CancellationToken ct)
+    {
+        // An abandoned fetch may still be in flight. Waiting for it costs no time, because a broker responds in order.
+        await lastFetch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (true)
+        {
+            var request = session.NewRequest(positions, limits);
+            var answer = await _leaders.AskAsync<FetchRequest, FetchResponse>(
+                leader, positions.Select(static p => p.Name), request, limits.WaitMax, ct, versionMax: session.VersionMax).ConfigureAwait(false);
+            session.Take(request, answer.Body, rows);
+            if (!FetchSession.IsRejected(request, answer.Body)) return answer;
+            answer.Dispose();
+        }
+    }
+
+    private async Task CloseAllAsync()
+    {
+        // The system's clock, so that disposing also ends under a test's clock that stands still.
+        using var limit = new CancellationTokenSource(CloseWaitMax);
+        var closes = new List<Task>();
+        foreach (var (leader, (session, _)) in _sessions)
+        {
+            // On the fetch connection the request would queue behind a fetch that waits for records.
+            if (session.Close() is { } request) closes.Add(client.Probes.NotifyAsync<FetchRequest, FetchResponse>(leader, request, session.VersionMax));
+        }
+
+        await Task.WhenAll(closes).WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}
