@@ -12,7 +12,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     private static readonly TimeSpan MissingMax = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Name, bool MayCreate, TimeSpan Limit), Task<TopicView>> _lookups = [];
+    private readonly Dictionary<Lookup, Task<TopicView>> _lookups = [];
     private volatile ClusterView _view = ClusterView.Empty;
     private Task _renewal = Task.CompletedTask;
     private long _renewedAt = options.TimeProvider.GetTimestamp();
@@ -34,16 +34,20 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     /// <exception cref="RaftLogException">
     /// There was no such topic for as long as a call is tried, or for a few seconds in which it might have been created.
     /// </exception>
-    internal ValueTask<TopicView> GetTopicAsync(string name, bool mayCreate, CancellationToken ct, TimeSpan? limit = null)
+    internal ValueTask<TopicView> GetTopicAsync(string name, bool mayCreate, CancellationToken ct, TimeSpan? limit = null) =>
+        TryGetTopic(name, out var known)
+            ? ValueTask.FromResult(known)
+            : FindAsync(new Lookup(name, mayCreate, WaitsForCreation: !mayCreate, options.WithinCall(limit ?? options.CallTimeout)), ct);
+
+    /// <summary>Starts a lookup, or joins the same one.</summary>
+    private ValueTask<TopicView> FindAsync(Lookup key, CancellationToken ct)
     {
-        if (TryGetTopic(name, out var known)) return ValueTask.FromResult(known);
-        var key = (name, mayCreate, options.WithinCall(limit ?? options.CallTimeout));
         lock (_gate)
         {
             // One that has ended is about to be removed: its failure was for those who waited for it.
             if (!_lookups.TryGetValue(key, out var lookup) || lookup.IsCompleted)
             {
-                lookup = LookUpAsync(name, mayCreate, key.Item3);
+                lookup = LookUpAsync(key);
                 if (!lookup.IsCompleted) _lookups[key] = lookup;
                 _ = lookup.ContinueWith(
                     ended =>
@@ -64,9 +68,11 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
 
     /// <summary>As <see cref="GetTopicAsync"/>, but asks a broker even if the topic is cached: another client may have added partitions, or recreated it.</summary>
     /// <inheritdoc cref="GetTopicAsync"/>
+    /// <exception cref="RaftLogException">There was no such topic for a few seconds, or no broker responded for as long as a call is tried.</exception>
     internal async ValueTask<TopicView> GetCurrentTopicAsync(string name, bool mayCreate, CancellationToken ct, TimeSpan? limit = null)
     {
-        var patience = new Patience($"Looking up topic {name}", options.WithinCall(limit ?? options.CallTimeout), options);
+        var lookup = new Lookup(name, mayCreate, WaitsForCreation: false, options.WithinCall(limit ?? options.CallTimeout));
+        var patience = new Patience($"Looking up topic {name}", lookup.Limit, options);
         while (TryGetTopic(name, out _))
         {
             try
@@ -80,8 +86,11 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
             }
         }
 
-        return await GetTopicAsync(name, mayCreate, ct, limit).ConfigureAwait(false);
+        return TryGetTopic(name, out var topic) && topic.MissingSince is null ? topic : await FindAsync(lookup, ct).ConfigureAwait(false);
     }
+
+    /// <summary>The problem with a topic that the brokers do not know. The protocol's own text for it sounds like a request to the wrong broker.</summary>
+    internal static Problem NoSuchTopic(string name) => new(ErrorCode.UnknownTopicOrPartition, Detail: $"Topic {name} does not exist.");
 
     /// <summary>Those who wait for the same answer go on side by side: one of them may wait for another.</summary>
     private static async ValueTask<TopicView> JoinAsync(Task<TopicView> lookup, CancellationToken ct) =>
@@ -126,8 +135,9 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         lock (_gate) _view = _view.With(response, options.TimeProvider.GetTimestamp());
     }
 
-    private async Task<TopicView> LookUpAsync(string name, bool mayCreate, TimeSpan limit)
+    private async Task<TopicView> LookUpAsync(Lookup lookup)
     {
+        var (name, mayCreate, waitsForCreation, limit) = lookup;
         var what = $"Looking up topic {name}";
         var patience = new Patience(what, limit, options);
         Patience? hearsay = null;
@@ -138,11 +148,11 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
             {
                 var (found, code) = await AskForAsync(name, mayCreate, CancellationToken.None, patience).ConfigureAwait(false);
                 if (found is not null) return found;
-                problem = new Problem(code == ErrorCode.None ? ErrorCode.UnknownTopicOrPartition : code);
+                problem = code is ErrorCode.None or ErrorCode.UnknownTopicOrPartition ? NoSuchTopic(name) : new Problem(code);
                 if (!problem.IsRetriable) throw patience.Failure(problem);
 
-                // A broker that is configured so would have created it. One that is not may only not have heard of it yet.
-                if (mayCreate && problem.Code == ErrorCode.UnknownTopicOrPartition)
+                // One response proves nothing: the broker's metadata may lag behind a creation. Each attempt picks a broker at random.
+                if (!waitsForCreation && problem.Code == ErrorCode.UnknownTopicOrPartition)
                 {
                     hearsay ??= new Patience(what, MissingMax, options);
                     if (!hearsay.HasTime) throw patience.Failure(problem);
@@ -197,4 +207,11 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     {
         if (options.TimeProvider.GetElapsedTime(Volatile.Read(ref _renewedAt)) > options.MetadataAgeMax) _ = RenewAsync();
     }
+
+    /// <summary>The search for a topic.</summary>
+    /// <param name="Name">The topic.</param>
+    /// <param name="MayCreate">True to let a broker create the topic.</param>
+    /// <param name="WaitsForCreation">True to wait for a missing topic until the limit, and not only for <see cref="MissingMax"/>.</param>
+    /// <param name="Limit">How long the search may take.</param>
+    private readonly record struct Lookup(string Name, bool MayCreate, bool WaitsForCreation, TimeSpan Limit);
 }

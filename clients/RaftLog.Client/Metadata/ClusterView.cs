@@ -45,6 +45,9 @@ internal sealed record ClusterView(
     /// <summary>True if the name now belongs to another topic than the one with this id. Always false for brokers without topic ids.</summary>
     internal bool IsRecreated(string topic, Guid id) => id != Guid.Empty && Topics.TryGetValue(topic, out var known) && known.Id != Guid.Empty && known.Id != id;
 
+    /// <summary>True if the brokers did not know a topic when they were last asked for it.</summary>
+    internal bool IsMissing(string topic) => !Topics.TryGetValue(topic, out var known) || known.MissingSince is not null;
+
     /// <summary>Sorts what belongs to partitions by the brokers that lead these; what has no leader is under null.</summary>
     internal ILookup<BrokerAddress?, T> ByLeader<T>(IEnumerable<T> items, Func<T, TopicPartition> partitionOf) =>
         items.ToLookup(item => TryGetLeader(partitionOf(item), out var leader) ? leader : (BrokerAddress?)null);

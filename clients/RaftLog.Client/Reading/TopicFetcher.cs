@@ -64,6 +64,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
                     continue;
                 }
 
+                if (problem.Code == ErrorCode.UnknownTopicOrPartition && client.Metadata.View.IsMissing(topic)) problem = ClusterMetadata.NoSuchTopic(topic);
                 patience ??= new Patience($"Reading topic {topic}", client.Options.CallTimeout, client.Options);
                 if (!problem.MayPass) throw patience.Failure(problem);
                 await patience.PauseAsync(problem, ct).ConfigureAwait(false);
