@@ -18,6 +18,8 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     {
         [nameof(RaftLogClientOptions.ClientId)] = static (o, text) => o.ClientId = text,
         [nameof(RaftLogClientOptions.ConnectTimeout)] = static (o, text) => o.ConnectTimeout = Duration(text),
+        [nameof(RaftLogClientOptions.ConnectionIdleMax)] = static (o, text) => o.ConnectionIdleMax = DurationOrInfinite(text),
+        [nameof(RaftLogClientOptions.TcpKeepAlive)] = static (o, text) => o.TcpKeepAlive = DurationOrInfinite(text),
         [nameof(RaftLogClientOptions.RequestTimeout)] = static (o, text) => o.RequestTimeout = Duration(text),
         [nameof(RaftLogClientOptions.CallTimeout)] = static (o, text) => o.CallTimeout = Duration(text),
         [nameof(RaftLogClientOptions.RetryBackoff)] = static (o, text) => o.RetryBackoff = Duration(text),
@@ -194,6 +196,8 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var value) && text.Contains(':')
             ? value
             : throw new FormatException($"'{text}' is no time span. Write [days.]hours:minutes:seconds, as in 00:00:30.");
+
+    private static TimeSpan DurationOrInfinite(string text) => text.Equals("Infinite", StringComparison.OrdinalIgnoreCase) ? Timeout.InfiniteTimeSpan : Duration(text);
 
     private static long Whole(string text) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value) ? value : throw new FormatException($"'{text}' is no whole number.");

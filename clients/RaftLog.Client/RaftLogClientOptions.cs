@@ -21,6 +21,18 @@ public sealed record RaftLogClientOptions
     /// <summary>How long a broker may take to accept a connection, and again to answer the first request on it. By default 10 seconds.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// The client closes a connection that has had no request in flight for this time, and reconnects when it needs to. Keep it below the idle timeout of any load
+    /// balancer or NAT on the way. By default three minutes; <see cref="Timeout.InfiniteTimeSpan"/> keeps idle connections open.
+    /// </summary>
+    public TimeSpan ConnectionIdleMax { get; set; } = TimeSpan.FromMinutes(3);
+
+    /// <summary>
+    /// The silence on a connection after which TCP sends keep-alive probes, in whole seconds. Three unanswered probes, at most 10 seconds apart, close the
+    /// connection. By default one minute; <see cref="Timeout.InfiniteTimeSpan"/> disables keep-alive.
+    /// </summary>
+    public TimeSpan TcpKeepAlive { get; set; } = TimeSpan.FromMinutes(1);
+
     /// <summary>How long a broker may take to answer one request. After that its connection is closed, and the request is sent again. By default 30 seconds.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
@@ -76,6 +88,8 @@ public sealed record RaftLogClientOptions
         CheckPositive(RetryBackoff, nameof(RetryBackoff));
         CheckPositive(RetryBackoffMax, nameof(RetryBackoffMax));
         CheckPositive(MetadataAgeMax, nameof(MetadataAgeMax));
+        CheckSecondsOrInfinite(ConnectionIdleMax, nameof(ConnectionIdleMax), TimeSpan.FromDays(24), "24 days");
+        CheckSecondsOrInfinite(TcpKeepAlive, nameof(TcpKeepAlive), TimeSpan.FromHours(9), "9 hours"); // Linux accepts no more
     }
 
     internal static void CheckPositive(TimeSpan value, string name)
@@ -83,5 +97,11 @@ public sealed record RaftLogClientOptions
         // Timers take no more milliseconds than an int holds.
         if (value <= TimeSpan.Zero || value.TotalMilliseconds > int.MaxValue)
             throw new ArgumentOutOfRangeException(name, value, $"{name} must be above zero and at most 24 days.");
+    }
+
+    private static void CheckSecondsOrInfinite(TimeSpan value, string name, TimeSpan max, string maxText)
+    {
+        if (value != Timeout.InfiniteTimeSpan && (value < TimeSpan.FromSeconds(1) || value > max))
+            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between 1 second and {maxText}, or infinite to disable it.");
     }
 }

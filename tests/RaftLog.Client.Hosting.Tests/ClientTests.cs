@@ -81,7 +81,7 @@ public sealed class ClientTests
         Assert.Equal(
             [
                 "RaftLog:BootstrapServer: unknown key. Did you mean BootstrapServers?",
-                "RaftLog:Colour: unknown key. There are ClientId, ConnectTimeout, RequestTimeout, CallTimeout, RetryBackoff, RetryBackoffMax, MetadataAgeMax, MemoryBytesMax, BootstrapServers, Tls, Sasl.",
+                "RaftLog:Colour: unknown key. There are ClientId, ConnectTimeout, ConnectionIdleMax, TcpKeepAlive, RequestTimeout, CallTimeout, RetryBackoff, RetryBackoffMax, MetadataAgeMax, MemoryBytesMax, BootstrapServers, Tls, Sasl.",
                 "RaftLog:RequestTimeout: '30' is no time span. Write [days.]hours:minutes:seconds, as in 00:00:30.",
                 "RaftLog:Sasl:Mechanism: 'Scram' is no mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer.",
                 "RaftLog:Tls:Enabled: 'yes' is neither true nor false.",

@@ -69,7 +69,12 @@ internal sealed partial class BrokerConnection
     private PendingCall Match(Payload frame)
     {
         PendingCall? call;
-        lock (_gate) _unanswered.TryDequeue(out call);
+        lock (_gate)
+        {
+            _unanswered.TryDequeue(out call);
+            _usedAt = Time.GetTimestamp();
+        }
+
         if (call is not null && frame.Length >= sizeof(int) && BinaryPrimitives.ReadInt32BigEndian(frame.Span) == call.CorrelationId)
         {
             _isProven |= !IsLogin(call) && call.Api != ApiKey.ApiVersions;

@@ -2,7 +2,7 @@ using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Connections;
 
-/// <content>The end of the wait for answers. One timer serves all calls, and rests while there are none.</content>
+/// <content>The end of the wait for answers. One timer serves all calls and the idle limit.</content>
 internal sealed partial class BrokerConnection
 {
     /// <summary>What is said of a broker that does not answer a connection's first request, as the beginning of a sentence.</summary>
@@ -60,6 +60,8 @@ internal sealed partial class BrokerConnection
         {
             foreach (var call in Waiting) Arm(call.LookAt, now);
         }
+
+        CheckIdle();
     }
 
     private Problem Silent(PendingCall call, bool isLate) => (isLate, IsOpening: _versions is null) switch

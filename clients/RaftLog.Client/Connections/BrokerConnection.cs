@@ -67,6 +67,7 @@ internal sealed partial class BrokerConnection : IDisposable
         {
             connection._versions = await connection.NegotiateAsync(ct).ConfigureAwait(false);
             if (services.Options.Sasl is not null) await connection.LogInAsync(ct).ConfigureAwait(false);
+            connection.CheckIdle();
             return connection;
         }
         catch
@@ -311,13 +312,16 @@ internal sealed partial class BrokerConnection : IDisposable
         return new Problem(ErrorCode.NetworkException, _address.ToString(), detail, cause, (cause as NoBrokerException)?.Remedy);
     }
 
-    private void Close(Problem problem)
+    /// <summary>Closes the connection and fails its calls.</summary>
+    /// <param name="problem">The reason.</param>
+    /// <param name="ifIdleAt">The current timestamp, to close the connection only if it is idle for too long.</param>
+    private void Close(Problem problem, long? ifIdleAt = null)
     {
         PendingCall[] unsent;
         PendingCall[] unanswered;
         lock (_gate)
         {
-            if (_end is not null) return;
+            if (_end is not null || (ifIdleAt is { } now && !IsIdle(now))) return;
             _end = problem;
             unsent = [.. _unsentLogin, .. _unsent];
             unanswered = [.. _unanswered];

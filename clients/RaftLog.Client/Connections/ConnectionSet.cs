@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Connections;
 
-/// <summary>One connection to each broker, opened when it is first needed and again after it broke. Thread-safe.</summary>
+/// <summary>One connection to each broker, opened when it is first needed and again after it broke or was idle. Thread-safe.</summary>
 internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
 {
     private readonly Lock _gate = new();
@@ -20,7 +20,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
         {
             ObjectDisposedException.ThrowIf(_isDisposed, typeof(RaftLogClient));
             var isUsable = _connections.TryGetValue(address, out opening)
-                && (!opening.IsCompleted || (opening.IsCompletedSuccessfully && opening.Result.IsOpen));
+                && (!opening.IsCompleted || (opening.IsCompletedSuccessfully && opening.Result.TryReuse()));
             if (!isUsable) _connections[address] = opening = OpenAsync(address, _end.Token);
         }
 

@@ -8,6 +8,9 @@ namespace RaftLog.Client.Connections;
 /// <summary>Makes the byte stream to a broker: TCP, and TLS if the options say so. What takes time has a thread of its own, see <see cref="SocketStream"/>.</summary>
 internal static class Dialler
 {
+    private const int KeepAliveIntervalSecondsMax = 10;
+    private const int KeepAliveProbes = 3;
+
     /// <param name="address">The broker.</param>
     /// <param name="options">The client's.</param>
     /// <param name="accepted">Called when the broker's port has taken the connection.</param>
@@ -25,6 +28,7 @@ internal static class Dialler
             isAccepted = true;
             accepted();
             var stream = new SocketStream(socket);
+            KeepAlive(stream.Socket, options.TcpKeepAlive);
             return options.Tls is { Enabled: true } tls ? await SecureAsync(stream, address, tls, options, either.Token).ConfigureAwait(false) : stream;
         }
         catch (Exception e)
@@ -44,6 +48,24 @@ internal static class Dialler
                 _ => $"{e.Message.TrimEnd('.')}.",
             };
             throw new CallFailedException(new Problem(ErrorCode.NetworkException, address.ToString(), detail, e), mayHaveArrived: false);
+        }
+    }
+
+    /// <summary>Call it after connecting: with these options set, a socket on Unix cannot try a host's second address.</summary>
+    private static void KeepAlive(Socket socket, TimeSpan idle)
+    {
+        if (idle == Timeout.InfiniteTimeSpan) return;
+        var seconds = (int)idle.TotalSeconds;
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Math.Min(seconds, KeepAliveIntervalSecondsMax));
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
+        }
+        catch (SocketException)
+        {
+            // Some systems lack these options. The connection works without them.
         }
     }
 

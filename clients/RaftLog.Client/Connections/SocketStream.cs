@@ -20,6 +20,8 @@ internal sealed class SocketStream : Stream
         _socket.Blocking = false;
     }
 
+    internal Socket Socket => _socket;
+
     /// <inheritdoc/>
     public override bool CanRead => true;
 

@@ -68,6 +68,7 @@ public sealed class LoginListenerTests
             RequestTimeout = TimeSpan.FromHours(1),
             CallTimeout = TimeSpan.FromHours(1),
             MetadataAgeMax = TimeSpan.FromHours(1),
+            ConnectionIdleMax = TimeSpan.FromHours(1),
         });
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1 }, ct: Ct);
         await using var producer = client.CreateProducer<string, int>(new ProducerOptions<string, int> { Linger = TimeSpan.Zero });

@@ -1,0 +1,46 @@
+namespace RaftLog.Client.Connections;
+
+/// <content>
+/// The idle limit. A load balancer may drop an idle connection without notifying either side, and the next request then waits for its whole timeout.
+/// </content>
+internal sealed partial class BrokerConnection
+{
+    private static readonly Problem IdleProblem = new(ErrorCode.NetworkException, Detail: "The client closed an idle connection.");
+
+    /// <summary>When the last response arrived, or the connection was last handed out.</summary>
+    private long _usedAt;
+
+    private TimeSpan IdleMax => _services.Options.ConnectionIdleMax;
+
+    /// <summary>Under the lock.</summary>
+    private bool IsBusy => _isLoggingIn || Waiting.Any();
+
+    /// <summary>Restarts the idle time, so that the caller's request does not race with the limit. False if the connection is closed.</summary>
+    internal bool TryReuse()
+    {
+        // The timer is late after the process was suspended.
+        var now = Time.GetTimestamp();
+        Close(IdleProblem, ifIdleAt: now);
+        lock (_gate)
+        {
+            _usedAt = now;
+            return _end is null;
+        }
+    }
+
+    /// <summary>Under the lock.</summary>
+    private bool IsIdle(long now) => IdleMax != Timeout.InfiniteTimeSpan && now - _usedAt >= Ticks(IdleMax) && !IsBusy;
+
+    /// <summary>Closes the connection if it is idle for too long, or else sets the timer for the next check.</summary>
+    private void CheckIdle()
+    {
+        if (IdleMax == Timeout.InfiniteTimeSpan) return;
+        var now = Time.GetTimestamp();
+        Close(IdleProblem, ifIdleAt: now);
+        lock (_gate)
+        {
+            var idleAt = _usedAt + Ticks(IdleMax);
+            Arm(idleAt > now ? idleAt : now + Ticks(IdleMax), now);
+        }
+    }
+}
