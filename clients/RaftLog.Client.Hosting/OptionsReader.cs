@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -32,15 +33,26 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     {
         [nameof(TlsOptions.Enabled)] = static (o, text) => o.Enabled = YesOrNo(text),
         [nameof(TlsOptions.CaFile)] = static (o, text) => o.CaFile = text,
+        [nameof(TlsOptions.CaPem)] = static (o, text) => o.CaPem = text,
         [nameof(TlsOptions.CertificateFile)] = static (o, text) => o.CertificateFile = text,
         [nameof(TlsOptions.KeyFile)] = static (o, text) => o.KeyFile = text,
+        [nameof(TlsOptions.CertificatePem)] = static (o, text) => o.CertificatePem = text,
+        [nameof(TlsOptions.KeyPem)] = static (o, text) => o.KeyPem = text,
         [nameof(TlsOptions.KeyPassword)] = static (o, text) => o.KeyPassword = text,
         [nameof(TlsOptions.ServerName)] = static (o, text) => o.ServerName = text,
     };
 
+    private static readonly Dictionary<string, Action<CertificateStoreOptions, string>> StoreKeys = new(StringComparer.OrdinalIgnoreCase)
+    {
+        [nameof(CertificateStoreOptions.Location)] = static (o, text) => o.Location = Named<StoreLocation>(text, "store location"),
+        [nameof(CertificateStoreOptions.Name)] = static (o, text) => o.Name = text,
+        [nameof(CertificateStoreOptions.Thumbprint)] = static (o, text) => o.Thumbprint = text,
+        [nameof(CertificateStoreOptions.Subject)] = static (o, text) => o.Subject = text,
+    };
+
     private static readonly Dictionary<string, Action<SaslOptions, string>> SaslKeys = new(StringComparer.OrdinalIgnoreCase)
     {
-        [nameof(SaslOptions.Mechanism)] = static (o, text) => o.Mechanism = Mechanism(text),
+        [nameof(SaslOptions.Mechanism)] = static (o, text) => o.Mechanism = Named<SaslMechanism>(text, "mechanism"),
         [nameof(SaslOptions.Username)] = static (o, text) => o.Username = text,
         [nameof(SaslOptions.Password)] = static (o, text) => o.Password = text,
         [nameof(SaslOptions.AllowUnencryptedSecrets)] = static (o, text) => o.AllowUnencryptedSecrets = YesOrNo(text),
@@ -73,7 +85,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
             }
             else if (Is(child, nameof(RaftLogClientOptions.Tls)))
             {
-                if (HasKeysOnly(child, $"{nameof(TlsOptions.Enabled)}, which is true or false")) ReadAll(child, options.Tls ??= new TlsOptions(), TlsKeys);
+                if (HasKeysOnly(child, $"{nameof(TlsOptions.Enabled)}, which is true or false")) ReadTls(child, options.Tls ??= new TlsOptions());
             }
             else if (Is(child, nameof(RaftLogClientOptions.Sasl)))
             {
@@ -128,6 +140,26 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
 
         _faults.Add($"{key.Path}: must be either a text or a list of texts. Write node1:9092,node2:9092.");
         return null;
+    }
+
+    private void ReadTls(IConfigurationSection part, TlsOptions options)
+    {
+        const string Selection = $"{nameof(CertificateStoreOptions.Thumbprint)} or {nameof(CertificateStoreOptions.Subject)}";
+        foreach (var child in part.GetChildren())
+        {
+            if (Is(child, nameof(TlsOptions.CaStore)))
+            {
+                if (HasKeysOnly(child, Selection)) ReadAll(child, options.CaStore ??= new CertificateStoreOptions(), StoreKeys);
+            }
+            else if (Is(child, nameof(TlsOptions.CertificateStore)))
+            {
+                if (HasKeysOnly(child, Selection)) ReadAll(child, options.CertificateStore ??= new CertificateStoreOptions(), StoreKeys);
+            }
+            else
+            {
+                ReadOne(child, options, TlsKeys, [nameof(TlsOptions.CaStore), nameof(TlsOptions.CertificateStore)]);
+            }
+        }
     }
 
     private void ReadSasl(IConfigurationSection part, SaslOptions options)
@@ -204,8 +236,10 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
 
     private static bool YesOrNo(string text) => bool.TryParse(text, out var value) ? value : throw new FormatException($"'{text}' is neither true nor false.");
 
-    private static SaslMechanism Mechanism(string text) =>
+    private static T Named<T>(string text, string what)
+        where T : struct, Enum =>
         // Enum.Parse would take numbers and lists, too.
-        Enum.GetValues<SaslMechanism>().Cast<SaslMechanism?>().FirstOrDefault(m => text.Equals(m.ToString(), StringComparison.OrdinalIgnoreCase))
-            ?? throw new FormatException($"'{text}' is no mechanism. Write one of {string.Join(", ", Enum.GetNames<SaslMechanism>())}.");
+        Enum.GetNames<T>().Contains(text, StringComparer.OrdinalIgnoreCase)
+            ? Enum.Parse<T>(text, ignoreCase: true)
+            : throw new FormatException($"'{text}' is no {what}. Write one of {string.Join(", ", Enum.GetNames<T>())}.");
 }

@@ -64,7 +64,7 @@ public sealed record RaftLogClientOptions
     internal TimeSpan WithinCall(TimeSpan bound) => bound < CallTimeout ? bound : CallTimeout;
 
     /// <summary>Options that nobody else can change.</summary>
-    internal RaftLogClientOptions Copy() => this with { Tls = Tls is null ? null : Tls with { }, Sasl = Sasl is null ? null : Sasl with { } };
+    internal RaftLogClientOptions Copy() => this with { Tls = Tls?.Copy(), Sasl = Sasl is null ? null : Sasl with { } };
 
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     internal void Check()

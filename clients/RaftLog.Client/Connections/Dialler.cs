@@ -76,6 +76,7 @@ internal static class Dialler
         var name = tls.ServerName ?? address.Host;
         try
         {
+            tls = await TlsProviders.ResolveAsync(tls, address, ct).ConfigureAwait(false);
             var (trust, own) = await ReadFilesAsync(tls, options, ct).ConfigureAwait(false);
             var secured = new SslStream(plain);
             await OnOwnThreadAsync(() => secured.AuthenticateAsClient(new SslClientAuthenticationOptions
@@ -90,7 +91,7 @@ internal static class Dialler
         }
         catch (TlsFileException e)
         {
-            throw Final(e.Message, "Files are read again for each connection.", e);
+            throw Final(e.Message, "Certificates are loaded again for each connection.", e);
         }
         catch (AuthenticationException e)
         {

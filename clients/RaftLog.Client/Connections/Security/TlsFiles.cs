@@ -5,33 +5,78 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.Client.Connections.Security;
 
-/// <summary>Reads the files that <see cref="TlsOptions"/> name. What is wrong with one is told with its option and its path.</summary>
+/// <summary>
+/// Loads the certificates that <see cref="TlsOptions"/> name, from files, PEM text, objects or a store. An error names the option, and never quotes PEM text.
+/// The program's certificate objects are never disposed.
+/// </summary>
 internal static class TlsFiles
 {
-    /// <exception cref="TlsFileException">The file cannot be read, or holds no certificate.</exception>
-    internal static TlsTrust ReadTrust(TlsOptions options) =>
-        new(options.CaFile is null ? null : Reading(nameof(options.CaFile), options.CaFile, ReadCertificates), options.CaFile);
+    private const string PemText = "the PEM text";
 
-    /// <summary>The client's certificate with its key and what leads to its authority; null when it has none.</summary>
-    /// <exception cref="TlsFileException">A file cannot be read, or does not hold what it should.</exception>
-    internal static SslStreamCertificateContext? ReadOwn(TlsOptions options)
+    /// <param name="options">The options, with the results of their providers.</param>
+    /// <param name="path">The options' place in the client's options, for messages.</param>
+    /// <exception cref="TlsFileException">The source cannot be read, or holds no certificate.</exception>
+    internal static TlsTrust ReadTrust(TlsOptions options, string path = "Tls")
     {
-        if (options.CertificateFile is not { } file) return null;
-        var (own, others) = Reading(nameof(options.CertificateFile), file, path => IsPem(path) ? ReadPem(path, options) : ReadPkcs12(path, options.KeyPassword));
-        if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null); // its TLS takes no key from memory
-        return SslStreamCertificateContext.Create(own, others, offline: true);
+        if (options.CaFile is { } file) return Trust(nameof(options.CaFile), file, () => ReadCertificates(File.ReadAllText(file)));
+        if (options.CaPem is { } pem) return Trust(nameof(options.CaPem), PemText, () => ReadCertificates(Unescape(pem)));
+        if (options.CaStore is { } store)
+        {
+            const string Name = CertificateStores.CaStoreName;
+            return Trust(nameof(options.CaStore), CertificateStores.Describe(store, Name), () => CertificateStores.Find(store, Name));
+        }
+
+        if (options.CaCertificates is not { } given) return new TlsTrust(null, null, $"{path}.{nameof(options.CaFile)}");
+        return Trust(options.CaProvider is null ? nameof(options.CaCertificates) : nameof(options.CaProvider), "the given collection", () => given);
+
+        TlsTrust Trust(string option, string source, Func<X509Certificate2Collection> read) =>
+            new(Reading($"{path}.{option}", source, read), source, $"{path}.{option}");
     }
 
-    private static bool IsPem(string path) => File.ReadAllBytes(path).AsSpan().IndexOf("-----BEGIN "u8) >= 0;
-
-    private static (X509Certificate2 Own, X509Certificate2Collection Others) ReadPem(string path, TlsOptions options)
+    /// <summary>The client's certificate with its key and what leads to its authority; null when it has none.</summary>
+    /// <exception cref="TlsFileException">The source cannot be read, or does not hold what it should.</exception>
+    internal static SslStreamCertificateContext? ReadOwn(TlsOptions options)
     {
-        var others = ReadCertificates(path);
+        if (options.CertificateFile is { } file) return Own(nameof(options.CertificateFile), file, () => ReadFile(file, options));
+        if (options.CertificatePem is { } pem)
+            return Own(nameof(options.CertificatePem), PemText, () => ReadPem(Unescape(pem), Unescape(options.KeyPem ?? pem), "the key", options.KeyPassword));
+        if (options.CertificateStore is { } store)
+        {
+            var source = CertificateStores.Describe(store, CertificateStores.ClientStoreName);
+            return Own(nameof(options.CertificateStore), source, () => (CertificateStores.FindClientCertificate(store), []));
+        }
+
+        if (options.Certificate is not { } given) return null;
+        return Own(options.CertificateProvider is null ? nameof(options.Certificate) : nameof(options.CertificateProvider), "the given certificate", () =>
+            given.HasPrivateKey ? (WithStoredKey(given), []) : throw new CryptographicException("it has no private key"));
+
+        SslStreamCertificateContext Own(string option, string source, Func<(X509Certificate2, X509Certificate2Collection)> read) =>
+            Reading($"Tls.{option}", source, () =>
+            {
+                var (own, others) = read();
+                if (options.IntermediateCertificates is { } intermediates) others.AddRange(intermediates);
+                return SslStreamCertificateContext.Create(own, others, offline: true);
+            });
+    }
+
+    /// <summary>Environment variables often hold line breaks as <c>\n</c>. PEM itself has no backslashes.</summary>
+    private static string Unescape(string pem) => pem.Replace("\\r", "", StringComparison.Ordinal).Replace("\\n", "\n", StringComparison.Ordinal);
+
+    private static (X509Certificate2 Own, X509Certificate2Collection Others) ReadFile(string path, TlsOptions options)
+    {
+        var text = File.ReadAllText(path);
+        if (!text.Contains(TlsOptions.PemStart, StringComparison.Ordinal)) return ReadPkcs12(path, options.KeyPassword);
+        return ReadPem(text, options.KeyFile is null ? text : File.ReadAllText(options.KeyFile), $"the key in {options.KeyFile ?? path}", options.KeyPassword);
+    }
+
+    private static (X509Certificate2 Own, X509Certificate2Collection Others) ReadPem(string certificates, string key, string keyName, string? password)
+    {
+        var others = ReadCertificates(certificates);
         others.RemoveAt(0);
-        var key = options.KeyFile ?? path;
-        var isEncrypted = File.ReadAllText(key).Contains("BEGIN ENCRYPTED PRIVATE KEY", StringComparison.Ordinal);
-        if (isEncrypted && options.KeyPassword is null) throw new CryptographicException($"the key in {key} is encrypted: set Tls.KeyPassword");
-        return (isEncrypted ? X509Certificate2.CreateFromEncryptedPemFile(path, options.KeyPassword, key) : X509Certificate2.CreateFromPemFile(path, key), others);
+        var isEncrypted = key.Contains("BEGIN ENCRYPTED PRIVATE KEY", StringComparison.Ordinal);
+        if (isEncrypted && password is null) throw new CryptographicException($"{keyName} is encrypted: set Tls.KeyPassword");
+        var own = isEncrypted ? X509Certificate2.CreateFromEncryptedPem(certificates, key, password) : X509Certificate2.CreateFromPem(certificates, key);
+        return (WithStoredKey(own), others);
     }
 
     private static (X509Certificate2 Own, X509Certificate2Collection Others) ReadPkcs12(string path, string? password)
@@ -42,22 +87,38 @@ internal static class TlsFiles
         return (own, all);
     }
 
-    private static X509Certificate2Collection ReadCertificates(string path)
+    /// <summary>TLS on Windows cannot use a key that is only in memory.</summary>
+    private static X509Certificate2 WithStoredKey(X509Certificate2 certificate)
+    {
+        if (!OperatingSystem.IsWindows()) return certificate;
+        try
+        {
+            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
+        }
+        catch (CryptographicException)
+        {
+            // A key that cannot be exported is usually in a store already.
+            return certificate;
+        }
+    }
+
+    private static X509Certificate2Collection ReadCertificates(string pem)
     {
         var certificates = new X509Certificate2Collection();
-        certificates.ImportFromPemFile(path);
+        certificates.ImportFromPem(pem);
         return certificates.Count > 0 ? certificates : throw new CryptographicException("it holds no certificate in PEM form");
     }
 
-    private static T Reading<T>(string option, string path, Func<string, T> read)
+    private static T Reading<T>(string option, string source, Func<T> read)
     {
         try
         {
-            return read(path);
+            return read();
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SecurityException or CryptographicException or ArgumentException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SecurityException or CryptographicException or ArgumentException
+            or NotSupportedException)
         {
-            throw new TlsFileException($"Tls.{option}: {path} cannot be used: {e.Message.TrimEnd('.')}.", e);
+            throw new TlsFileException($"{option}: {source} cannot be used: {e.Message.TrimEnd('.')}.", e);
         }
     }
 }

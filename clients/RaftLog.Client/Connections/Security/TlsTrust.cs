@@ -9,8 +9,9 @@ namespace RaftLog.Client.Connections.Security;
 /// unknown authorities pass, and <see cref="ProblemWith"/> decides.
 /// </remarks>
 /// <param name="authorities">The authorities; null for the machine's.</param>
-/// <param name="file">Where they are, for messages.</param>
-internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? file)
+/// <param name="source">Where they are, for messages.</param>
+/// <param name="option">The option that sets them, for messages.</param>
+internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? source, string option)
 {
     private const X509ChainStatusFlags LeadsNowhere = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
 
@@ -33,13 +34,14 @@ internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? 
     internal (string Detail, string Remedy)? ProblemWith(string name, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is not X509Certificate2 own || chain is null) return ("It shows no certificate.", "Look at the broker's TLS settings.");
-        const string SetAuthority = "Set Tls.CaFile to the authority that issued it.";
-        var store = file ?? "this machine's store";
-        if (!IsAnchored(chain)) return ($"Its certificate leads to {chain.ChainElements.LastOrDefault()?.Certificate.Issuer}, which is no authority in {store}.", SetAuthority);
+        var setAuthority = $"Set {option} to the authority that issued it.";
+        var store = source ?? "this machine's store";
+        if (!IsAnchored(chain))
+            return ($"Its certificate leads to {chain.ChainElements.LastOrDefault()?.Certificate.Issuer}, which is no authority in {store}.", setAuthority);
 
         // An authority that was made anew has the same name and another key.
         if (chain.ChainStatus.Any(static s => s.Status == X509ChainStatusFlags.NotSignatureValid))
-            return ($"Its certificate was not issued by the authority in {store}, although that has the issuer's name.", SetAuthority);
+            return ($"Its certificate was not issued by the authority in {store}, although that has the issuer's name.", setAuthority);
 
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
         {

@@ -1,0 +1,40 @@
+namespace RaftLog.Client.Connections.Security;
+
+/// <summary>Calls the program's certificate callbacks.</summary>
+internal static class TlsProviders
+{
+    /// <summary>A copy of the options in which the callbacks' results are the certificate objects.</summary>
+    /// <param name="tls">The options.</param>
+    /// <param name="address">The broker, for messages.</param>
+    /// <param name="ct">Cancelled at the connect timeout.</param>
+    /// <exception cref="CallFailedException">A callback failed or timed out. The next connection calls it again.</exception>
+    internal static async Task<TlsOptions> ResolveAsync(TlsOptions tls, BrokerAddress address, CancellationToken ct)
+    {
+        if (tls.CaProvider is { } authorities)
+            tls = tls with { CaCertificates = await CallAsync(authorities, nameof(tls.CaProvider), address, ct).ConfigureAwait(false) };
+        if (tls.CertificateProvider is { } own)
+            tls = tls with { Certificate = await CallAsync(own, nameof(tls.CertificateProvider), address, ct).ConfigureAwait(false) };
+        return tls;
+    }
+
+    private static async Task<T> CallAsync<T>(Func<CancellationToken, ValueTask<T>> provider, string option, BrokerAddress address, CancellationToken ct)
+    {
+        T result;
+        try
+        {
+            // On the pool and with a wait of its own: the callback may block, or ignore its token.
+            result = await Task.Run(() => provider(ct).AsTask(), ct).WaitAsync(ct).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            // The exception's message may hold a secret.
+            throw Failure(ct.IsCancellationRequested ? "did not return within ConnectTimeout" : $"failed with {e.GetType().Name}", e);
+        }
+
+        // Null would mean the machine's CAs, or no client certificate.
+        return result ?? throw Failure("returned null", null);
+
+        CallFailedException Failure(string what, Exception? cause) =>
+            new(new Problem(ErrorCode.NetworkException, address.ToString(), $"Tls.{option} {what}.", cause), mayHaveArrived: false);
+    }
+}
