@@ -58,6 +58,17 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         [nameof(SaslOptions.AllowUnencryptedSecrets)] = static (o, text) => o.AllowUnencryptedSecrets = YesOrNo(text),
     };
 
+    private static readonly Dictionary<string, Action<OidcOptions, string>> OidcKeys = new(StringComparer.OrdinalIgnoreCase)
+    {
+        [nameof(OidcOptions.TokenEndpoint)] = static (o, text) => o.TokenEndpoint = Url(text),
+        [nameof(OidcOptions.ClientId)] = static (o, text) => o.ClientId = text,
+        [nameof(OidcOptions.ClientSecret)] = static (o, text) => o.ClientSecret = text,
+        [nameof(OidcOptions.Scope)] = static (o, text) => o.Scope = text,
+        [nameof(OidcOptions.Audience)] = static (o, text) => o.Audience = text,
+        [nameof(OidcOptions.SendCredentialsInBody)] = static (o, text) => o.SendCredentialsInBody = YesOrNo(text),
+        [nameof(OidcOptions.CaFile)] = static (o, text) => o.CaFile = text,
+    };
+
     private readonly List<string> _faults = [];
     private ILogger _log = NullLogger.Instance;
 
@@ -166,17 +177,37 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     {
         foreach (var child in part.GetChildren())
         {
-            if (!Is(child, nameof(SaslOptions.Extensions)))
+            if (Is(child, nameof(SaslOptions.Extensions)))
             {
-                ReadOne(child, options, SaslKeys, [nameof(SaslOptions.Extensions)]);
+                ReadPairs(child, options.Extensions, "name, with the value that the broker is told");
             }
-            else if (HasKeysOnly(child, "name, with the value that the broker is told"))
+            else if (Is(child, nameof(SaslOptions.Oidc)))
             {
-                foreach (var extension in child.GetChildren())
-                {
-                    if (ValueOf(extension) is { } value) options.Extensions[extension.Key] = value;
-                }
+                if (HasKeysOnly(child, $"{nameof(OidcOptions.TokenEndpoint)} and the client's credentials"))
+                    ReadOidc(child, options.Oidc ??= new OidcOptions());
             }
+            else
+            {
+                ReadOne(child, options, SaslKeys, [nameof(SaslOptions.Extensions), nameof(SaslOptions.Oidc)]);
+            }
+        }
+    }
+
+    private void ReadOidc(IConfigurationSection part, OidcOptions options)
+    {
+        foreach (var child in part.GetChildren())
+        {
+            if (Is(child, nameof(OidcOptions.Parameters))) ReadPairs(child, options.Parameters, "name, with the value for the token request");
+            else ReadOne(child, options, OidcKeys, [nameof(OidcOptions.Parameters)]);
+        }
+    }
+
+    private void ReadPairs(IConfigurationSection part, IDictionary<string, string> pairs, string remedy)
+    {
+        if (!HasKeysOnly(part, remedy)) return;
+        foreach (var pair in part.GetChildren())
+        {
+            if (ValueOf(pair) is { } value) pairs[pair.Key] = value;
         }
     }
 
@@ -229,7 +260,12 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
             ? value
             : throw new FormatException($"'{text}' is no time span. Write [days.]hours:minutes:seconds, as in 00:00:30.");
 
-    private static TimeSpan DurationOrInfinite(string text) => text.Equals("Infinite", StringComparison.OrdinalIgnoreCase) ? Timeout.InfiniteTimeSpan : Duration(text);
+    private static TimeSpan DurationOrInfinite(string text) =>
+        text.Equals("Infinite", StringComparison.OrdinalIgnoreCase) ? Timeout.InfiniteTimeSpan : Duration(text);
+
+    private static Uri Url(string text) =>
+        // The text is not quoted: a URL may hold a secret.
+        Uri.TryCreate(text, UriKind.Absolute, out var url) ? url : throw new FormatException("is not an absolute URL. Write https://host/path.");
 
     private static long Whole(string text) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value) ? value : throw new FormatException($"'{text}' is no whole number.");

@@ -22,8 +22,8 @@ public sealed record RaftLogClientOptions
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The client closes a connection that has had no request in flight for this time, and reconnects when it needs to. Keep it below the idle timeout of any load
-    /// balancer or NAT on the way. By default three minutes; <see cref="Timeout.InfiniteTimeSpan"/> keeps idle connections open.
+    /// The client closes a connection that has had no request for this time, and reconnects when it needs to. Keep it below the idle timeout of
+    /// any load balancer or NAT on the way. By default three minutes; <see cref="Timeout.InfiniteTimeSpan"/> keeps idle connections open.
     /// </summary>
     public TimeSpan ConnectionIdleMax { get; set; } = TimeSpan.FromMinutes(3);
 
@@ -64,7 +64,7 @@ public sealed record RaftLogClientOptions
     internal TimeSpan WithinCall(TimeSpan bound) => bound < CallTimeout ? bound : CallTimeout;
 
     /// <summary>Options that nobody else can change.</summary>
-    internal RaftLogClientOptions Copy() => this with { Tls = Tls?.Copy(), Sasl = Sasl is null ? null : Sasl with { } };
+    internal RaftLogClientOptions Copy() => this with { Tls = Tls?.Copy(), Sasl = Sasl is null ? null : Sasl with { Oidc = Sasl.Oidc?.Copy() } };
 
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     internal void Check()

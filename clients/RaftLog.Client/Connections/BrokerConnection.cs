@@ -232,7 +232,7 @@ internal sealed partial class BrokerConnection : IDisposable
         var part = 0.8 + (0.1 * Random.Shared.NextDouble());
         var options = _services.Options;
         lock (_gate) _isLoggingIn = true;
-        var lifetime = await SaslLogin.RunAsync(this, options, ct).ConfigureAwait(false);
+        var lifetime = await SaslLogin.RunAsync(this, _services, ct).ConfigureAwait(false);
         lock (_gate)
         {
             _isLoggingIn = false;

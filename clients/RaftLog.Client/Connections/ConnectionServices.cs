@@ -1,3 +1,5 @@
+using RaftLog.Client.Connections.Security;
+
 namespace RaftLog.Client.Connections;
 
 /// <summary>What all connections of a client share.</summary>
@@ -7,4 +9,7 @@ internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadP
 {
     /// <summary>Of this library, as brokers are told.</summary>
     internal static string Version { get; } = typeof(ConnectionServices).Assembly.GetName().Version?.ToString(3) ?? "0";
+
+    /// <summary>Null unless tokens come from an OIDC issuer.</summary>
+    internal OidcTokenCache? Tokens { get; } = Options.Sasl?.Oidc?.NewCache(Options);
 }

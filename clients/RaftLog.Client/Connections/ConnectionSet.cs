@@ -30,7 +30,12 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
     /// <summary>What to say of a broker whose connection takes too long to open, as the beginning of a sentence.</summary>
     internal string DescribeOpening(BrokerAddress address)
     {
-        lock (_gate) return _accepted.Contains(address) ? BrokerConnection.SilentOpening : "It did not accept the connection";
+        lock (_gate)
+        {
+            if (!_accepted.Contains(address)) return "It did not accept the connection";
+        }
+
+        return services.Tokens is { IsWaiting: true } tokens ? tokens.Silence : BrokerConnection.SilentOpening;
     }
 
     public void Dispose()

@@ -18,6 +18,9 @@ public sealed record SaslOptions
     /// </summary>
     public Func<CancellationToken, ValueTask<string>>? TokenProvider { get; set; }
 
+    /// <summary>Gets the tokens for <see cref="SaslMechanism.OAuthBearer"/> from an OIDC issuer, instead of from <see cref="TokenProvider"/>.</summary>
+    public OidcOptions? Oidc { get; set; }
+
     /// <summary>What the broker is told besides the token, by name (KIP-342).</summary>
     public IDictionary<string, string> Extensions { get; init; } = new Dictionary<string, string>();
 
@@ -38,7 +41,10 @@ public sealed record SaslOptions
         if (!Enum.IsDefined(Mechanism)) throw new ArgumentOutOfRangeException(nameof(Mechanism), Mechanism, "There is no such mechanism.");
         if (Mechanism == SaslMechanism.OAuthBearer)
         {
-            if (TokenProvider is null) throw new ArgumentException("Sasl.Mechanism is OAuthBearer, so Sasl.TokenProvider must be set.", nameof(TokenProvider));
+            if ((TokenProvider is null) == (Oidc is null))
+                throw new ArgumentException(
+                    "Sasl.Mechanism is OAuthBearer, so exactly one of Sasl.TokenProvider and Sasl.Oidc must be set.", nameof(TokenProvider));
+            Oidc?.Check();
             foreach (var (name, value) in Extensions)
             {
                 var isSound = name.Length > 0 && name != "auth" && name.All(char.IsAsciiLetter) && !value.Any(char.IsControl);
@@ -48,6 +54,7 @@ public sealed record SaslOptions
             return;
         }
 
+        if (Oidc is not null) throw new ArgumentException($"Sasl.Oidc is set, but Sasl.Mechanism is {Mechanism}: set it to OAuthBearer.", nameof(Mechanism));
         if (string.IsNullOrEmpty(Username) || Username.Contains('\0')) throw new ArgumentException($"Sasl.Mechanism is {Mechanism}, so Sasl.Username must be set.", nameof(Username));
         if (string.IsNullOrEmpty(Password) || Password.Contains('\0')) throw new ArgumentException($"Sasl.Mechanism is {Mechanism}, so Sasl.Password must be set.", nameof(Password));
     }

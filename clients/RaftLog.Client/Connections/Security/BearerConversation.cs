@@ -9,10 +9,17 @@ internal sealed class BearerConversation(Func<CancellationToken, ValueTask<strin
 
     public string Mechanism => "OAUTHBEARER";
 
+    /// <summary>The token that was sent; null before that.</summary>
+    internal string? Token { get; private set; }
+
+    /// <summary>True if a text can be sent as a token.</summary>
+    internal static bool IsToken(string? text) => !string.IsNullOrEmpty(text) && !text.Any(static c => c is <= ' ' or > '~');
+
     public async ValueTask<byte[]> BeginAsync(CancellationToken ct)
     {
         var token = await provider(ct).ConfigureAwait(false);
-        if (string.IsNullOrEmpty(token) || token.Any(static c => c is <= ' ' or > '~')) throw new SaslException("Sasl.TokenProvider returned no token.");
+        if (!IsToken(token)) throw new SaslException("Sasl.TokenProvider returned no token.");
+        Token = token;
         var text = new StringBuilder("n,,").Append(Separator).Append("auth=Bearer ").Append(token).Append(Separator);
         foreach (var (name, value) in extensions) text.Append(name).Append('=').Append(value).Append(Separator);
         return Encoding.UTF8.GetBytes(text.Append(Separator).ToString());
