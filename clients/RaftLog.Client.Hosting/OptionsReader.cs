@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -18,6 +19,8 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     {
         [nameof(RaftLogClientOptions.ClientId)] = static (o, text) => o.ClientId = text,
         [nameof(RaftLogClientOptions.ConnectTimeout)] = static (o, text) => o.ConnectTimeout = Duration(text),
+        [nameof(RaftLogClientOptions.ConnectionIdleMax)] = static (o, text) => o.ConnectionIdleMax = DurationOrInfinite(text),
+        [nameof(RaftLogClientOptions.TcpKeepAlive)] = static (o, text) => o.TcpKeepAlive = DurationOrInfinite(text),
         [nameof(RaftLogClientOptions.RequestTimeout)] = static (o, text) => o.RequestTimeout = Duration(text),
         [nameof(RaftLogClientOptions.CallTimeout)] = static (o, text) => o.CallTimeout = Duration(text),
         [nameof(RaftLogClientOptions.RetryBackoff)] = static (o, text) => o.RetryBackoff = Duration(text),
@@ -30,18 +33,40 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     {
         [nameof(TlsOptions.Enabled)] = static (o, text) => o.Enabled = YesOrNo(text),
         [nameof(TlsOptions.CaFile)] = static (o, text) => o.CaFile = text,
+        [nameof(TlsOptions.CaPem)] = static (o, text) => o.CaPem = text,
         [nameof(TlsOptions.CertificateFile)] = static (o, text) => o.CertificateFile = text,
         [nameof(TlsOptions.KeyFile)] = static (o, text) => o.KeyFile = text,
+        [nameof(TlsOptions.CertificatePem)] = static (o, text) => o.CertificatePem = text,
+        [nameof(TlsOptions.KeyPem)] = static (o, text) => o.KeyPem = text,
         [nameof(TlsOptions.KeyPassword)] = static (o, text) => o.KeyPassword = text,
         [nameof(TlsOptions.ServerName)] = static (o, text) => o.ServerName = text,
     };
 
+    private static readonly Dictionary<string, Action<CertificateStoreOptions, string>> StoreKeys = new(StringComparer.OrdinalIgnoreCase)
+    {
+        [nameof(CertificateStoreOptions.Location)] = static (o, text) => o.Location = Named<StoreLocation>(text, "store location"),
+        [nameof(CertificateStoreOptions.Name)] = static (o, text) => o.Name = text,
+        [nameof(CertificateStoreOptions.Thumbprint)] = static (o, text) => o.Thumbprint = text,
+        [nameof(CertificateStoreOptions.Subject)] = static (o, text) => o.Subject = text,
+    };
+
     private static readonly Dictionary<string, Action<SaslOptions, string>> SaslKeys = new(StringComparer.OrdinalIgnoreCase)
     {
-        [nameof(SaslOptions.Mechanism)] = static (o, text) => o.Mechanism = Mechanism(text),
+        [nameof(SaslOptions.Mechanism)] = static (o, text) => o.Mechanism = Named<SaslMechanism>(text, "mechanism"),
         [nameof(SaslOptions.Username)] = static (o, text) => o.Username = text,
         [nameof(SaslOptions.Password)] = static (o, text) => o.Password = text,
         [nameof(SaslOptions.AllowUnencryptedSecrets)] = static (o, text) => o.AllowUnencryptedSecrets = YesOrNo(text),
+    };
+
+    private static readonly Dictionary<string, Action<OidcOptions, string>> OidcKeys = new(StringComparer.OrdinalIgnoreCase)
+    {
+        [nameof(OidcOptions.TokenEndpoint)] = static (o, text) => o.TokenEndpoint = Url(text),
+        [nameof(OidcOptions.ClientId)] = static (o, text) => o.ClientId = text,
+        [nameof(OidcOptions.ClientSecret)] = static (o, text) => o.ClientSecret = text,
+        [nameof(OidcOptions.Scope)] = static (o, text) => o.Scope = text,
+        [nameof(OidcOptions.Audience)] = static (o, text) => o.Audience = text,
+        [nameof(OidcOptions.SendCredentialsInBody)] = static (o, text) => o.SendCredentialsInBody = YesOrNo(text),
+        [nameof(OidcOptions.CaFile)] = static (o, text) => o.CaFile = text,
     };
 
     private readonly List<string> _faults = [];
@@ -71,7 +96,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
             }
             else if (Is(child, nameof(RaftLogClientOptions.Tls)))
             {
-                if (HasKeysOnly(child, $"{nameof(TlsOptions.Enabled)}, which is true or false")) ReadAll(child, options.Tls ??= new TlsOptions(), TlsKeys);
+                if (HasKeysOnly(child, $"{nameof(TlsOptions.Enabled)}, which is true or false")) ReadTls(child, options.Tls ??= new TlsOptions());
             }
             else if (Is(child, nameof(RaftLogClientOptions.Sasl)))
             {
@@ -128,21 +153,61 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         return null;
     }
 
+    private void ReadTls(IConfigurationSection part, TlsOptions options)
+    {
+        const string Selection = $"{nameof(CertificateStoreOptions.Thumbprint)} or {nameof(CertificateStoreOptions.Subject)}";
+        foreach (var child in part.GetChildren())
+        {
+            if (Is(child, nameof(TlsOptions.CaStore)))
+            {
+                if (HasKeysOnly(child, Selection)) ReadAll(child, options.CaStore ??= new CertificateStoreOptions(), StoreKeys);
+            }
+            else if (Is(child, nameof(TlsOptions.CertificateStore)))
+            {
+                if (HasKeysOnly(child, Selection)) ReadAll(child, options.CertificateStore ??= new CertificateStoreOptions(), StoreKeys);
+            }
+            else
+            {
+                ReadOne(child, options, TlsKeys, [nameof(TlsOptions.CaStore), nameof(TlsOptions.CertificateStore)]);
+            }
+        }
+    }
+
     private void ReadSasl(IConfigurationSection part, SaslOptions options)
     {
         foreach (var child in part.GetChildren())
         {
-            if (!Is(child, nameof(SaslOptions.Extensions)))
+            if (Is(child, nameof(SaslOptions.Extensions)))
             {
-                ReadOne(child, options, SaslKeys, [nameof(SaslOptions.Extensions)]);
+                ReadPairs(child, options.Extensions, "name, with the value that the broker is told");
             }
-            else if (HasKeysOnly(child, "name, with the value that the broker is told"))
+            else if (Is(child, nameof(SaslOptions.Oidc)))
             {
-                foreach (var extension in child.GetChildren())
-                {
-                    if (ValueOf(extension) is { } value) options.Extensions[extension.Key] = value;
-                }
+                if (HasKeysOnly(child, $"{nameof(OidcOptions.TokenEndpoint)} and the client's credentials"))
+                    ReadOidc(child, options.Oidc ??= new OidcOptions());
             }
+            else
+            {
+                ReadOne(child, options, SaslKeys, [nameof(SaslOptions.Extensions), nameof(SaslOptions.Oidc)]);
+            }
+        }
+    }
+
+    private void ReadOidc(IConfigurationSection part, OidcOptions options)
+    {
+        foreach (var child in part.GetChildren())
+        {
+            if (Is(child, nameof(OidcOptions.Parameters))) ReadPairs(child, options.Parameters, "name, with the value for the token request");
+            else ReadOne(child, options, OidcKeys, [nameof(OidcOptions.Parameters)]);
+        }
+    }
+
+    private void ReadPairs(IConfigurationSection part, IDictionary<string, string> pairs, string remedy)
+    {
+        if (!HasKeysOnly(part, remedy)) return;
+        foreach (var pair in part.GetChildren())
+        {
+            if (ValueOf(pair) is { } value) pairs[pair.Key] = value;
         }
     }
 
@@ -195,13 +260,22 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
             ? value
             : throw new FormatException($"'{text}' is no time span. Write [days.]hours:minutes:seconds, as in 00:00:30.");
 
+    private static TimeSpan DurationOrInfinite(string text) =>
+        text.Equals("Infinite", StringComparison.OrdinalIgnoreCase) ? Timeout.InfiniteTimeSpan : Duration(text);
+
+    private static Uri Url(string text) =>
+        // The text is not quoted: a URL may hold a secret.
+        Uri.TryCreate(text, UriKind.Absolute, out var url) ? url : throw new FormatException("is not an absolute URL. Write https://host/path.");
+
     private static long Whole(string text) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value) ? value : throw new FormatException($"'{text}' is no whole number.");
 
     private static bool YesOrNo(string text) => bool.TryParse(text, out var value) ? value : throw new FormatException($"'{text}' is neither true nor false.");
 
-    private static SaslMechanism Mechanism(string text) =>
+    private static T Named<T>(string text, string what)
+        where T : struct, Enum =>
         // Enum.Parse would take numbers and lists, too.
-        Enum.GetValues<SaslMechanism>().Cast<SaslMechanism?>().FirstOrDefault(m => text.Equals(m.ToString(), StringComparison.OrdinalIgnoreCase))
-            ?? throw new FormatException($"'{text}' is no mechanism. Write one of {string.Join(", ", Enum.GetNames<SaslMechanism>())}.");
+        Enum.GetNames<T>().Contains(text, StringComparer.OrdinalIgnoreCase)
+            ? Enum.Parse<T>(text, ignoreCase: true)
+            : throw new FormatException($"'{text}' is no {what}. Write one of {string.Join(", ", Enum.GetNames<T>())}.");
 }

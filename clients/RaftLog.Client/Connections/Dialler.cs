@@ -8,6 +8,9 @@ namespace RaftLog.Client.Connections;
 /// <summary>Makes the byte stream to a broker: TCP, and TLS if the options say so. What takes time has a thread of its own, see <see cref="SocketStream"/>.</summary>
 internal static class Dialler
 {
+    private const int KeepAliveIntervalSecondsMax = 10;
+    private const int KeepAliveProbes = 3;
+
     /// <param name="address">The broker.</param>
     /// <param name="options">The client's.</param>
     /// <param name="accepted">Called when the broker's port has taken the connection.</param>
@@ -25,6 +28,7 @@ internal static class Dialler
             isAccepted = true;
             accepted();
             var stream = new SocketStream(socket);
+            KeepAlive(stream.Socket, options.TcpKeepAlive);
             return options.Tls is { Enabled: true } tls ? await SecureAsync(stream, address, tls, options, either.Token).ConfigureAwait(false) : stream;
         }
         catch (Exception e)
@@ -47,6 +51,24 @@ internal static class Dialler
         }
     }
 
+    /// <summary>Call it after connecting: with these options set, a socket on Unix cannot try a host's second address.</summary>
+    private static void KeepAlive(Socket socket, TimeSpan idle)
+    {
+        if (idle == Timeout.InfiniteTimeSpan) return;
+        var seconds = (int)idle.TotalSeconds;
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Math.Min(seconds, KeepAliveIntervalSecondsMax));
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
+        }
+        catch (SocketException)
+        {
+            // Some systems lack these options. The connection works without them.
+        }
+    }
+
     private static async Task<SslStream> SecureAsync(
         SocketStream plain, BrokerAddress address, TlsOptions tls, RaftLogClientOptions options, CancellationToken ct)
     {
@@ -54,6 +76,7 @@ internal static class Dialler
         var name = tls.ServerName ?? address.Host;
         try
         {
+            tls = await TlsProviders.ResolveAsync(tls, address, ct).ConfigureAwait(false);
             var (trust, own) = await ReadFilesAsync(tls, options, ct).ConfigureAwait(false);
             var secured = new SslStream(plain);
             await OnOwnThreadAsync(() => secured.AuthenticateAsClient(new SslClientAuthenticationOptions
@@ -68,7 +91,7 @@ internal static class Dialler
         }
         catch (TlsFileException e)
         {
-            throw Final(e.Message, "Files are read again for each connection.", e);
+            throw Final(e.Message, "Certificates are loaded again for each connection.", e);
         }
         catch (AuthenticationException e)
         {
