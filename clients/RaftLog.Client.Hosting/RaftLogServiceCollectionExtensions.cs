@@ -12,7 +12,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RaftLogServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds a <see cref="RaftLogClient"/> for the application's cluster. It connects when it is first used, and is disposed after all that uses it.
+    /// Adds a <see cref="RaftLogClient"/> for the application's cluster, and its <see cref="IRaftLogAdminClient"/>. The client connects when it is first
+    /// used, and is disposed after all that uses it.
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="section">
@@ -66,8 +67,17 @@ public static class RaftLogServiceCollectionExtensions
             .Configure<IServiceProvider>(configure)
             .ValidateOnStart();
         services.AddSingleton<IValidateOptions<RaftLogClientOptions>>(new ClientOptionsValidator(name, place));
-        if (name.Length == 0) services.TryAddSingleton(static provider => CreateClient(provider, Options.Options.DefaultName));
-        else services.TryAddKeyedSingleton(name, static (provider, key) => CreateClient(provider, (string)key!)); // it is the name
+        if (name.Length == 0)
+        {
+            services.TryAddSingleton(provider => CreateClient(provider, name));
+            services.TryAddSingleton<IRaftLogAdminClient>(static provider => provider.GetRequiredService<RaftLogClient>().Admin);
+        }
+        else
+        {
+            services.TryAddKeyedSingleton(name, (provider, _) => CreateClient(provider, name));
+            services.TryAddKeyedSingleton<IRaftLogAdminClient>(name, static (provider, key) => provider.GetRequiredKeyedService<RaftLogClient>(key).Admin);
+        }
+
         return new RaftLogBuilder(services, name);
     }
 

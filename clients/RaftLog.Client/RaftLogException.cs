@@ -7,6 +7,17 @@ namespace RaftLog.Client;
 /// </summary>
 public sealed class RaftLogException : Exception
 {
+    /// <summary>Creates an exception for a mock or a decorator to throw.</summary>
+    /// <param name="errorCode">The error. It also sets the default of <see cref="IsRetriable"/>.</param>
+    /// <param name="message">The whole message; null for the standard description of <paramref name="errorCode"/>.</param>
+    /// <param name="innerException">The cause, or null.</param>
+    public RaftLogException(ErrorCode errorCode, string? message = null, Exception? innerException = null)
+        : base(message ?? errorCode.DefaultMessage(), innerException)
+    {
+        (What, Problem) = ("The call", new Problem(errorCode, Detail: message, Cause: innerException));
+        (ErrorCode, IsRetriable) = (errorCode, Problem.IsRetriable);
+    }
+
     internal RaftLogException(string what, Problem problem, TimeSpan elapsed)
         : base(Describe(what, problem, elapsed), problem.Cause)
     {
@@ -25,16 +36,16 @@ public sealed class RaftLogException : Exception
     public ErrorCode ErrorCode { get; }
 
     /// <summary>True when the same call may succeed later.</summary>
-    public bool IsRetriable { get; }
+    public bool IsRetriable { get; init; }
 
     /// <summary>True when a producer with transactions is fenced: it can begin no more, and has to be disposed. Nothing else is ever fatal.</summary>
-    public bool IsFatal { get; internal init; }
+    public bool IsFatal { get; init; }
 
     /// <summary>The broker where it failed, or one of them; null when none was asked.</summary>
-    public string? Where { get; }
+    public string? Where { get; init; }
 
     /// <summary>How long it was tried.</summary>
-    public TimeSpan Elapsed { get; }
+    public TimeSpan Elapsed { get; init; }
 
     /// <summary>The call that failed: <c>Creating topic orders</c>.</summary>
     internal string What { get; }
