@@ -36,13 +36,19 @@ public sealed record HandlerOptions<TKey, TValue>
     public TimeSpan RetryBackoffMax { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
+    /// Overrides the retries for some exceptions. The first rule that matches the thrown exception applies; inner exceptions are not examined. An exception
+    /// that matches no rule is retried as <see cref="AttemptsMax"/> says. By default there are no rules.
+    /// </summary>
+    public IReadOnlyList<RetryRule> RetryRules { get; set; } = [];
+
+    /// <summary>
     /// Where records go that the handler fails on, and those that cannot be deserialized. Their key, value and headers stay as they are;
     /// <see cref="DeadLetterHeaders"/> are added. Null for nowhere: such a record then waits, and those behind it.
     /// </summary>
     public string? DeadLetterTopic { get; set; }
 
     /// <summary>
-    /// How many records may go to <see cref="DeadLetterTopic"/> because they cannot be deserialized, while the handler has not read a single one since the
+    /// How many records may be dead-lettered or skipped because they cannot be deserialized, while the handler has not read a single one since the
     /// application started. Then its types are probably wrong: further ones wait until one can be read, and the health check fails. By default there is no
     /// limit, since a topic may begin with many broken records.
     /// </summary>
@@ -78,5 +84,7 @@ public sealed record HandlerOptions<TKey, TValue>
         if (DeadLetterTopic is { Length: 0 }) throw new ArgumentException("DeadLetterTopic is empty: name a topic, or leave it null.", nameof(DeadLetterTopic));
         if (DeadLetterTopic is not null && Topics.Contains(DeadLetterTopic))
             throw new ArgumentException($"DeadLetterTopic is {DeadLetterTopic}, which is one of Topics: a record that fails would come back for ever.", nameof(DeadLetterTopic));
+        if (RetryRules is null) throw new ArgumentException("RetryRules is null. Use an empty list for no rules.", nameof(RetryRules));
+        RetryRule.Check(RetryRules, hasDeadLetterTopic: DeadLetterTopic is not null);
     }
 }

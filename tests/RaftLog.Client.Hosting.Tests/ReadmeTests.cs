@@ -1,3 +1,5 @@
+using System.Net;
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -50,6 +52,23 @@ public sealed class ReadmeTests
                 o.DeadLetterTopic = "orders.dlq";
             });
     });
+
+    [Fact]
+    public void Code_for_retry_rules_is_valid()
+    {
+        var o = new HandlerOptions<string, string> { GroupId = "billing", Topics = ["orders"] };
+
+        o.DeadLetterTopic = "orders.dlq";
+        o.RetryRules =
+        [
+            RetryRule.RetryForever<HttpRequestException>(e => e.StatusCode is null or HttpStatusCode.ServiceUnavailable),
+            RetryRule.Retry<TimeoutException>(attemptsMax: 10) with { RetryBackoff = TimeSpan.FromSeconds(5) },
+            RetryRule.DeadLetter<ArgumentException>(),
+            RetryRule.Skip<JsonException>(),
+        ];
+
+        o.Check();
+    }
 
     [Fact]
     public void Code_for_several_clusters_works()

@@ -31,4 +31,10 @@ internal static partial class HandlerLog
 
     [LoggerMessage(208, LogLevel.Error, "{Handler}: {Partition} at offset {Offset} has failed, and goes to {DeadLetterTopic} in the transaction that has its offset")]
     internal static partial void BecomesDeadLetter(ILogger logger, Exception reason, string handler, TopicPartition partition, long offset, string deadLetterTopic);
+
+    [LoggerMessage(209, LogLevel.Warning, "{Handler}: skipped {Partition} at offset {Offset} after attempt {Attempt}, as a retry rule specifies")]
+    internal static partial void Skipped(ILogger logger, Exception reason, string handler, TopicPartition partition, long offset, int attempt);
+
+    [LoggerMessage(210, LogLevel.Error, "{Handler}: the predicate of RetryRules[{Index}] threw an exception. The rule is treated as not matching")]
+    internal static partial void PredicateFailed(ILogger logger, Exception reason, string handler, int index);
 }

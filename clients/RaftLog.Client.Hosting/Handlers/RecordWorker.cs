@@ -8,8 +8,8 @@ using RaftLog.Client.Telemetry;
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
-/// Has a handler work on one record until it succeeds, or the record is in the dead-letter topic. Until then the record is not done, and so nothing is ever
-/// skipped.
+/// Has a handler work on one record until it succeeds, the record is in the dead-letter topic, or a <see cref="RetryRule"/> skips it. Until then the
+/// record is not done.
 /// </summary>
 internal sealed class RecordWorker<TKey, TValue>
 {
@@ -63,24 +63,37 @@ internal sealed class RecordWorker<TKey, TValue>
     {
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(stopping, Consumer.EndingOf(record));
         var partition = new TopicPartition(record.Topic, record.Partition);
-        var pauses = new Backoff(Options.RetryBackoff, Options.RetryBackoffMax);
+
+        // Each rule counts its own failures, so that an outage does not use up the attempts for other exceptions.
+        var retries = new Dictionary<RetryRule, (int Failures, Backoff Pauses)>();
         try
         {
             for (var attempt = 1; ; attempt++)
             {
-                var isLast = failure.IsFormat || attempt >= Options.AttemptsMax;
-                if (isLast && DeadLetters is not null && MayBury(failure))
+                var rule = FindRule(failure);
+                if (!retries.TryGetValue(rule, out var retry)) retry.Pauses = CreateBackoff(rule);
+                retry.Failures++;
+                retries[rule] = retry;
+                if (retry.Failures >= (rule.AttemptsMax ?? Options.AttemptsMax))
                 {
-                    // In an application that is disposed without having been stopped everything fails, and no scope can be made. That says nothing
-                    // about the record.
-                    Scopes.CreateScope().Dispose();
-                    await BuryAsync(record, failure.Reason, attempt, leaving.Token).ConfigureAwait(false);
-                    return;
+                    var givesUp = rule.FinalAction == FinalAction.Skip || (rule.FinalAction == FinalAction.DeadLetter && DeadLetters is not null);
+                    if (givesUp && MayGiveUp(failure))
+                    {
+                        // In an application that is disposed without having been stopped everything fails, and no scope can be made. That says nothing
+                        // about the record.
+                        Scopes.CreateScope().Dispose();
+                        if (rule.FinalAction == FinalAction.Skip) Skip(record, failure.Reason, attempt);
+                        else await BuryAsync(record, failure.Reason, attempt, leaving.Token).ConfigureAwait(false);
+                        return;
+                    }
+
+                    Status.Waits(partition, record.Offset, givesUp
+                        ? $"cannot be deserialized, like all before it. Check the handler's types and deserializers. {failure.Reason.Message}"
+                        : $"failed {attempt} times: {failure.Reason.Message}");
                 }
 
-                if (isLast) Status.Waits(partition, record.Offset, Describe(failure, attempt));
                 HandlerLog.TriesAgain(Log, failure.Reason, Status.Handler, partition, record.Offset, attempt);
-                await Task.Delay(pauses.Next(), Time, leaving.Token).ConfigureAwait(false);
+                await Task.Delay(retry.Pauses.Next(), Time, leaving.Token).ConfigureAwait(false);
                 if (await TryAsync(record).ConfigureAwait(false) is not { } next) return;
                 failure = next;
             }
@@ -91,12 +104,38 @@ internal sealed class RecordWorker<TKey, TValue>
         }
     }
 
-    /// <summary>False for a record that cannot be deserialized when none before it could, either: with a wrong type all of the topic would go.</summary>
-    private bool MayBury(Failure failure) => !failure.IsFormat || _hasRead || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
+    private Backoff CreateBackoff(RetryRule rule)
+    {
+        var (first, max) = rule.BackoffWith(Options.RetryBackoff, Options.RetryBackoffMax);
+        return new Backoff(first, max);
+    }
 
-    private string Describe(Failure failure, int attempt) => failure.IsFormat && DeadLetters is not null
-        ? $"cannot be deserialized, like all before it. Check the handler's types and deserializers. {failure.Reason.Message}"
-        : $"failed {attempt} times: {failure.Reason.Message}";
+    private RetryRule FindRule(Failure failure)
+    {
+        for (var i = 0; i < Options.RetryRules.Count; i++)
+        {
+            try
+            {
+                if (Options.RetryRules[i].Matches(failure.Reason)) return Options.RetryRules[i];
+            }
+            catch (Exception e)
+            {
+                // The seam: as with an exception filter of C#, a predicate that throws does not match.
+                HandlerLog.PredicateFailed(Log, e, Status.Handler, i);
+            }
+        }
+
+        return failure.IsFormat ? RetryRule.Unreadable : RetryRule.Default;
+    }
+
+    /// <summary>False for a record that cannot be deserialized when none before it could, either: with a wrong type all of the topic would go.</summary>
+    private bool MayGiveUp(Failure failure) => !failure.IsFormat || _hasRead || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
+
+    private void Skip(in ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt)
+    {
+        Committer?.Put(record, []); // replaces the output of an earlier delivery
+        HandlerLog.Skipped(Log, reason, Status.Handler, new TopicPartition(record.Topic, record.Partition), record.Offset, attempt);
+    }
 
     private async Task BuryAsync(ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt, CancellationToken leaving)
     {
