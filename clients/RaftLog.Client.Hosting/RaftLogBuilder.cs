@@ -77,6 +77,21 @@ public sealed class RaftLogBuilder
     }
 
     /// <summary>
+    /// Adds middleware that runs around each attempt of every handler of this cluster, whether the handler is added before or after. The middleware that is
+    /// added first is the outermost.
+    /// </summary>
+    /// <typeparam name="TMiddleware">The middleware. It is registered as a scoped service, unless it is registered already.</typeparam>
+    public RaftLogBuilder AddMiddleware<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware>()
+        where TMiddleware : class, IHandlerMiddleware => Register<TMiddleware>(handler: null);
+
+    /// <summary>As <see cref="AddMiddleware{TMiddleware}()"/>, for one handler only.</summary>
+    /// <typeparam name="TMiddleware">The middleware. It is registered as a scoped service, unless it is registered already.</typeparam>
+    /// <typeparam name="THandler">The handler. The application does not start if this cluster has other handlers, but not this one.</typeparam>
+    public RaftLogBuilder AddMiddleware<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware, THandler>()
+        where TMiddleware : class, IHandlerMiddleware
+        where THandler : class => Register<TMiddleware>(typeof(THandler));
+
+    /// <summary>
     /// Adds a health check that says whether a broker answers and all handlers get on. It is called <c>raftlog</c>, and <c>raftlog-name</c> for a cluster that
     /// has a name.
     /// </summary>
@@ -85,23 +100,24 @@ public sealed class RaftLogBuilder
     {
         Services.AddHealthChecks().Add(new HealthCheckRegistration(
             Name.Length == 0 ? "raftlog" : $"raftlog-{Name}",
-            provider => new ClusterHealthCheck(Get<RaftLogClient>(provider), provider.GetKeyedServices<HandlerStatus>(StatusKey)),
+            provider => new ClusterHealthCheck(Get<RaftLogClient>(provider), provider.GetKeyedServices<HandlerStatus>(HandlersKey)),
             failureStatus: null,
             tags));
         return this;
     }
 
-    private string StatusKey => $"RaftLog handlers of {Name}";
+    private string HandlersKey => $"RaftLog handlers of {Name}";
 
     private RaftLogBuilder Add<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
-        Action<HandlerOptions<TKey, TValue>> configure, ExactlyOnceOptions? transactions, Func<IServiceProvider, HandlerCall<TKey, TValue>> callOf)
+        Action<HandlerOptions<TKey, TValue>> configure, ExactlyOnceOptions? transactions, Func<IServiceProvider, HandlerCall<ConsumedRecord<TKey, TValue>>> callOf)
         where THandler : class
     {
         ArgumentNullException.ThrowIfNull(configure);
         Services.TryAddScoped<THandler>();
+        Services.AddKeyedSingleton(HandlersKey, new HandlerRegistration(typeof(THandler)));
         var id = new object();
         Services.AddKeyedSingleton(id, (provider, _) => new HandlerStatus(typeof(THandler).Name, Get<RaftLogClient>(provider)));
-        Services.AddKeyedSingleton(StatusKey, (provider, _) => provider.GetRequiredKeyedService<HandlerStatus>(id));
+        Services.AddKeyedSingleton(HandlersKey, (provider, _) => provider.GetRequiredKeyedService<HandlerStatus>(id));
         Services.AddSingleton<IHostedService>(provider =>
         {
             var options = new HandlerOptions<TKey, TValue>();
@@ -112,9 +128,30 @@ public sealed class RaftLogBuilder
                 provider.GetRequiredKeyedService<HandlerStatus>(id),
                 provider.GetRequiredService<IServiceScopeFactory>(),
                 provider.GetRequiredService<ILoggerFactory>().CreateLogger("RaftLog.Client.Hosting"))
-            { Call = callOf(provider), Transactions = transactions };
+            { Call = callOf(provider), Pipeline = CreatePipeline(provider, typeof(THandler), options.GroupId), Transactions = transactions };
         });
         return this;
+    }
+
+    private RaftLogBuilder Register<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware>(Type? handler)
+        where TMiddleware : class
+    {
+        Services.TryAddScoped<TMiddleware>();
+        Services.AddKeyedSingleton(HandlersKey, new MiddlewareRegistration(typeof(TMiddleware), handler));
+        return this;
+    }
+
+    private HandlerPipeline CreatePipeline(IServiceProvider provider, Type handler, string group)
+    {
+        var handlers = provider.GetKeyedServices<HandlerRegistration>(HandlersKey).Select(static h => h.Handler);
+        var middleware = provider.GetKeyedServices<MiddlewareRegistration>(HandlersKey).ToList();
+        if (middleware.Find(m => m.Handler is not null && !handlers.Contains(m.Handler)) is { Handler: { } unknown } unused)
+        {
+            throw new InvalidOperationException(
+                $"AddMiddleware<{unused.Middleware.Name}, {unknown.Name}>: {unknown.Name} is not a handler of this cluster. Add it, or name another.");
+        }
+
+        return new HandlerPipeline(handler, group, [.. middleware.Where(m => m.Handler is null || m.Handler == handler).Select(static m => m.Middleware)]);
     }
 
     private T Get<T>(IServiceProvider provider)
@@ -132,4 +169,10 @@ public sealed class RaftLogBuilder
             throw new InvalidOperationException($"AddProducer<{typeof(TKey).Name}, {typeof(TValue).Name}>: {Reason.Of(e)}", e);
         }
     }
+
+    private sealed record HandlerRegistration(Type Handler);
+
+    /// <param name="Middleware">A service that implements <see cref="IHandlerMiddleware"/>.</param>
+    /// <param name="Handler">The only handler that it applies to; null for all handlers of the cluster.</param>
+    private sealed record MiddlewareRegistration(Type Middleware, Type? Handler);
 }

@@ -45,14 +45,15 @@ internal sealed class Application : IAsyncDisposable
         TimeSpan? shutdownTime = null) =>
         StartAsync(servers, shutdownTime, raftLog => raftLog.AddExactlyOnceHandler<Transform, string, string>(o => Configure(o, configure)).Services.AddSingleton(work));
 
-    private static void Configure(HandlerOptions<string, string> options, Action<HandlerOptions<string, string>>? configure)
+    internal static void Configure(HandlerOptions<string, string> options, Action<HandlerOptions<string, string>>? configure)
     {
         (options.GroupId, options.Topics) = ("billing", ["orders"]);
         (options.RetryBackoff, options.RetryBackoffMax) = (TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20));
         configure?.Invoke(options);
     }
 
-    private static async Task<Application> StartAsync(string servers, TimeSpan? shutdownTime, Action<RaftLogBuilder> add)
+    /// <summary>Starts an application with the handlers that the test adds.</summary>
+    internal static async Task<Application> StartAsync(string servers, TimeSpan? shutdownTime, Action<RaftLogBuilder> add)
     {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = shutdownTime ?? TimeSpan.FromMinutes(1));

@@ -71,6 +71,15 @@ public sealed class ReadmeTests
     }
 
     [Fact]
+    public Task Code_for_middleware_works() => AssertBillsAsync(builder =>
+    {
+        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+            .AddProducer<string, string>()
+            .AddMiddleware<AttemptTimeout>()
+            .AddHandler<BillOrders, string, string>(o => (o.GroupId, o.Topics) = ("billing", ["orders"]));
+    });
+
+    [Fact]
     public void Code_for_several_clusters_works()
     {
         string[] args = ["--RaftLog:Eu:BootstrapServers=node1:9092", "--RaftLog:Us:BootstrapServers=node2:9092"];
@@ -107,6 +116,16 @@ public sealed class ReadmeTests
     {
         public async ValueTask HandleAsync(ConsumedRecord<string, string> record, CancellationToken ct) =>
             await invoices.SendAsync("invoices", record.Key!, $"invoice for {record.Value}", ct: ct);
+    }
+
+    public sealed class AttemptTimeout : IHandlerMiddleware
+    {
+        public async ValueTask InvokeAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, Func<CancellationToken, ValueTask> next, CancellationToken ct)
+        {
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            timeout.CancelAfter(TimeSpan.FromSeconds(30));
+            await next(timeout.Token);
+        }
     }
 
     public sealed class BillOnce : IExactlyOnceHandler<string, string>

@@ -2,6 +2,7 @@ using RaftLog.Client.Hosting.ExactlyOnce;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
-/// <summary>Makes a handler in a scope, and has it work on a record.</summary>
+/// <summary>Resolves a handler from a scope, and calls it.</summary>
+/// <typeparam name="TInput">A record, or a list of records.</typeparam>
 /// <returns>Its output; nothing for a handler that is not exactly once.</returns>
-internal delegate ValueTask<IReadOnlyList<OutputRecord>> HandlerCall<TKey, TValue>(IServiceProvider scope, ConsumedRecord<TKey, TValue> record, CancellationToken ct);
+internal delegate ValueTask<IReadOnlyList<OutputRecord>> HandlerCall<in TInput>(IServiceProvider scope, TInput input, CancellationToken ct);

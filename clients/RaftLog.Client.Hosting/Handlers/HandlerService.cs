@@ -25,7 +25,9 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
     private OutputCommitter? _committer;
     private Task? _running;
 
-    internal required HandlerCall<TKey, TValue> Call { get; init; }
+    internal required HandlerCall<ConsumedRecord<TKey, TValue>> Call { get; init; }
+
+    internal required HandlerPipeline Pipeline { get; init; }
 
     /// <summary>Null for a handler that is at least once.</summary>
     internal required ExactlyOnceOptions? Transactions { get; init; }
@@ -60,6 +62,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             {
                 Consumer = _consumer,
                 Call = Call,
+                Pipeline = Pipeline,
                 Committer = _committer,
                 Keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer)),
                 Values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer)),
@@ -91,6 +94,8 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             {
                 throw new InvalidOperationException(advice, e);
             }
+
+            Pipeline.Check(scope.ServiceProvider);
         }
     }
 

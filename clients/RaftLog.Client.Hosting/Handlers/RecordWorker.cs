@@ -18,7 +18,9 @@ internal sealed class RecordWorker<TKey, TValue>
 
     internal required Consumer<byte[], byte[]> Consumer { get; init; }
 
-    internal required HandlerCall<TKey, TValue> Call { get; init; }
+    internal required HandlerCall<ConsumedRecord<TKey, TValue>> Call { get; init; }
+
+    internal required HandlerPipeline Pipeline { get; init; }
 
     /// <summary>Takes the output and the dead letters of a handler that is exactly once; null for another.</summary>
     internal required OutputCommitter? Committer { get; init; }
@@ -55,7 +57,7 @@ internal sealed class RecordWorker<TKey, TValue>
             await Committer.CatchUpAsync(leaving.Token).ConfigureAwait(false);
         }
 
-        if (await TryAsync(record).ConfigureAwait(false) is { } failure) await InsistAsync(record, failure, stopping).ConfigureAwait(false);
+        if (await TryAsync(record, attempt: 1).ConfigureAwait(false) is { } failure) await InsistAsync(record, failure, stopping).ConfigureAwait(false);
         Status.Reads();
     }
 
@@ -94,7 +96,7 @@ internal sealed class RecordWorker<TKey, TValue>
 
                 HandlerLog.TriesAgain(Log, failure.Reason, Status.Handler, partition, record.Offset, attempt);
                 await Task.Delay(retry.Pauses.Next(), Time, leaving.Token).ConfigureAwait(false);
-                if (await TryAsync(record).ConfigureAwait(false) is not { } next) return;
+                if (await TryAsync(record, attempt + 1).ConfigureAwait(false) is not { } next) return;
                 failure = next;
             }
         }
@@ -166,7 +168,7 @@ internal sealed class RecordWorker<TKey, TValue>
     }
 
     /// <returns>Null when the record is done.</returns>
-    private async ValueTask<Failure?> TryAsync(ConsumedRecord<byte[], byte[]> record)
+    private async ValueTask<Failure?> TryAsync(ConsumedRecord<byte[], byte[]> record, int attempt)
     {
         var isRead = false;
         Status.Begins(record);
@@ -175,7 +177,7 @@ internal sealed class RecordWorker<TKey, TValue>
             var typed = Deserialize(record);
             isRead = true;
             if (!record.IsTombstone) _hasRead = true; // a tombstone's value fits any type
-            await Telemetry.ProcessAsync((read, ct) => HandleInScopeAsync(record, read, ct), typed, OutOfTime).ConfigureAwait(false);
+            await Telemetry.ProcessAsync((read, ct) => HandleInScopeAsync(record, read, attempt, ct), typed, OutOfTime).ConfigureAwait(false);
             return null;
         }
         catch (OperationCanceledException) when (OutOfTime.IsCancellationRequested)
@@ -193,11 +195,17 @@ internal sealed class RecordWorker<TKey, TValue>
         }
     }
 
-    private async ValueTask HandleInScopeAsync(ConsumedRecord<byte[], byte[]> source, ConsumedRecord<TKey, TValue> record, CancellationToken ct)
+    private async ValueTask HandleInScopeAsync(ConsumedRecord<byte[], byte[]> source, ConsumedRecord<TKey, TValue> record, int attempt, CancellationToken ct)
     {
         var scope = Scopes.CreateAsyncScope();
         IReadOnlyList<OutputRecord> output;
-        await using (scope.ConfigureAwait(false)) output = await Call(scope.ServiceProvider, record, ct).ConfigureAwait(false);
+        await using (scope.ConfigureAwait(false))
+        {
+            var services = scope.ServiceProvider;
+            var call = Pipeline.IsEmpty ? Call(services, record, ct) : Pipeline.RunAsync(services, Call, record, [record], attempt, ct);
+            output = await call.ConfigureAwait(false);
+        }
+
         Committer?.Put(source, output);
     }
 

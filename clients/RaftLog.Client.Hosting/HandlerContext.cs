@@ -1,0 +1,19 @@
+namespace RaftLog.Client.Hosting;
+
+/// <summary>One attempt of a handler, as an <see cref="IHandlerMiddleware"/> sees it.</summary>
+/// <typeparam name="TKey">The type of the keys.</typeparam>
+/// <typeparam name="TValue">The type of the values.</typeparam>
+public sealed class HandlerContext<TKey, TValue>
+{
+    /// <summary>The records that the handler gets: exactly one, unless it is a batch handler.</summary>
+    public required IReadOnlyList<ConsumedRecord<TKey, TValue>> Records { get; init; }
+
+    /// <summary>The type of the handler.</summary>
+    public required Type HandlerType { get; init; }
+
+    /// <summary>The handler's consumer group.</summary>
+    public required string GroupId { get; init; }
+
+    /// <summary>The number of this attempt, starting at 1. It starts again after a restart or a rebalance.</summary>
+    public int Attempt { get; init; } = 1;
+}

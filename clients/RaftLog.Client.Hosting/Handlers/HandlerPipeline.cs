@@ -1,0 +1,51 @@
+using Microsoft.Extensions.DependencyInjection;
+using RaftLog.Client.Hosting.ExactlyOnce;
+
+namespace RaftLog.Client.Hosting.Handlers;
+
+/// <summary>Runs one attempt of a handler inside its middleware.</summary>
+/// <param name="handler">The handler's type.</param>
+/// <param name="group">The handler's consumer group.</param>
+/// <param name="middleware">Services that implement <see cref="IHandlerMiddleware"/>, the outermost first.</param>
+internal sealed class HandlerPipeline(Type handler, string group, Type[] middleware)
+{
+    internal bool IsEmpty => middleware.Length == 0;
+
+    /// <exception cref="InvalidOperationException">A middleware needs a service that is missing.</exception>
+    internal void Check(IServiceProvider scope)
+    {
+        foreach (var type in middleware) scope.GetRequiredService(type);
+    }
+
+    /// <returns>The output of the handler's last call; nothing if that call failed or the middleware made none.</returns>
+    internal async ValueTask<IReadOnlyList<OutputRecord>> RunAsync<TInput, TKey, TValue>(
+        IServiceProvider scope, HandlerCall<TInput> call, TInput input, IReadOnlyList<ConsumedRecord<TKey, TValue>> records, int attempt, CancellationToken ct)
+    {
+        var context = new HandlerContext<TKey, TValue> { Records = records, HandlerType = handler, GroupId = group, Attempt = attempt };
+        IReadOnlyList<OutputRecord> output = [];
+        await InvokeAsync(0, ct).ConfigureAwait(false);
+        return output;
+
+        async ValueTask InvokeAsync(int index, CancellationToken token)
+        {
+            output = [];
+            if (index == middleware.Length)
+            {
+                output = await call(scope, input, token).ConfigureAwait(false);
+                return;
+            }
+
+            try
+            {
+                var current = (IHandlerMiddleware)scope.GetRequiredService(middleware[index]);
+                await current.InvokeAsync(context, next => InvokeAsync(index + 1, next), token).ConfigureAwait(false);
+            }
+            catch
+            {
+                // An outer middleware may swallow the exception. The output of a failed call must not be written then.
+                output = [];
+                throw;
+            }
+        }
+    }
+}
