@@ -23,7 +23,10 @@ public sealed record HandlerOptions<TKey, TValue>
     /// <summary>Reads the values; null for the default format of <typeparamref name="TValue"/>.</summary>
     public IDeserializer<TValue>? ValueDeserializer { get; set; }
 
-    /// <summary>How many records are worked on at a time, and which wait for each other. A record that is tried again keeps those behind it waiting.</summary>
+    /// <summary>
+    /// How many records are worked on at a time, and which wait for each other. A record that is tried again keeps those behind it waiting.
+    /// Not for batch handlers.
+    /// </summary>
     public ProcessingOptions Processing { get; set; } = new();
 
     /// <summary>How often a record is tried before it goes to <see cref="DeadLetterTopic"/>. Without that topic it is tried until it succeeds. By default 5.</summary>

@@ -77,6 +77,25 @@ public sealed class RaftLogBuilder
     }
 
     /// <summary>
+    /// As <see cref="AddHandler"/>, for a handler that processes batches, one at a time. A failed batch is split until the failing record is alone; retries,
+    /// retry rules and the dead-letter topic then apply to that record only.
+    /// </summary>
+    /// <param name="configure">Sets its options. The application does not start if an option is wrong or a service is missing.</param>
+    /// <param name="batches">The limits of a batch; null for 500 records and one second.</param>
+    /// <inheritdoc cref="AddHandler"/>
+    public RaftLogBuilder AddBatchHandler<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
+        Action<HandlerOptions<TKey, TValue>> configure, BatchOptions? batches = null)
+        where THandler : class, IBatchHandler<TKey, TValue>
+    {
+        var batching = new Batching<TKey, TValue>(batches ?? new BatchOptions(), static async (scope, records, ct) =>
+        {
+            await scope.GetRequiredService<THandler>().HandleAsync(records, ct).ConfigureAwait(false);
+            return [];
+        });
+        return Add<THandler, TKey, TValue>(configure, transactions: null, _ => (scope, record, ct) => batching.Call(scope, [record], ct), batching);
+    }
+
+    /// <summary>
     /// Adds middleware that runs around each attempt of every handler of this cluster, whether the handler is added before or after. The middleware that is
     /// added first is the outermost.
     /// </summary>
@@ -109,7 +128,10 @@ public sealed class RaftLogBuilder
     private string HandlersKey => $"RaftLog handlers of {Name}";
 
     private RaftLogBuilder Add<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
-        Action<HandlerOptions<TKey, TValue>> configure, ExactlyOnceOptions? transactions, Func<IServiceProvider, HandlerCall<ConsumedRecord<TKey, TValue>>> callOf)
+        Action<HandlerOptions<TKey, TValue>> configure,
+        ExactlyOnceOptions? transactions,
+        Func<IServiceProvider, HandlerCall<ConsumedRecord<TKey, TValue>>> callOf,
+        Batching<TKey, TValue>? batching = null)
         where THandler : class
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -128,7 +150,12 @@ public sealed class RaftLogBuilder
                 provider.GetRequiredKeyedService<HandlerStatus>(id),
                 provider.GetRequiredService<IServiceScopeFactory>(),
                 provider.GetRequiredService<ILoggerFactory>().CreateLogger("RaftLog.Client.Hosting"))
-            { Call = callOf(provider), Pipeline = CreatePipeline(provider, typeof(THandler), options.GroupId), Transactions = transactions };
+            {
+                Call = callOf(provider),
+                Pipeline = CreatePipeline(provider, typeof(THandler), options.GroupId),
+                Transactions = transactions,
+                Batching = batching,
+            };
         });
         return this;
     }

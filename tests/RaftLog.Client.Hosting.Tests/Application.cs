@@ -45,6 +45,18 @@ internal sealed class Application : IAsyncDisposable
         TimeSpan? shutdownTime = null) =>
         StartAsync(servers, shutdownTime, raftLog => raftLog.AddExactlyOnceHandler<Transform, string, string>(o => Configure(o, configure)).Services.AddSingleton(work));
 
+    /// <summary>The same with a batch handler. By default only a full batch is delivered.</summary>
+    internal static Task<Application> StartBatchesAsync(
+        string servers,
+        int maxRecords,
+        Func<IReadOnlyList<ConsumedRecord<string, string>>, ValueTask> work,
+        Action<HandlerOptions<string, string>>? configure = null,
+        TimeSpan? maxWait = null) =>
+        StartAsync(servers, shutdownTime: null, raftLog => raftLog
+            .AddBatchHandler<Batches, string, string>(
+                o => Configure(o, configure), new BatchOptions { MaxRecords = maxRecords, MaxWait = maxWait ?? TimeSpan.FromHours(1) })
+            .Services.AddSingleton(work));
+
     internal static void Configure(HandlerOptions<string, string> options, Action<HandlerOptions<string, string>>? configure)
     {
         (options.GroupId, options.Topics) = ("billing", ["orders"]);
@@ -93,6 +105,12 @@ internal sealed class Application : IAsyncDisposable
     internal sealed class Work(Func<ConsumedRecord<string, string>, CancellationToken, ValueTask> work) : IRecordHandler<string, string>
     {
         public ValueTask HandleAsync(ConsumedRecord<string, string> record, CancellationToken ct) => work(record, ct);
+    }
+
+    /// <summary>The batch handler.</summary>
+    internal sealed class Batches(Func<IReadOnlyList<ConsumedRecord<string, string>>, ValueTask> work) : IBatchHandler<string, string>
+    {
+        public ValueTask HandleAsync(IReadOnlyList<ConsumedRecord<string, string>> records, CancellationToken ct) => work(records);
     }
 
     /// <summary>The one that is exactly once.</summary>

@@ -80,6 +80,16 @@ public sealed class ReadmeTests
     });
 
     [Fact]
+    public Task Code_for_batches_works() => AssertBillsAsync(builder =>
+    {
+        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+            .AddProducer<string, string>()
+            .AddBatchHandler<BillInBatches, string, string>(
+                o => (o.GroupId, o.Topics, o.DeadLetterTopic) = ("billing", ["orders"], "orders.dlq"),
+                new BatchOptions { MaxRecords = 100, MaxWait = TimeSpan.FromMilliseconds(50) });
+    });
+
+    [Fact]
     public void Code_for_several_clusters_works()
     {
         string[] args = ["--RaftLog:Eu:BootstrapServers=node1:9092", "--RaftLog:Us:BootstrapServers=node2:9092"];
@@ -125,6 +135,15 @@ public sealed class ReadmeTests
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
             timeout.CancelAfter(TimeSpan.FromSeconds(30));
             await next(timeout.Token);
+        }
+    }
+
+    public sealed class BillInBatches(Producer<string, string> invoices) : IBatchHandler<string, string>
+    {
+        public async ValueTask HandleAsync(IReadOnlyList<ConsumedRecord<string, string>> records, CancellationToken ct)
+        {
+            foreach (var record in records) await invoices.EnqueueAsync("invoices", record.Key!, $"invoice for {record.Value}", ct: ct);
+            await invoices.FlushAsync(ct);
         }
     }
 

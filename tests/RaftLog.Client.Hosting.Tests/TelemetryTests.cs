@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Testing;
 
 namespace RaftLog.Client.Hosting.Tests;
@@ -62,6 +63,35 @@ public sealed class TelemetryTests
     }
 
     [Fact]
+    public async Task Each_attempt_at_a_batch_has_a_span_that_is_current_in_its_middleware()
+    {
+        var spans = new ConcurrentQueue<Activity>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static s => s.Name == RaftLogTelemetry.ActivitySourceName,
+            Sample = static (ref _) => ActivitySamplingResult.AllDataAndRecorded,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+        await using var broker = await Records.StartBrokerAsync("one", "two");
+        var journal = new Journal();
+        Func<IReadOnlyList<ConsumedRecord<string, string>>, ValueTask> work = batch => batch.Count > 1 ? throw new TimeoutException() : journal.WriteAll(batch);
+
+        await using (await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog => raftLog
+            .AddMiddleware<TagsSpan>()
+            .AddBatchHandler<Application.Batches, string, string>(
+                static o => Application.Configure(o, null), new BatchOptions { MaxRecords = 2, MaxWait = TimeSpan.FromHours(1) })
+            .Services.AddSingleton(work)))
+        {
+            await journal.HasAsync("two");
+        }
+
+        Assert.Equal(
+            [("one two", 2, ActivityStatusCode.Error), ("one", 1, ActivityStatusCode.Unset), ("two", 1, ActivityStatusCode.Unset)],
+            spans.Where(static s => s.DisplayName == "process orders").Select(static s => (s.GetTagItem("values") as string, s.Links.Count(), s.Status)));
+    }
+
+    [Fact]
     public async Task Metrics_count_what_is_sent_refused_read_and_worked_on()
     {
         var counts = new ConcurrentDictionary<string, double>();
@@ -98,6 +128,15 @@ public sealed class TelemetryTests
             var all = tags.ToArray().ToDictionary();
             if (all["messaging.destination.name"] is not "measured") return;
             counts.AddOrUpdate(all.TryGetValue("error.type", out var error) ? $"{instrument.Name} {error}" : instrument.Name, value, (_, sum) => sum + value);
+        }
+    }
+
+    internal sealed class TagsSpan : IHandlerMiddleware
+    {
+        public ValueTask InvokeAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, Func<CancellationToken, ValueTask> next, CancellationToken ct)
+        {
+            Activity.Current?.SetTag("values", string.Join(' ', context.Records.Select(static r => r.Value)));
+            return next(ct);
         }
     }
 

@@ -37,4 +37,7 @@ internal static partial class HandlerLog
 
     [LoggerMessage(210, LogLevel.Error, "{Handler}: the predicate of RetryRules[{Index}] threw an exception. The rule is treated as not matching")]
     internal static partial void PredicateFailed(ILogger logger, Exception reason, string handler, int index);
+
+    [LoggerMessage(211, LogLevel.Warning, "{Handler}: batch of {Count} records failed, starting with {Partition} at offset {Offset}. Splitting it")]
+    internal static partial void SplitsBatch(ILogger logger, Exception reason, string handler, int count, TopicPartition partition, long offset);
 }

@@ -20,7 +20,9 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _outOfTime = new();
+    private readonly SemaphoreSlim _batchTurn = new(1);
     private Consumer<byte[], byte[]>? _consumer;
+    private BatchWorker<TKey, TValue>? _batchWorker;
     private RecordWorker<TKey, TValue>? _worker;
     private OutputCommitter? _committer;
     private Task? _running;
@@ -32,6 +34,9 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
     /// <summary>Null for a handler that is at least once.</summary>
     internal required ExactlyOnceOptions? Transactions { get; init; }
 
+    /// <summary>Null unless it is a batch handler.</summary>
+    internal required Batching<TKey, TValue>? Batching { get; init; }
+
     private TimeProvider Time => client.Options.TimeProvider;
 
     /// <summary>Makes everything that a wrong option, or a service that is missing, can prevent.</summary>
@@ -40,6 +45,9 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
         try
         {
             options.Check();
+            Batching?.Options.Check();
+            if (Batching is not null && options.Processing != new ProcessingOptions())
+                throw new ArgumentException("Processing does not apply to a batch handler, which gets one batch at a time. Remove the setting.");
             status.StuckAfter = options.StuckAfter;
             var outOfTime = _outOfTime.Token;
             _consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]>
@@ -48,8 +56,9 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
                 Topics = options.Topics,
                 StartAt = options.StartAt,
                 Isolation = options.Isolation,
-                AckMode = Transactions is null ? AckMode.OnNext : AckMode.Manual,
-                OnPartitionsRevoked = (change, _) => _committer?.DrainAsync(change, outOfTime) ?? ValueTask.CompletedTask,
+                AckMode = Transactions is not null ? AckMode.Manual : Batching is not null ? AckMode.Explicit : AckMode.OnNext,
+                OnPartitionsRevoked = (change, _) => _committer?.DrainAsync(change, outOfTime) ?? _batchWorker?.SettleAsync(change) ?? ValueTask.CompletedTask,
+                OnPartitionsLost = (change, _) => _batchWorker?.SettleAsync(change) ?? ValueTask.CompletedTask,
                 ProcessingTimeMax = options.HandoverTimeMax,
                 SessionTimeout = options.SessionTimeout,
                 AlterGroup = static group => group with { IsHosted = true },
@@ -73,12 +82,16 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
                 Telemetry = new ConsumerTelemetry(client.Options, options.GroupId),
                 Time = Time,
                 Log = log,
+                Turn = Batching is null ? null : _batchTurn,
                 OutOfTime = outOfTime,
             };
+            if (Batching is not null) _batchWorker = new BatchWorker<TKey, TValue>(_worker, Batching.Call, _batchTurn);
         }
         catch (ArgumentException e)
         {
-            var call = Transactions is null ? nameof(RaftLogBuilder.AddHandler) : nameof(RaftLogBuilder.AddExactlyOnceHandler);
+            var call = Transactions is not null ? nameof(RaftLogBuilder.AddExactlyOnceHandler)
+                : Batching is not null ? nameof(RaftLogBuilder.AddBatchHandler)
+                : nameof(RaftLogBuilder.AddHandler);
             throw new InvalidOperationException($"{call}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>: {Reason.Of(e)}", e);
         }
 
@@ -151,7 +164,8 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             {
                 try
                 {
-                    await consumer.RunAsync(worker.HandleAsync, options.Processing, stopping).ConfigureAwait(false);
+                    if (Batching is null) await consumer.RunAsync(worker.HandleAsync, options.Processing, stopping).ConfigureAwait(false);
+                    else await _batchWorker!.RunAsync(Batching.Options, stopping).ConfigureAwait(false); // made with the worker
                 }
                 catch (Exception e) when (!stopping.IsCancellationRequested)
                 {

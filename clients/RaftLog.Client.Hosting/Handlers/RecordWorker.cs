@@ -43,6 +43,9 @@ internal sealed class RecordWorker<TKey, TValue>
 
     internal required ILogger Log { get; init; }
 
+    /// <summary>Held during each attempt of a batch handler, which gets one call at a time; null for other handlers.</summary>
+    internal required SemaphoreSlim? Turn { get; init; }
+
     /// <summary>Cancelled when the application has no more time.</summary>
     internal required CancellationToken OutOfTime { get; init; }
 
@@ -57,11 +60,13 @@ internal sealed class RecordWorker<TKey, TValue>
             await Committer.CatchUpAsync(leaving.Token).ConfigureAwait(false);
         }
 
-        if (await TryAsync(record, attempt: 1).ConfigureAwait(false) is { } failure) await InsistAsync(record, failure, stopping).ConfigureAwait(false);
+        if (await TryAsync(record, attempt: 1, stopping).ConfigureAwait(false) is { } failure)
+            await InsistAsync(record, failure, stopping).ConfigureAwait(false);
         Status.Reads();
     }
 
-    private async Task InsistAsync(ConsumedRecord<byte[], byte[]> record, Failure failure, CancellationToken stopping)
+    /// <summary>Continues after a failed first attempt, until the record is done.</summary>
+    internal async Task InsistAsync(ConsumedRecord<byte[], byte[]> record, HandlerFailure failure, CancellationToken stopping)
     {
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(stopping, Consumer.EndingOf(record));
         var partition = new TopicPartition(record.Topic, record.Partition);
@@ -96,7 +101,7 @@ internal sealed class RecordWorker<TKey, TValue>
 
                 HandlerLog.TriesAgain(Log, failure.Reason, Status.Handler, partition, record.Offset, attempt);
                 await Task.Delay(retry.Pauses.Next(), Time, leaving.Token).ConfigureAwait(false);
-                if (await TryAsync(record, attempt + 1).ConfigureAwait(false) is not { } next) return;
+                if (await TryAsync(record, attempt + 1, leaving.Token).ConfigureAwait(false) is not { } next) return;
                 failure = next;
             }
         }
@@ -112,7 +117,7 @@ internal sealed class RecordWorker<TKey, TValue>
         return new Backoff(first, max);
     }
 
-    private RetryRule FindRule(Failure failure)
+    private RetryRule FindRule(HandlerFailure failure)
     {
         for (var i = 0; i < Options.RetryRules.Count; i++)
         {
@@ -131,7 +136,7 @@ internal sealed class RecordWorker<TKey, TValue>
     }
 
     /// <summary>False for a record that cannot be deserialized when none before it could, either: with a wrong type all of the topic would go.</summary>
-    private bool MayGiveUp(Failure failure) => !failure.IsFormat || _hasRead || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
+    private bool MayGiveUp(HandlerFailure failure) => !failure.IsFormat || _hasRead || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
 
     private void Skip(in ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt)
     {
@@ -167,16 +172,17 @@ internal sealed class RecordWorker<TKey, TValue>
         }
     }
 
+    /// <summary>Makes one attempt. The token ends only the wait for <see cref="Turn"/>.</summary>
     /// <returns>Null when the record is done.</returns>
-    private async ValueTask<Failure?> TryAsync(ConsumedRecord<byte[], byte[]> record, int attempt)
+    internal async ValueTask<HandlerFailure?> TryAsync(ConsumedRecord<byte[], byte[]> record, int attempt, CancellationToken leaving)
     {
+        if (Turn is not null) await Turn.WaitAsync(leaving).ConfigureAwait(false);
         var isRead = false;
         Status.Begins(record);
         try
         {
             var typed = Deserialize(record);
             isRead = true;
-            if (!record.IsTombstone) _hasRead = true; // a tombstone's value fits any type
             await Telemetry.ProcessAsync((read, ct) => HandleInScopeAsync(record, read, attempt, ct), typed, OutOfTime).ConfigureAwait(false);
             return null;
         }
@@ -187,11 +193,12 @@ internal sealed class RecordWorker<TKey, TValue>
         catch (Exception e)
         {
             // The seam: whatever the application throws is about this record.
-            return new Failure(e, IsFormat: !isRead && !Outage.IsBehind(e));
+            return new HandlerFailure(e, IsFormat: !isRead && !Outage.IsBehind(e));
         }
         finally
         {
             Status.Ends(record);
+            Turn?.Release();
         }
     }
 
@@ -209,19 +216,20 @@ internal sealed class RecordWorker<TKey, TValue>
         Committer?.Put(source, output);
     }
 
-    private ConsumedRecord<TKey, TValue> Deserialize(in ConsumedRecord<byte[], byte[]> record) => new()
+    internal ConsumedRecord<TKey, TValue> Deserialize(in ConsumedRecord<byte[], byte[]> record)
     {
-        Topic = record.Topic,
-        Partition = record.Partition,
-        Offset = record.Offset,
-        Timestamp = record.Timestamp,
-        Key = record.Key is null ? default : Keys.Deserialize(record.Key, new SerializationContext(record.Topic, IsKey: true)),
-        Value = record.Value is null ? default : Values.Deserialize(record.Value, new SerializationContext(record.Topic, IsKey: false)),
-        IsTombstone = record.IsTombstone,
-        Headers = record.Headers,
-    };
-
-    /// <param name="Reason">What was thrown.</param>
-    /// <param name="IsFormat">True when the record cannot be deserialized. It would be the same the next time.</param>
-    private sealed record Failure(Exception Reason, bool IsFormat);
+        var typed = new ConsumedRecord<TKey, TValue>
+        {
+            Topic = record.Topic,
+            Partition = record.Partition,
+            Offset = record.Offset,
+            Timestamp = record.Timestamp,
+            Key = record.Key is null ? default : Keys.Deserialize(record.Key, new SerializationContext(record.Topic, IsKey: true)),
+            Value = record.Value is null ? default : Values.Deserialize(record.Value, new SerializationContext(record.Topic, IsKey: false)),
+            IsTombstone = record.IsTombstone,
+            Headers = record.Headers,
+        };
+        if (!record.IsTombstone) _hasRead = true; // a tombstone's value fits any type
+        return typed;
+    }
 }

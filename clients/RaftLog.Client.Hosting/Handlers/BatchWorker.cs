@@ -1,0 +1,165 @@
+using System.Collections.Concurrent;
+using System.Runtime.ExceptionServices;
+using Microsoft.Extensions.DependencyInjection;
+using RaftLog.Client.Producing;
+using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
+
+namespace RaftLog.Client.Hosting.Handlers;
+
+/// <summary>
+/// Feeds a batch handler. A failed batch is split by partition and then in halves, until a failing record is alone and can be retried. That runs in the
+/// background with the partition paused, so that the other partitions continue. A record is acknowledged only when it is done.
+/// </summary>
+/// <param name="worker">Processes single records. Its consumer has <see cref="AckMode.Explicit"/>.</param>
+/// <param name="call">Calls the handler.</param>
+/// <param name="turn">Held during each call of the handler, also by <paramref name="worker"/>.</param>
+internal sealed class BatchWorker<TKey, TValue>(
+    RecordWorker<TKey, TValue> worker, HandlerCall<IReadOnlyList<ConsumedRecord<TKey, TValue>>> call, SemaphoreSlim turn)
+{
+    /// <summary>The latest recovery of each partition. These tasks do not fail.</summary>
+    private readonly ConcurrentDictionary<TopicPartition, Task> _recoveries = new();
+    private Exception? _recoveryFailure;
+
+    private Consumer<byte[], byte[]> Consumer => worker.Consumer;
+
+    /// <summary>Ends only by the token or an exception. The next call continues at the records that are not acknowledged.</summary>
+    internal async Task RunAsync(BatchOptions options, CancellationToken stopping)
+    {
+        using var run = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        try
+        {
+            await Consumer.RunBatchesAsync((batch, ct) => HandleAsync(batch, run, ct), options, run.Token).ConfigureAwait(false);
+        }
+        finally
+        {
+            await run.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAll(_recoveries.Values).ConfigureAwait(false);
+            if (Interlocked.Exchange(ref _recoveryFailure, null) is { } failure) ExceptionDispatchInfo.Throw(failure);
+        }
+    }
+
+    /// <summary>Waits until no record of these partitions is being processed. They are revoked or lost, so their recoveries begin no further attempt.</summary>
+    internal ValueTask SettleAsync(PartitionsChange change) =>
+        new(Task.WhenAll(change.Partitions.Select(p => _recoveries.TryRemove(p, out var recovery) ? recovery : Task.CompletedTask)));
+
+    private async ValueTask HandleAsync(IReadOnlyList<RawRecord> batch, CancellationTokenSource run, CancellationToken stopping)
+    {
+        var endings = batch.DistinctBy(PartitionOf).Select(first => Consumer.EndingOf(first));
+        using var leaving = CancellationTokenSource.CreateLinkedTokenSource([stopping, .. endings]);
+        worker.Status.Reads();
+        if (batch is [var only])
+        {
+            if (await worker.TryAsync(only, attempt: 1, leaving.Token).ConfigureAwait(false) is { } failure)
+                Recover(only, run, ct => RetryAsync(only, failure, ct));
+            else
+                Consumer.Acknowledge(only);
+        }
+        else if (await TryAsync(batch, leaving.Token).ConfigureAwait(false) is { } reason)
+        {
+            HandlerLog.SplitsBatch(worker.Log, reason, worker.Status.Handler, batch.Count, PartitionOf(batch[0]), batch[0].Offset);
+            foreach (var partition in batch.GroupBy(PartitionOf))
+            {
+                RawRecord[] records = [.. partition];
+                Recover(records[0], run, ct => records.Length == batch.Count ? SplitAsync(records, ct) : ProcessAsync(records, ct));
+            }
+        }
+    }
+
+    /// <summary>Pauses a record's partition until some work in the background has ended.</summary>
+    private void Recover(in RawRecord first, CancellationTokenSource run, Func<CancellationToken, Task> work)
+    {
+        var (partition, ending) = (PartitionOf(first), Consumer.EndingOf(first));
+        var previous = _recoveries.GetValueOrDefault(partition, Task.CompletedTask);
+        Consumer.Pause([partition]);
+        _recoveries[partition] = Task.Run(RecoverAsync, CancellationToken.None);
+
+        async Task RecoverAsync()
+        {
+            await previous.ConfigureAwait(false);
+            FlushScope.Current = new FlushScope();
+            using var leaving = CancellationTokenSource.CreateLinkedTokenSource(run.Token, ending);
+            try
+            {
+                await work(leaving.Token).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (leaving.IsCancellationRequested)
+            {
+                // The records that are not acknowledged come again.
+            }
+            catch (Exception e)
+            {
+                // The seam: later records of the partition must not overtake these, so the reading starts again.
+                Interlocked.CompareExchange(ref _recoveryFailure, e, null);
+                await run.CancelAsync().ConfigureAwait(false);
+            }
+
+            Consumer.Resume([partition]);
+        }
+    }
+
+    /// <summary>Processes records of one partition until all are done.</summary>
+    private async Task ProcessAsync(RawRecord[] records, CancellationToken leaving)
+    {
+        if (records is [var only])
+        {
+            await worker.HandleAsync(only, leaving).ConfigureAwait(false);
+            Consumer.Acknowledge(only);
+        }
+        else if (await TryAsync(records, leaving).ConfigureAwait(false) is not null)
+        {
+            await SplitAsync(records, leaving).ConfigureAwait(false);
+        }
+    }
+
+    private async Task SplitAsync(RawRecord[] records, CancellationToken leaving)
+    {
+        await ProcessAsync(records[..(records.Length / 2)], leaving).ConfigureAwait(false);
+        await ProcessAsync(records[(records.Length / 2)..], leaving).ConfigureAwait(false);
+    }
+
+    private async Task RetryAsync(RawRecord record, HandlerFailure failure, CancellationToken leaving)
+    {
+        await worker.InsistAsync(record, failure, leaving).ConfigureAwait(false);
+        Consumer.Acknowledge(record);
+    }
+
+    /// <summary>Makes one attempt at several records, and acknowledges them if it succeeds.</summary>
+    /// <returns>The exception of the handler or a deserializer; null on success.</returns>
+    private async Task<Exception?> TryAsync(IReadOnlyList<RawRecord> batch, CancellationToken leaving)
+    {
+        await turn.WaitAsync(leaving).ConfigureAwait(false);
+        worker.Status.Begins(batch[0]);
+        try
+        {
+            var typed = new ConsumedRecord<TKey, TValue>[batch.Count];
+            for (var i = 0; i < typed.Length; i++) typed[i] = worker.Deserialize(batch[i]);
+            await worker.Telemetry.ProcessBatchAsync(HandleInScopeAsync, typed, worker.OutOfTime).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (worker.OutOfTime.IsCancellationRequested)
+        {
+            throw;
+        }
+        catch (Exception e)
+        {
+            // The seam: whatever the application throws is about these records.
+            return e;
+        }
+        finally
+        {
+            worker.Status.Ends(batch[0]);
+            turn.Release();
+        }
+
+        foreach (var record in batch) Consumer.Acknowledge(record);
+        return null;
+    }
+
+    private async ValueTask HandleInScopeAsync(IReadOnlyList<ConsumedRecord<TKey, TValue>> records, CancellationToken ct)
+    {
+        var scope = worker.Scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+            await worker.Pipeline.RunAsync(scope.ServiceProvider, call, records, records, attempt: 1, ct).ConfigureAwait(false);
+    }
+
+    private static TopicPartition PartitionOf(RawRecord record) => new(record.Topic, record.Partition);
+}
