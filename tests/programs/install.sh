@@ -2,6 +2,7 @@
 # The packages as their users get them: packs the last commit, installs the packages into new projects outside the checkout, and runs the program that
 # opens each package's README. Then the same programs with the projects of a git clone in place of the packages.
 #   tests/programs/install.sh BROKER
+# The programs of the client packages also run on .NET 8, if `dotnet` has that runtime or RAFTLOG_DOTNET8 names a `dotnet` executable that has it.
 set -u
 . "$(dirname "$0")/common.sh"
 repository=$(cd "$(dirname "$0")/../.." && pwd)
@@ -9,14 +10,16 @@ clone=$work/clone
 packages="RaftLog.Aspire.Hosting RaftLog.Broker.Hosting RaftLog.Client RaftLog.Client.Hosting RaftLog.Testing"
 # No other package has this version, so none that was installed before is taken in its place.
 version=0.0.0-commit.$(date +%s)
+dotnet8=${RAFTLOG_DOTNET8:-dotnet}
 
 # block LANGUAGE README: the first block of that language.
 block() { awk -v start="\`\`\`$1" '$0 == start { inside = 1; next } inside && /^```$/ { exit } inside' "$2"; }
 
-# program PACKAGE FROM REFERENCE: a new project with the README's program and one reference, which is built and run. An app host is only built: there it
-# starts other programs, and the tests of the package run some.
+# program PACKAGE FROM REFERENCE [README]: a new project with the README's program and one reference, which is built and run. An app host is only built:
+# there it starts other programs, and the tests of the package run some.
 program() {
-  local package=$1 folder=$work/$2/$1 readme=$clone/clients/$1/README.md host="" sdk="" harmless=ASPIRE010
+  local package=$1 folder=$work/$2/$1 readme=${4:-$clone/clients/$1/README.md} host="" sdk="" harmless=ASPIRE010 framework=net10.0 runner=dotnet
+  [ "$2" = a-folder-on-net8 ] && framework=net8.0 runner=$dotnet8
   mkdir -p "$folder"
   block csharp "$readme" | sed "s/localhost:9092/$servers/" >"$folder/Program.cs"
   case $package in
@@ -30,7 +33,7 @@ program() {
   $sdk
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>$framework</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
     <Nullable>enable</Nullable>
     <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
@@ -47,7 +50,12 @@ END
     pass "the program of $package, from $2: builds"
     return
   fi
-  shows "the program of $package, from $2" dotnet "$folder/out/Program.dll" --RaftLog:BootstrapServers="$servers" \
+  if [ $framework = net8.0 ] && ! "$runner" --list-runtimes | grep -q '^Microsoft.NETCore.App 8\.'; then
+    pass "the program of $package, from $2: builds"
+    skip "the program of $package, from $2: no .NET 8 runtime. Install one, or set RAFTLOG_DOTNET8"
+    return
+  fi
+  shows "the program of $package, from $2" "$runner" "$folder/out/Program.dll" --RaftLog:BootstrapServers="$servers" \
     --Broker:Node:DataDir="$folder/data" --Broker:Listeners:0:Port=0 --Broker:Admin:Port=0 < <(block text "$readme")
 }
 
@@ -74,9 +82,17 @@ cat >"$work/a-folder/nuget.config" <<END
 END
 for package in $packages; do program "$package" a-folder "<PackageReference Include=\"$package\" Version=\"$version\" />"; done
 
-twice=$(cd "$work/installed" && ls raftlog.*/*/lib/*/*.dll | sed 's|.*/||' | sort | uniq -d)
+twice=$(cd "$work/installed" && ls raftlog.*/*/lib/net10.0/*.dll | sed 's|.*/||' | sort | uniq -d)
 echo "$twice" >"$work/twice"
 [ -z "$twice" ] && pass "each assembly is in one package" || fail "each assembly is in one package" "$work/twice"
+
+# For .NET 8 the Generic Host needs packages that the packing did not restore, so the usual registries stay.
+mkdir "$work/a-folder-on-net8"
+sed 's/<clear \/>//' "$work/a-folder/nuget.config" >"$work/a-folder-on-net8/nuget.config"
+for package in RaftLog.Client RaftLog.Client.Hosting; do
+  program "$package" a-folder-on-net8 "<PackageReference Include=\"$package\" Version=\"$version\" />"
+done
+program codecs a-folder-on-net8 "<PackageReference Include=\"RaftLog.Client\" Version=\"$version\" />" "$repository/tests/programs/codecs.md"
 
 for package in $packages; do program "$package" a-clone "<ProjectReference Include=\"$clone/clients/$package/$package.csproj\" IsAspireProjectResource=\"false\" />"; done
 finish
