@@ -1,3 +1,5 @@
+using System.Net;
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -52,6 +54,42 @@ public sealed class ReadmeTests
     });
 
     [Fact]
+    public void Code_for_retry_rules_is_valid()
+    {
+        var o = new HandlerOptions<string, string> { GroupId = "billing", Topics = ["orders"] };
+
+        o.DeadLetterTopic = "orders.dlq";
+        o.RetryRules =
+        [
+            RetryRule.RetryForever<HttpRequestException>(e => e.StatusCode is null or HttpStatusCode.ServiceUnavailable),
+            RetryRule.Retry<TimeoutException>(attemptsMax: 10) with { RetryBackoff = TimeSpan.FromSeconds(5) },
+            RetryRule.DeadLetter<ArgumentException>(),
+            RetryRule.Skip<JsonException>(),
+        ];
+
+        o.Check();
+    }
+
+    [Fact]
+    public Task Code_for_middleware_works() => AssertBillsAsync(builder =>
+    {
+        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+            .AddProducer<string, string>()
+            .AddMiddleware<AttemptTimeout>()
+            .AddHandler<BillOrders, string, string>(o => (o.GroupId, o.Topics) = ("billing", ["orders"]));
+    });
+
+    [Fact]
+    public Task Code_for_batches_works() => AssertBillsAsync(builder =>
+    {
+        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+            .AddProducer<string, string>()
+            .AddBatchHandler<BillInBatches, string, string>(
+                o => (o.GroupId, o.Topics, o.DeadLetterTopic) = ("billing", ["orders"], "orders.dlq"),
+                new BatchOptions { MaxRecords = 100, MaxWait = TimeSpan.FromMilliseconds(50) });
+    });
+
+    [Fact]
     public void Code_for_several_clusters_works()
     {
         string[] args = ["--RaftLog:Eu:BootstrapServers=node1:9092", "--RaftLog:Us:BootstrapServers=node2:9092"];
@@ -88,6 +126,25 @@ public sealed class ReadmeTests
     {
         public async ValueTask HandleAsync(ConsumedRecord<string, string> record, CancellationToken ct) =>
             await invoices.SendAsync("invoices", record.Key!, $"invoice for {record.Value}", ct: ct);
+    }
+
+    public sealed class AttemptTimeout : IHandlerMiddleware
+    {
+        public async ValueTask InvokeAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, Func<CancellationToken, ValueTask> next, CancellationToken ct)
+        {
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            timeout.CancelAfter(TimeSpan.FromSeconds(30));
+            await next(timeout.Token);
+        }
+    }
+
+    public sealed class BillInBatches(Producer<string, string> invoices) : IBatchHandler<string, string>
+    {
+        public async ValueTask HandleAsync(IReadOnlyList<ConsumedRecord<string, string>> records, CancellationToken ct)
+        {
+            foreach (var record in records) await invoices.EnqueueAsync("invoices", record.Key!, $"invoice for {record.Value}", ct: ct);
+            await invoices.FlushAsync(ct);
+        }
     }
 
     public sealed class BillOnce : IExactlyOnceHandler<string, string>

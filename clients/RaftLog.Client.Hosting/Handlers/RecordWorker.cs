@@ -8,8 +8,8 @@ using RaftLog.Client.Telemetry;
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
-/// Has a handler work on one record until it succeeds, or the record is in the dead-letter topic. Until then the record is not done, and so nothing is ever
-/// skipped.
+/// Has a handler work on one record until it succeeds, the record is in the dead-letter topic, or a <see cref="RetryRule"/> skips it. Until then the
+/// record is not done.
 /// </summary>
 internal sealed class RecordWorker<TKey, TValue>
 {
@@ -18,7 +18,9 @@ internal sealed class RecordWorker<TKey, TValue>
 
     internal required Consumer<byte[], byte[]> Consumer { get; init; }
 
-    internal required HandlerCall<TKey, TValue> Call { get; init; }
+    internal required HandlerCall<ConsumedRecord<TKey, TValue>> Call { get; init; }
+
+    internal required HandlerPipeline Pipeline { get; init; }
 
     /// <summary>Takes the output and the dead letters of a handler that is exactly once; null for another.</summary>
     internal required OutputCommitter? Committer { get; init; }
@@ -41,6 +43,9 @@ internal sealed class RecordWorker<TKey, TValue>
 
     internal required ILogger Log { get; init; }
 
+    /// <summary>Held during each attempt of a batch handler, which gets one call at a time; null for other handlers.</summary>
+    internal required SemaphoreSlim? Turn { get; init; }
+
     /// <summary>Cancelled when the application has no more time.</summary>
     internal required CancellationToken OutOfTime { get; init; }
 
@@ -55,33 +60,48 @@ internal sealed class RecordWorker<TKey, TValue>
             await Committer.CatchUpAsync(leaving.Token).ConfigureAwait(false);
         }
 
-        if (await TryAsync(record).ConfigureAwait(false) is { } failure) await InsistAsync(record, failure, stopping).ConfigureAwait(false);
+        if (await TryAsync(record, attempt: 1, stopping).ConfigureAwait(false) is { } failure)
+            await InsistAsync(record, failure, stopping).ConfigureAwait(false);
         Status.Reads();
     }
 
-    private async Task InsistAsync(ConsumedRecord<byte[], byte[]> record, Failure failure, CancellationToken stopping)
+    /// <summary>Continues after a failed first attempt, until the record is done.</summary>
+    internal async Task InsistAsync(ConsumedRecord<byte[], byte[]> record, HandlerFailure failure, CancellationToken stopping)
     {
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(stopping, Consumer.EndingOf(record));
         var partition = new TopicPartition(record.Topic, record.Partition);
-        var pauses = new Backoff(Options.RetryBackoff, Options.RetryBackoffMax);
+
+        // Each rule counts its own failures, so that an outage does not use up the attempts for other exceptions.
+        var retries = new Dictionary<RetryRule, (int Failures, Backoff Pauses)>();
         try
         {
             for (var attempt = 1; ; attempt++)
             {
-                var isLast = failure.IsFormat || attempt >= Options.AttemptsMax;
-                if (isLast && DeadLetters is not null && MayBury(failure))
+                var rule = FindRule(failure);
+                if (!retries.TryGetValue(rule, out var retry)) retry.Pauses = CreateBackoff(rule);
+                retry.Failures++;
+                retries[rule] = retry;
+                if (retry.Failures >= (rule.AttemptsMax ?? Options.AttemptsMax))
                 {
-                    // In an application that is disposed without having been stopped everything fails, and no scope can be made. That says nothing
-                    // about the record.
-                    Scopes.CreateScope().Dispose();
-                    await BuryAsync(record, failure.Reason, attempt, leaving.Token).ConfigureAwait(false);
-                    return;
+                    var givesUp = rule.FinalAction == FinalAction.Skip || (rule.FinalAction == FinalAction.DeadLetter && DeadLetters is not null);
+                    if (givesUp && MayGiveUp(failure))
+                    {
+                        // In an application that is disposed without having been stopped everything fails, and no scope can be made. That says nothing
+                        // about the record.
+                        Scopes.CreateScope().Dispose();
+                        if (rule.FinalAction == FinalAction.Skip) Skip(record, failure.Reason, attempt);
+                        else await BuryAsync(record, failure.Reason, attempt, leaving.Token).ConfigureAwait(false);
+                        return;
+                    }
+
+                    Status.Waits(partition, record.Offset, givesUp
+                        ? $"cannot be deserialized, like all before it. Check the handler's types and deserializers. {failure.Reason.Message}"
+                        : $"failed {attempt} times: {failure.Reason.Message}");
                 }
 
-                if (isLast) Status.Waits(partition, record.Offset, Describe(failure, attempt));
                 HandlerLog.TriesAgain(Log, failure.Reason, Status.Handler, partition, record.Offset, attempt);
-                await Task.Delay(pauses.Next(), Time, leaving.Token).ConfigureAwait(false);
-                if (await TryAsync(record).ConfigureAwait(false) is not { } next) return;
+                await Task.Delay(retry.Pauses.Next(), Time, leaving.Token).ConfigureAwait(false);
+                if (await TryAsync(record, attempt + 1, leaving.Token).ConfigureAwait(false) is not { } next) return;
                 failure = next;
             }
         }
@@ -91,12 +111,38 @@ internal sealed class RecordWorker<TKey, TValue>
         }
     }
 
-    /// <summary>False for a record that cannot be deserialized when none before it could, either: with a wrong type all of the topic would go.</summary>
-    private bool MayBury(Failure failure) => !failure.IsFormat || _hasRead || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
+    private Backoff CreateBackoff(RetryRule rule)
+    {
+        var (first, max) = rule.BackoffWith(Options.RetryBackoff, Options.RetryBackoffMax);
+        return new Backoff(first, max);
+    }
 
-    private string Describe(Failure failure, int attempt) => failure.IsFormat && DeadLetters is not null
-        ? $"cannot be deserialized, like all before it. Check the handler's types and deserializers. {failure.Reason.Message}"
-        : $"failed {attempt} times: {failure.Reason.Message}";
+    private RetryRule FindRule(HandlerFailure failure)
+    {
+        for (var i = 0; i < Options.RetryRules.Count; i++)
+        {
+            try
+            {
+                if (Options.RetryRules[i].Matches(failure.Reason)) return Options.RetryRules[i];
+            }
+            catch (Exception e)
+            {
+                // The seam: as with an exception filter of C#, a predicate that throws does not match.
+                HandlerLog.PredicateFailed(Log, e, Status.Handler, i);
+            }
+        }
+
+        return failure.IsFormat ? RetryRule.Unreadable : RetryRule.Default;
+    }
+
+    /// <summary>False for a record that cannot be deserialized when none before it could, either: with a wrong type all of the topic would go.</summary>
+    private bool MayGiveUp(HandlerFailure failure) => !failure.IsFormat || _hasRead || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
+
+    private void Skip(in ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt)
+    {
+        Committer?.Put(record, []); // replaces the output of an earlier delivery
+        HandlerLog.Skipped(Log, reason, Status.Handler, new TopicPartition(record.Topic, record.Partition), record.Offset, attempt);
+    }
 
     private async Task BuryAsync(ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt, CancellationToken leaving)
     {
@@ -126,17 +172,18 @@ internal sealed class RecordWorker<TKey, TValue>
         }
     }
 
+    /// <summary>Makes one attempt. The token ends only the wait for <see cref="Turn"/>.</summary>
     /// <returns>Null when the record is done.</returns>
-    private async ValueTask<Failure?> TryAsync(ConsumedRecord<byte[], byte[]> record)
+    internal async ValueTask<HandlerFailure?> TryAsync(ConsumedRecord<byte[], byte[]> record, int attempt, CancellationToken leaving)
     {
+        if (Turn is not null) await Turn.WaitAsync(leaving).ConfigureAwait(false);
         var isRead = false;
         Status.Begins(record);
         try
         {
             var typed = Deserialize(record);
             isRead = true;
-            if (!record.IsTombstone) _hasRead = true; // a tombstone's value fits any type
-            await Telemetry.ProcessAsync((read, ct) => HandleInScopeAsync(record, read, ct), typed, OutOfTime).ConfigureAwait(false);
+            await Telemetry.ProcessAsync((read, ct) => HandleInScopeAsync(record, read, attempt, ct), typed, OutOfTime).ConfigureAwait(false);
             return null;
         }
         catch (OperationCanceledException) when (OutOfTime.IsCancellationRequested)
@@ -146,35 +193,43 @@ internal sealed class RecordWorker<TKey, TValue>
         catch (Exception e)
         {
             // The seam: whatever the application throws is about this record.
-            return new Failure(e, IsFormat: !isRead && !Outage.IsBehind(e));
+            return new HandlerFailure(e, IsFormat: !isRead && !Outage.IsBehind(e));
         }
         finally
         {
             Status.Ends(record);
+            Turn?.Release();
         }
     }
 
-    private async ValueTask HandleInScopeAsync(ConsumedRecord<byte[], byte[]> source, ConsumedRecord<TKey, TValue> record, CancellationToken ct)
+    private async ValueTask HandleInScopeAsync(ConsumedRecord<byte[], byte[]> source, ConsumedRecord<TKey, TValue> record, int attempt, CancellationToken ct)
     {
         var scope = Scopes.CreateAsyncScope();
         IReadOnlyList<OutputRecord> output;
-        await using (scope.ConfigureAwait(false)) output = await Call(scope.ServiceProvider, record, ct).ConfigureAwait(false);
+        await using (scope.ConfigureAwait(false))
+        {
+            var services = scope.ServiceProvider;
+            var call = Pipeline.IsEmpty ? Call(services, record, ct) : Pipeline.RunAsync(services, Call, record, [record], attempt, ct);
+            output = await call.ConfigureAwait(false);
+        }
+
         Committer?.Put(source, output);
     }
 
-    private ConsumedRecord<TKey, TValue> Deserialize(in ConsumedRecord<byte[], byte[]> record) => new()
+    internal ConsumedRecord<TKey, TValue> Deserialize(in ConsumedRecord<byte[], byte[]> record)
     {
-        Topic = record.Topic,
-        Partition = record.Partition,
-        Offset = record.Offset,
-        Timestamp = record.Timestamp,
-        Key = record.Key is null ? default : Keys.Deserialize(record.Key, new SerializationContext(record.Topic, IsKey: true)),
-        Value = record.Value is null ? default : Values.Deserialize(record.Value, new SerializationContext(record.Topic, IsKey: false)),
-        IsTombstone = record.IsTombstone,
-        Headers = record.Headers,
-    };
-
-    /// <param name="Reason">What was thrown.</param>
-    /// <param name="IsFormat">True when the record cannot be deserialized. It would be the same the next time.</param>
-    private sealed record Failure(Exception Reason, bool IsFormat);
+        var typed = new ConsumedRecord<TKey, TValue>
+        {
+            Topic = record.Topic,
+            Partition = record.Partition,
+            Offset = record.Offset,
+            Timestamp = record.Timestamp,
+            Key = record.Key is null ? default : Keys.Deserialize(record.Key, new SerializationContext(record.Topic, IsKey: true)),
+            Value = record.Value is null ? default : Values.Deserialize(record.Value, new SerializationContext(record.Topic, IsKey: false)),
+            IsTombstone = record.IsTombstone,
+            Headers = record.Headers,
+        };
+        if (!record.IsTombstone) _hasRead = true; // a tombstone's value fits any type
+        return typed;
+    }
 }
