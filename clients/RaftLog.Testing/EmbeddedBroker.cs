@@ -34,15 +34,17 @@ public sealed class EmbeddedBroker : IAsyncDisposable
     /// <param name="options">Copied; null for a broker without topics that keeps its data in memory.</param>
     /// <param name="cancellationToken">Gives up the start.</param>
     /// <exception cref="BrokerStartException">It cannot start; the message says why.</exception>
-    /// <exception cref="ArgumentException">A topic cannot be created; the message says why.</exception>
+    /// <exception cref="ArgumentException">A topic, user or ACL cannot be created; the message says why.</exception>
     public static async Task<EmbeddedBroker> StartAsync(EmbeddedBrokerOptions? options = null, CancellationToken cancellationToken = default)
     {
         options ??= new EmbeddedBrokerOptions();
         List<NewTopic> topics = [.. options.Topics.Select(static t => TopicOf(t.Key, t.Value, configs: null))];
+        var security = new SecuritySetup(options);
         var broker = new HostedBroker(options);
         try
         {
             await broker.StartAsync(cancellationToken).ConfigureAwait(false);
+            await security.WriteAsync(broker.Server!.Member.Metadata, cancellationToken).ConfigureAwait(false); // it has started
             await broker.CreateTopicsAsync(topics, cancellationToken).ConfigureAwait(false);
             return new EmbeddedBroker(broker);
         }

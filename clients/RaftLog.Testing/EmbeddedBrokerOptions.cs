@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Client;
 using RaftLog.Server.Configuration;
 
 namespace RaftLog.Testing;
@@ -23,6 +24,15 @@ public sealed class EmbeddedBrokerOptions
 
     /// <summary>The certificate that clients see, for <c>127.0.0.1</c>, and whether they need one; null for no TLS.</summary>
     public ListenerTlsOptions? Tls { get; set; }
+
+    /// <summary>SASL users and their passwords. If there are any, clients have to authenticate: with SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN.</summary>
+    public IDictionary<string, string> Users { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
+
+    /// <summary>ACLs to create. If there are any, or <see cref="SuperUsers"/>, the broker denies every request that no ACL allows.</summary>
+    public IList<AclRule> Acls { get; } = [];
+
+    /// <summary>The names of the users that need no ACLs.</summary>
+    public IList<string> SuperUsers { get; } = [];
 
     /// <summary>A folder for the data, which stays when the broker is disposed; null keeps everything in memory.</summary>
     public string? DataDirectory { get; set; }

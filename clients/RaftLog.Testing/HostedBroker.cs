@@ -69,6 +69,7 @@ internal sealed class HostedBroker : IAsyncDisposable
             Transactions = new(options.Transactions, StringComparer.Ordinal),
         };
         if (place is not null) Join(place, options.DataDirectory);
+        SecuritySetup.Configure(options, _options);
         options.Alter?.Invoke(_options);
         Faults = new BrokerFaults(this);
         Time = place?.Time ?? new BrokerTime(() => _server?.CatchUpWithCalendarAsync() ?? Task.CompletedTask);

@@ -47,16 +47,18 @@ public sealed class TestCluster : IAsyncDisposable
     /// <param name="options">Copied, for each broker; null for no topics, and data in memory. Brokers on disk get a folder each below the one given.</param>
     /// <param name="cancellationToken">Gives up the start.</param>
     /// <exception cref="BrokerStartException">A broker cannot start; the message says why.</exception>
-    /// <exception cref="ArgumentException">A topic cannot be created; the message says why.</exception>
+    /// <exception cref="ArgumentException">A topic, user or ACL cannot be created; the message says why.</exception>
     public static async Task<TestCluster> StartAsync(int nodes = 3, EmbeddedBrokerOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(nodes);
         options ??= new EmbeddedBrokerOptions();
         List<NewTopic> topics = [.. options.Topics.Select(static t => EmbeddedBroker.TopicOf(t.Key, t.Value, configs: null))];
+        var security = new SecuritySetup(options);
         var cluster = new TestCluster(nodes, options);
         try
         {
             await Task.WhenAll(cluster._brokers.Select(b => b.StartAgainAsync(cancellationToken))).ConfigureAwait(false);
+            await cluster.SetUpAsync(security, cancellationToken).ConfigureAwait(false);
             await cluster.CreateTopicsAsync(topics, cancellationToken).ConfigureAwait(false);
             return cluster;
         }
@@ -122,17 +124,29 @@ public sealed class TestCluster : IAsyncDisposable
         return leaders is [var leader] ? leader.Member.Metadata.SelfId.Value : null;
     }
 
-    /// <summary>Has the controller create them. It may move, so this goes on until it is done or refused.</summary>
-    private async Task CreateTopicsAsync(List<NewTopic> topics, CancellationToken cancellationToken)
+    private Task CreateTopicsAsync(List<NewTopic> topics, CancellationToken cancellationToken) =>
+        topics.Count == 0 ? Task.CompletedTask : OnControllerAsync(controller => controller.CreateHereAsync(topics, cancellationToken), cancellationToken);
+
+    /// <summary>Waits for every broker, because clients do not retry a failed authentication or authorization. All brokers are running.</summary>
+    private async Task SetUpAsync(SecuritySetup security, CancellationToken cancellationToken)
     {
-        while (topics.Count > 0)
+        if (security.IsEmpty) return;
+        await OnControllerAsync(c => security.WriteAsync(c.Server!.Member.Metadata, cancellationToken), cancellationToken).ConfigureAwait(false);
+        while (!Array.TrueForAll(_brokers, b => security.IsIn(b.Server!.Member.Metadata.Image)))
+            await Task.Delay(LookInterval, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Changes the metadata. The controller may move, so this retries until the change is done or refused.</summary>
+    private async Task OnControllerAsync(Func<EmbeddedBroker, Task> change, CancellationToken cancellationToken)
+    {
+        while (true)
         {
             var controller = _brokers.FirstOrDefault(static b => b.Server?.Member.Metadata.IsController == true);
             try
             {
                 if (controller is not null)
                 {
-                    await controller.CreateHereAsync(topics, cancellationToken).ConfigureAwait(false);
+                    await change(controller).ConfigureAwait(false);
                     return;
                 }
             }

@@ -1,4 +1,5 @@
 using RaftLog.Client;
+using RaftLog.Protocol;
 
 namespace RaftLog.Testing.Tests;
 
@@ -25,6 +26,29 @@ public sealed class ReadmeTests
         await broker.Time.AdvanceAsync(TimeSpan.FromDays(8));
 
         Assert.Empty(await broker.ReadAsync("orders"));
+#pragma warning restore xUnit1051
+    }
+
+    [Fact]
+    public async Task Code_for_SASL_and_ACLs_works()
+    {
+#pragma warning disable xUnit1051 // Readers should see what matters.
+        await using var broker = await EmbeddedBroker.StartAsync(new()
+        {
+            Topics = { ["orders"] = 1, ["payroll"] = 1 },
+            Users = { ["billing"] = "secret" },
+            Acls = { new("User:billing", AclOperation.Write, AclResource.Topic, "orders") },
+        });
+        await using var client = new RaftLogClient(new RaftLogClientOptions
+        {
+            BootstrapServers = broker.BootstrapServers,
+            Sasl = new() { Username = "billing", Password = "secret" },
+        });
+        await using var producer = client.CreateProducer<string, string>();
+
+        Assert.Equal(0, (await producer.SendAsync("orders", "k", "v")).Offset);
+        var denial = await Assert.ThrowsAsync<RaftLogException>(async () => await producer.SendAsync("payroll", "k", "v"));
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, denial.ErrorCode);
 #pragma warning restore xUnit1051
     }
 
