@@ -61,6 +61,30 @@ public sealed class BrokerFaults
     public void CutConnections() => _broker.CutConnections();
 
     /// <summary>
+    /// Cuts one client off from this broker until <see cref="HealClient"/>: the broker resets a connection instead of handling a request or sending a response.
+    /// Other clients are not affected.
+    /// </summary>
+    /// <param name="clientId">The client's <c>client.id</c>.</param>
+    /// <param name="apis">The requests that fail, such as <c>Heartbeat</c>; none for all.</param>
+    /// <exception cref="ArgumentException">The broker serves no such request.</exception>
+    public void DisconnectClient(string clientId, params string[] apis) => CutOff(clientId, apis, isSilent: false);
+
+    /// <summary>
+    /// As <see cref="DisconnectClient"/>, but connections stay open, as behind a firewall that drops packets: the client notices only by its timeouts. Later
+    /// responses on the same connection are withheld too.
+    /// </summary>
+    /// <inheritdoc cref="DisconnectClient"/>
+    public void SilenceClient(string clientId, params string[] apis) => CutOff(clientId, apis, isSilent: true);
+
+    /// <summary>Ends <see cref="DisconnectClient"/> and <see cref="SilenceClient"/>. Connections with a withheld response are reset.</summary>
+    /// <param name="clientId">The client's <c>client.id</c>.</param>
+    public void HealClient(string clientId)
+    {
+        ArgumentNullException.ThrowIfNull(clientId);
+        Requests.CutOffs.Heal(clientId);
+    }
+
+    /// <summary>
     /// Leaves no room on the disk. Completes when the broker has noticed: it refuses what is produced from then on, and producers try again. What is
     /// there can be read.
     /// </summary>
@@ -71,8 +95,8 @@ public sealed class BrokerFaults
     }
 
     /// <summary>
-    /// Takes back everything that has yet to strike, and mends the disk. Completes when the broker has noticed. An answer that is held back already still
-    /// comes when its delay is over.
+    /// Takes back everything that has yet to strike, and heals the disk and all clients. Completes when the broker has noticed. A response that is
+    /// already delayed still comes when its delay is over.
     /// </summary>
     public Task HealAsync()
     {
@@ -84,5 +108,13 @@ public sealed class BrokerFaults
     {
         Requests.Clear();
         (Disk.Delay, Disk.IsFull) = (TimeSpan.Zero, false);
+    }
+
+    private void CutOff(string clientId, string[] apis, bool isSilent)
+    {
+        ArgumentNullException.ThrowIfNull(clientId);
+        ArgumentNullException.ThrowIfNull(apis);
+        var served = _broker.ServedApis;
+        Requests.CutOffs.Add(clientId, apis.Length == 0 ? served : Array.ConvertAll(apis, api => ProtocolNames.Api(api, served)), isSilent);
     }
 }

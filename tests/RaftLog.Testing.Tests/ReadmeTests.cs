@@ -18,6 +18,10 @@ public sealed class ReadmeTests
         broker.Faults.FailNext("Produce", "NOT_LEADER_OR_FOLLOWER");
         await producer.SendAsync("orders", "o-2", "two teas"); // sent again by the client
 
+        broker.Faults.DisconnectClient("billing-1");
+        broker.Faults.SilenceClient("billing-2", "Heartbeat", "ConsumerGroupHeartbeat");
+        broker.Faults.HealClient("billing-1");
+
         await broker.CrashAsync();
         await broker.StartAgainAsync();
 

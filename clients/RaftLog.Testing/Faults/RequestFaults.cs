@@ -18,6 +18,8 @@ internal sealed class RequestFaults : IRequestFaults
         set => _isSilent = value;
     }
 
+    internal ClientCutOffs CutOffs { get; } = new();
+
     internal void Add(ApiKey api, RequestFault fault, int times)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(times);
@@ -37,12 +39,19 @@ internal sealed class RequestFaults : IRequestFaults
     internal void Clear()
     {
         lock (_waiting) _waiting.Clear();
+        CutOffs.HealAll();
     }
 
     /// <inheritdoc/>
-    public RequestFault? Next(ApiKey api)
+    public Task? CutOff(ApiKey api, string clientId) => CutOffs.Find(api, clientId);
+
+    /// <inheritdoc/>
+    public RequestFault? Next(ApiKey api, string clientId)
     {
         if (IsSilent) return Silence;
+
+        // The request counts as never received, so it uses up no fault.
+        if (CutOff(api, clientId) is not null) return null;
         lock (_waiting)
         {
             if (!_waiting.TryGetValue(api, out var queue) || !queue.TryPeek(out var series)) return null;

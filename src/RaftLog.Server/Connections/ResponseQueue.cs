@@ -144,6 +144,20 @@ internal sealed class ResponseQueue : IResponseQueue
     /// <inheritdoc/>
     public void Completed(RequestContext request)
     {
+        if (_services.Faults?.CutOff(request.Api, request.ClientId) is { } reset) _ = DropAsync(request, reset);
+        else MarkReady(request);
+    }
+
+    /// <summary>Withholds the response to a client that a test has cut off, and then resets the connection.</summary>
+    private async Task DropAsync(RequestContext request, Task reset)
+    {
+        await reset;
+        _connection.Abort(ConnectionEnd.ByClient);
+        MarkReady(request);
+    }
+
+    private void MarkReady(RequestContext request)
+    {
         if (request.ChargedBytes > 0) _services.RequestMemory.Return(_connection, request.ChargedBytes);
         lock (_lock)
         {

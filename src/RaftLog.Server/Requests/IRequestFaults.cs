@@ -6,7 +6,13 @@ namespace RaftLog.Server.Requests;
 internal interface IRequestFaults
 {
     /// <summary>Asked once for each request of a served version when it arrives, on the connection's thread. Null lets it pass.</summary>
-    RequestFault? Next(ApiKey api);
+    RequestFault? Next(ApiKey api, string clientId);
+
+    /// <summary>
+    /// Null unless the client is cut off from this API. Otherwise its request is not handled, its response is not sent, and its connection is reset when the
+    /// task completes. Called on any thread.
+    /// </summary>
+    Task? CutOff(ApiKey api, string clientId);
 }
 
 /// <summary>What goes wrong with one request.</summary>

@@ -36,7 +36,7 @@ internal static class RequestDispatcher
                 Frame = frame.Payload,
                 Version = status == DecodeStatus.Done ? header.RequestApiVersion : (short)0,
                 IsExclusive = api.Order == RequestOrder.Exclusive,
-                Fault = status == DecodeStatus.Done ? services.Faults?.Next(header.RequestApiKey) : null,
+                Fault = status == DecodeStatus.Done ? services.Faults?.Next(header.RequestApiKey, header.ClientId ?? "") : null,
             };
             if (isUnaware) return RepeatRefusal(answers, context, frame.Memory, header, bodyOffset);
             if (status == DecodeStatus.Done) return Dispatch(services, answers, api, context, frame.Memory, header, bodyOffset);
@@ -130,7 +130,8 @@ internal static class RequestDispatcher
             if (context.IsExclusive) answers.PutTogetherWhatWaits();
             services.Audit?.Watch(context, request);
             if (services.Quotas.AreSet) services.Quotas.Received(context, requestBytes);
-            if (context.Fault is { Error: not ErrorCode.None and var error }) HandlerFailure.Answer(api.Handler, context, request, error);
+            if (services.Faults?.CutOff(context.Api, context.ClientId) is not null) context.CloseConnection();
+            else if (context.Fault is { Error: not ErrorCode.None and var error }) HandlerFailure.Answer(api.Handler, context, request, error);
             else api.Handler.Handle(context, request);
             context.Handled();
             if (services.Quotas.AreSet) services.Quotas.Spent(context, context.Age);
