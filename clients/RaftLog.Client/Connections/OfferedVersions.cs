@@ -42,6 +42,7 @@ internal sealed class OfferedVersions
     {
         FetchRequest fetch when fetch.Topics.Exists(static t => t.TopicId == Guid.Empty) => 12,
         OffsetCommitRequest commit when commit.Topics.Exists(static t => t.TopicId == Guid.Empty) => 9,
+        ProduceRequest produce when produce.TopicData.Exists(static t => t.TopicId == Guid.Empty) => 12,
         _ => short.MaxValue,
     };
 
@@ -51,7 +52,7 @@ internal sealed class OfferedVersions
         var versions = MessageTable.Get(api).Versions;
         return api switch
         {
-            ApiKey.Produce => versions with { Highest = 12 },
+            ApiKey.Produce => versions with { Highest = 13 },
             ApiKey.Fetch => versions with { Highest = 13 },
             ApiKey.DeleteTopics => versions with { Highest = 5 },
 

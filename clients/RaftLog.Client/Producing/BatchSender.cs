@@ -270,8 +270,9 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         {
             var line = lane.Lines.Dequeue();
             line.IsInLane = false;
-            var isHere = _client.Metadata.View.TryGetLeader(line.Partition, out var leader) && leader == lane.Address;
-            if (isHere && line.TryTake(_producerId, now) is { } batch)
+            var view = _client.Metadata.View;
+            var isHere = view.TryGetLeader(line.Partition, out var leader) && leader == lane.Address;
+            if (isHere && line.TryTake(_producerId, now, view.Topics[line.Partition.Topic].Id) is { } batch)
             {
                 if (!batch.IsSealed) Seal(batch);
                 batch.Stamp();

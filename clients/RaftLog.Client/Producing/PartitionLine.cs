@@ -50,6 +50,9 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
 
     internal TopicPartition Partition => partition;
 
+    /// <summary>The topic that its batches are sent to; zero if the brokers have no topic ids. The sender's own.</summary>
+    internal Guid TopicId { get; private set; }
+
     /// <summary>True while it waits in a broker's lane. The sender's own.</summary>
     internal bool IsInLane { get; set; }
 
@@ -115,10 +118,13 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
     /// <summary>Gives out the next batch with its number; null when none may leave. The caller seals it if it is not, stamps and sends it.</summary>
     /// <param name="producerId">Where the next epoch begins, if one is due.</param>
     /// <param name="now">A timestamp.</param>
-    internal ProducerBatch? TryTake(long producerId, long now)
+    /// <param name="topicId">The topic's id in the current metadata.</param>
+    internal ProducerBatch? TryTake(long producerId, long now, Guid topicId = default)
     {
         lock (_gate)
         {
+            // A recreated partition accepts any first sequence number, so its first batch goes alone.
+            if (_underWay == 0 && topicId != TopicId) (TopicId, _isKnown) = (topicId, false);
             if (now < _pausedUntil || !HasNext(now) || IsSpent(producerId)) return null;
             if (_underWay == _numbered.Count) _numbered.Add(_waiting.Count > 0 ? _waiting.Dequeue() : TakeOpen());
             if (IsHopeless) _problem = Waiting; // the broker can be reached after all

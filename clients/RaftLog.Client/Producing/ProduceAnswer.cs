@@ -6,6 +6,7 @@ namespace RaftLog.Client.Producing;
 internal static class ProduceAnswer
 {
     private const short FirstFlexibleVersion = 9;
+    private const short FirstTopicIdVersion = 13;
 
     /// <summary>Reads where the batches of a request were written.</summary>
     /// <param name="frame">The frame without its size.</param>
@@ -20,7 +21,7 @@ internal static class ProduceAnswer
         try
         {
             var reader = new KafkaReader(frame);
-            return TryRead(ref reader, batches, baseOffsets) && baseOffsets.Count == batches.Count;
+            return TryRead(ref reader, version >= FirstTopicIdVersion, batches, baseOffsets) && baseOffsets.Count == batches.Count;
         }
         catch (MalformedMessageException)
         {
@@ -28,20 +29,21 @@ internal static class ProduceAnswer
         }
     }
 
-    private static bool TryRead(ref KafkaReader reader, List<(PartitionLine Line, ProducerBatch Batch)> batches, List<long> baseOffsets)
+    private static bool TryRead(ref KafkaReader reader, bool hasIds, List<(PartitionLine Line, ProducerBatch Batch)> batches, List<long> baseOffsets)
     {
         reader.ReadInt32(); // the correlation id
         reader.SkipTaggedSection();
         for (var topics = reader.ReadUnsignedVarint(); topics > 1; topics--)
         {
-            var name = reader.ReadBytes(flexible: true).Span;
+            var id = hasIds ? reader.ReadUuid() : default;
+            var name = hasIds ? default : reader.ReadBytes(flexible: true).Span;
             for (var partitions = reader.ReadUnsignedVarint(); partitions > 1; partitions--)
             {
                 // Brokers answer in the order of the request.
                 var partition = reader.ReadInt32();
                 if (baseOffsets.Count == batches.Count) return false;
-                var asked = batches[baseOffsets.Count].Line.Partition;
-                if (partition != asked.Partition || !Ascii.Equals(name, asked.Topic)) return false;
+                var asked = batches[baseOffsets.Count].Line;
+                if (partition != asked.Partition.Partition || !(hasIds ? id == asked.TopicId : Ascii.Equals(name, asked.Partition.Topic))) return false;
                 if (reader.ReadInt16() != (short)ErrorCode.None) return false;
                 baseOffsets.Add(reader.ReadInt64());
                 reader.Skip(2 * sizeof(long)); // append time, start of the log

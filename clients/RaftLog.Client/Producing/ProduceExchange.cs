@@ -74,7 +74,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         _bytes += batch.SealedBytes;
         if (!_idlePartitions.TryPop(out var partition)) partition = new ProduceRequest.PartitionProduceData();
         (partition.Index, partition.Records) = (line.Partition.Partition, new WireRecords(batch.Memory));
-        TopicOf(line.Partition.Topic).PartitionData.Add(partition);
+        TopicOf(line.Partition.Topic, line.TopicId).PartitionData.Add(partition);
     }
 
     /// <summary>Sends the request. The sender hears of the answer, whenever it comes.</summary>
@@ -120,13 +120,14 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     {
         if (Failure is not null) return (Failure, -1);
         if (_response is null) return (None, _baseOffsets[index]);
-        var partition = Batches[index].Line.Partition;
-        var result = _response.Responses.Find(t => t.Name == partition.Topic)?.PartitionResponses.Find(p => p.Index == partition.Partition);
+        var line = Batches[index].Line;
+        var result = _response.Responses.Find(t => t.TopicId == Guid.Empty ? t.Name == line.Partition.Topic : t.TopicId == line.TopicId)
+            ?.PartitionResponses.Find(p => p.Index == line.Partition.Partition);
         if (result is null)
             return (new Problem(ErrorCode.UnknownServerError, Lane.Address.ToString(), "The broker's answer does not mention the partition."), -1);
         if (result.ErrorCode == ErrorCode.None) return (None, result.BaseOffset);
         var detail = result.RecordErrors.Count > 0 ? result.RecordErrors[0].BatchIndexErrorMessage : null;
-        return (new Problem(result.ErrorCode, Lane.Address.ToString(), detail ?? result.ErrorMessage), -1);
+        return (new Problem(Problem.ByName(result.ErrorCode), Lane.Address.ToString(), detail ?? result.ErrorMessage), -1);
     }
 
     /// <summary>Makes room for another request. Only after an answer, and when nobody may be looking for a successor of the broker.</summary>
@@ -154,15 +155,15 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private ProduceRequest.TopicProduceData TopicOf(string name)
+    private ProduceRequest.TopicProduceData TopicOf(string name, Guid id)
     {
         foreach (var known in _request.TopicData)
         {
-            if (known.Name == name) return known;
+            if (known.Name == name && known.TopicId == id) return known;
         }
 
         if (!_idleTopics.TryPop(out var topic)) topic = new ProduceRequest.TopicProduceData();
-        topic.Name = name;
+        (topic.Name, topic.TopicId) = (name, id);
         _request.TopicData.Add(topic);
         return topic;
     }

@@ -151,6 +151,7 @@ internal sealed class FaultyDoor : IAsyncDisposable
                 Responses = [.. produce.TopicData.Select(static t => new ProduceResponse.TopicProduceResponse
                 {
                     Name = t.Name,
+                    TopicId = t.TopicId,
                     PartitionResponses = [.. t.PartitionData.Select(static p => new ProduceResponse.PartitionProduceResponse
                         { Index = p.Index, ErrorCode = ErrorCode.NotLeaderOrFollower, BaseOffset = -1 })],
                 })],

@@ -184,6 +184,26 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     }
 
     [Fact]
+    public async Task Records_keep_their_order_in_a_topic_that_another_client_has_recreated()
+    {
+        await using var admin = broker.Connect();
+        var topic = await CreateTopicAsync(admin);
+        await using var client = broker.Connect();
+        await using var producer = client.CreateProducer<string, byte[]>(new() { BatchBytes = 1 });
+        await producer.SendAsync(topic, "k", Small, ct: Ct);
+        await admin.Admin.DeleteTopicAsync(topic, Ct);
+        await admin.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
+
+        // The batches pile up while the producer reconnects, and then leave together. Only the first one is refused.
+        broker.Door.CutAll();
+        await admin.Admin.DescribeTopicAsync(topic, Ct);
+        broker.Door.Plan(ApiKey.Produce, Fault.AnswerNotLeader);
+        var written = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => producer.SendAsync(topic, "k", Small, ct: Ct).AsTask()));
+
+        Assert.Equal([0, 1, 2], written.Select(static w => w.Offset));
+    }
+
+    [Fact]
     public async Task A_record_above_the_request_limit_fails_alone_without_being_sent()
     {
         await using var client = broker.Connect();
