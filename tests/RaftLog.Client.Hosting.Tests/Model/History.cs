@@ -1,0 +1,83 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+
+namespace RaftLog.Client.Hosting.Tests.Model;
+
+/// <summary>The events of a run, including the clients' logs, and the first violation. Thread-safe.</summary>
+internal sealed class History(VirtualClock clock)
+{
+    private const int EventsMax = 200;
+
+    private readonly ConcurrentQueue<string> _events = new();
+    private string? _violation;
+
+    /// <summary>Null while all checks hold.</summary>
+    internal string? Violation => Volatile.Read(ref _violation);
+
+    /// <summary>The last events before the violation.</summary>
+    internal IEnumerable<string> Events => _events;
+
+    internal void Note(string source, string text)
+    {
+        if (Violation is not null) return;
+        _events.Enqueue($"{clock.Ticks,5} {source}: {text}");
+        if (_events.Count > EventsMax) _events.TryDequeue(out _);
+    }
+
+    internal void Fail(Check check, string detail) => Interlocked.CompareExchange(ref _violation, $"{check}: {detail}", null);
+
+    /// <summary>Runs work on the thread pool, as a caller of its own. Any exception is a violation.</summary>
+    internal Task Start(string source, Func<Task> work) => Task.Run(async () =>
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception e)
+        {
+            Fail(Check.OnlyDocumentedExceptions, $"{source}: {e}");
+        }
+    });
+
+    internal ILoggerFactory LoggerOf(string client) => new ClientLog(this, client);
+
+    private sealed class ClientLog(History history, string client) : ILoggerFactory, ILogger
+    {
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            if (IsEnabled(logLevel)) history.Note(client, $"{formatter(state, exception)} {exception?.Message}");
+
+            // A host retries after any exception, so its log is the only place where an undocumented one shows.
+            if (logLevel >= LogLevel.Warning && exception is not (null or RaftLogException or PlannedException))
+                history.Fail(Check.OnlyDocumentedExceptions, $"{client} logged {exception}");
+        }
+
+        public void Dispose()
+        {
+            // Nothing to close.
+        }
+    }
+}
+
+/// <summary>The properties that a run checks (docs/testing-client.md).</summary>
+internal enum Check
+{
+    NoRecordSkipped,
+    NoCommitAhead,
+    OneOwner,
+    Progress,
+    FailedSendReported,
+    WrittenOnceInOrder,
+    ExactlyOnceOutput,
+    MemoryBudget,
+    OnlyDocumentedExceptions,
+}

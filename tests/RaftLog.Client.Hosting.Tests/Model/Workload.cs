@@ -1,0 +1,39 @@
+using RaftLog.Records;
+
+namespace RaftLog.Client.Hosting.Tests.Model;
+
+/// <summary>The options of a run's group and producers.</summary>
+internal sealed record Workload(
+    MemberStyle Style,
+    AckMode AckMode,
+    GroupProtocol Protocol,
+    Ordering Ordering,
+    int Partitions,
+    int FetchBytes,
+    int CommitIntervalMs,
+    int LingerMs,
+    int DeliveryTimeoutMs,
+    CompressionCodec Compression)
+{
+    internal bool IsHosted => Style is MemberStyle.Hosted or MemberStyle.HostedExactlyOnce;
+
+    internal bool HasTransactions => Style == MemberStyle.HostedExactlyOnce || AckMode == AckMode.Transactional;
+
+    internal bool HasOutput => IsHosted || HasTransactions;
+}
+
+internal enum MemberStyle
+{
+    ReadAsync,
+    ReadBatchesAsync,
+    RunAsync,
+    Hosted,
+    HostedExactlyOnce,
+}
+
+internal enum GroupProtocol
+{
+    Consumer,
+    ClassicEager,
+    ClassicCooperative,
+}
