@@ -10,7 +10,7 @@ internal static class PlantedSources
     internal static void Write(string folder, Planter planter)
     {
         var files = planter.Sources().Append(KeyValuePair.Create(Switches, SwitchesFor(planter.Names)))
-            .ToDictionary(source => Path.Combine(folder, Path.GetRelativePath("src", source.Key)), source => source.Value);
+            .ToDictionary(source => Path.Combine(folder, source.Key.Split('/', 2)[1]), source => source.Value);
         Directory.CreateDirectory(folder);
         foreach (var stale in Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories).Where(path => !files.ContainsKey(path))) File.Delete(stale);
         foreach (var (path, text) in files)

@@ -40,7 +40,7 @@ public sealed class Planter
             var found = Find(change);
             var place = $"{change.File}({change.Line}): {bug.Name}";
             if (found.Count == 0)
-                _problems.Add($"{place}: its code is nowhere in src. Put into the lines with '-' and ' ' what the rule looks like, and the mistake into those with '+'.");
+                _problems.Add($"{place}: its code is nowhere in src or the client. Put the rule into the '-' and ' ' lines, the mistake into the '+' lines.");
             else if (found.Count > 1)
                 _problems.Add($"{place}: its code is in src {found.Count} times, {string.Join(" and ", found.Select(Describe))}. Add a line from beside the right one, with a space before it.");
             else if (Overlapping(found[0]) is { } other)

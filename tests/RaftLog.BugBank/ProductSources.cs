@@ -3,9 +3,12 @@ namespace RaftLog.BugBank;
 /// <summary>What bugs are planted in.</summary>
 public static class ProductSources
 {
-    /// <summary>Every source file below src, by its path from the root of the repository.</summary>
+    private static readonly string[] Folders = ["src", "clients/RaftLog.Client"];
+
+    /// <summary>Every source file of the broker and the client, by its path from the root of the repository.</summary>
     public static IEnumerable<KeyValuePair<string, string>> Read(string root) =>
-        from file in Directory.EnumerateFiles(Path.Combine(root, "src"), "*.cs", SearchOption.AllDirectories)
+        from folder in Folders
+        from file in Directory.EnumerateFiles(Path.Combine(root, folder), "*.cs", SearchOption.AllDirectories)
         let path = Path.GetRelativePath(root, file).Replace('\\', '/')
         where !path.Contains("/obj/", StringComparison.Ordinal) && !path.Contains("/bin/", StringComparison.Ordinal)
         orderby path
