@@ -41,6 +41,7 @@ internal sealed class OfferedVersions
     internal static short VersionMaxOf(IWireMessage request) => request switch
     {
         OffsetCommitRequest commit when commit.Topics.Exists(static t => t.TopicId == Guid.Empty) => 9,
+        ProduceRequest produce when produce.TopicData.Exists(static t => t.TopicId == Guid.Empty) => 12,
         _ => short.MaxValue,
     };
 
@@ -50,7 +51,7 @@ internal sealed class OfferedVersions
         var versions = MessageTable.Get(api).Versions;
         return api switch
         {
-            ApiKey.Produce => versions with { Highest = 12 },
+            ApiKey.Produce => versions with { Highest = 13 },
             ApiKey.Fetch => versions with { Highest = 13 },
             ApiKey.DeleteTopics => versions with { Highest = 5 },
 
