@@ -176,7 +176,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         // A little lets a consumer go on.
         var isMemoryShort = _context.IsMemoryShort;
         var reader = new FetchReader(isMemoryShort ? Math.Min(_bytesMax, ScarceBytesMax) : _bytesMax, _onlyStable, mayBlock) { TakesNothing = _isThrottled };
-        var readFrom = ReadAll(ref reader);
+        foreach (var target in _plan.Targets) reader.Read(target);
         if (reader.NeedsDisk && !mayBlock)
         {
             ReleaseAll();
@@ -194,26 +194,9 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             return false;
         }
 
-        if (_isOver || reader.HasTrouble || reader.BytesReady >= (isMemoryShort ? Math.Min(_bytesMin, 1) : _bytesMin)) Answer(readFrom);
+        if (_isOver || reader.HasTrouble || reader.BytesReady >= (isMemoryShort ? Math.Min(_bytesMin, 1) : _bytesMin)) Answer();
         else Park();
         return true;
-    }
-
-    /// <summary>Looks at every partition, beginning where the session says; returns where the next look should begin.</summary>
-    private int ReadAll(ref FetchReader reader)
-    {
-        var targets = _plan.Targets;
-        var start = _plan.Session?.ReadFrom ?? 0;
-        var next = start;
-        for (var i = 0; i < targets.Count; i++)
-        {
-            var position = (start + i) % targets.Count;
-            var before = reader.Bytes;
-            reader.Read(targets[position]);
-            if (reader.Bytes > before) next = (position + 1) % targets.Count;
-        }
-
-        return next;
     }
 
     private void Park()
@@ -235,7 +218,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         }
     }
 
-    private void Answer(int readFrom)
+    private void Answer()
     {
         if (!ReferenceEquals(_rules, _services.Cluster.Image.AccessRules)) AuthorizeAgain();
         var answer = new FetchAnswer(_services, _context.Client.Listener, _context.Version, _onlyStable);
@@ -253,7 +236,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         Reserve(bytes);
         _context.Hold(bytes);
         if (_services.Quotas.AreSet) _services.Quotas.Fetched(_context, bytes);
-        Leave(readFrom);
+        Leave();
         answer.GiveTo(_context);
     }
 
@@ -284,7 +267,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         _context.Respond(FetchHandler.Failed(_plan, ErrorCode.UnknownServerError));
     }
 
-    private void Leave(int? readFrom = null)
+    private void Leave()
     {
         _isFinished = true;
         ReleaseAll();
@@ -294,7 +277,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             foreach (var target in _plan.Targets) target.Partition?.Unwatch(this);
         }
 
-        if (_plan.Session is { } session) _sessions.Return(session, readFrom ?? session.ReadFrom);
+        if (_plan.Session is { } session) _sessions.Return(session);
     }
 
     private void ReleaseAll()

@@ -10,6 +10,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
 {
     private readonly Dictionary<FetchKey, FetchTarget> _byKey = [];
     private readonly List<FetchTarget> _targets = [];
+    private readonly List<FetchTarget> _served = [];
 
     internal int Id => id;
 
@@ -24,13 +25,8 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     /// <summary>When it was last used, on the broker's monotonic clock.</summary>
     internal long LastUsedTimestamp { get; set; }
 
-    /// <summary>The partitions in the order they were added.</summary>
+    /// <summary>The partitions in the order in which they are read: the longest without records first.</summary>
     internal IReadOnlyList<FetchTarget> Targets => _targets;
-
-    /// <summary>
-    /// Where the next read begins: after the last partition that had records, so that a bound on bytes starves nobody (KP-28).
-    /// </summary>
-    internal int ReadFrom { get; set; }
 
     /// <summary>Adds a partition or changes what is asked of it.</summary>
     internal void Put(FetchQuery query)
@@ -51,7 +47,23 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     {
         foreach (var key in keys) _byKey.Remove(key);
         _targets.RemoveAll(target => keys.Contains(target.Query.Key));
-        ReadFrom = 0;
+    }
+
+    /// <summary>
+    /// Moves the partitions that the last response had records of to the end. Every partition thus comes first in time, which a batch above the byte limits
+    /// needs (KP-28).
+    /// </summary>
+    internal void Rotate()
+    {
+        foreach (var target in _targets)
+        {
+            if (target.WasServed) _served.Add(target);
+        }
+
+        _targets.RemoveAll(static target => target.WasServed);
+        _targets.AddRange(_served);
+        foreach (var target in _served) target.WasServed = false;
+        _served.Clear();
     }
 
     /// <summary>The epoch moves on; it wraps to 1, since 0 asks for a new session.</summary>

@@ -34,8 +34,8 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         {
             if (request.SessionEpoch is not (FinalEpoch or InitialEpoch)) return Continue(request, usesTopicIds);
 
-            // Either epoch ends the session it names.
-            if (request.SessionId != 0 && _sessions.TryGetValue(request.SessionId, out var old) && !old.IsInUse) Remove(old);
+            // Either epoch ends the session it names, also while its last fetch still waits.
+            if (request.SessionId != 0 && _sessions.TryGetValue(request.SessionId, out var old)) Remove(old);
             if (request.SessionEpoch == FinalEpoch) return FetchPlan.Full(TargetsOf(request), null);
             var session = TryOpen(request, usesTopicIds);
             return session is null ? FetchPlan.Full(TargetsOf(request), null) : FetchPlan.Full([.. session.Targets], session);
@@ -43,12 +43,12 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     }
 
     /// <summary>A request of a session has been answered.</summary>
-    internal void Return(FetchSession session, int readFrom)
+    internal void Return(FetchSession session)
     {
         lock (_lock)
         {
             session.IsInUse = false;
-            session.ReadFrom = readFrom;
+            session.Rotate();
             session.LastUsedTimestamp = time.GetTimestamp();
         }
     }
@@ -119,8 +119,6 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     {
         session.IsInUse = true;
         session.LastUsedTimestamp = time.GetTimestamp();
-        if (session.Targets.Count == 0) return;
-        session.ReadFrom %= session.Targets.Count;
     }
 
     private void Remove(FetchSession session)

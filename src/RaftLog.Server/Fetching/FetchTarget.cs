@@ -102,9 +102,13 @@ internal sealed class FetchTarget(FetchQuery query)
         || Diverging is not null
         || (KnowsEnds && (Status.HighWatermark.Value != _sentHighWatermark || Status.LogStartOffset.Value != _sentLogStartOffset));
 
+    /// <summary>True from a response with records until the session has rotated.</summary>
+    internal bool WasServed { get; set; }
+
     /// <summary>Remembers what the client has been told. What it was not told, after an error for one, it is told next time.</summary>
     internal void Told()
     {
+        WasServed = Bytes > 0;
         _sentHighWatermark = KnowsEnds ? Status.HighWatermark.Value : NeverSent;
         _sentLogStartOffset = KnowsEnds ? Status.LogStartOffset.Value : NeverSent;
     }

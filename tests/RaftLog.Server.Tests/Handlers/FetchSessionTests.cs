@@ -116,6 +116,37 @@ public sealed class FetchSessionTests
         Assert.Equal([0, 1, 2], seen.Order());
     }
 
+    [Fact]
+    public async Task A_batch_above_the_limit_between_two_busy_partitions_comes_with_the_second_response()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", partitions: 3);
+        for (var i = 0; i < 3; i++) await client.ProduceAsync("t", Batches.Of(new string('x', i == 1 ? 5000 : 10)), partition: i);
+        var open = Request(0, 0, 0, 1, 2);
+        open.MaxBytes = 1000;
+        var first = await FetchAsync(client, open);
+        var next = Request(first.SessionId, 1);
+        next.MaxBytes = 1000;
+
+        var second = await FetchAsync(client, next);
+
+        Assert.Equal([0, 2], Partitions(first).Where(static row => row.Records.Length > 0).Select(static row => row.PartitionIndex));
+        Assert.Equal([1], Partitions(second).Where(static row => row.Records.Length > 0).Select(static row => row.PartitionIndex));
+    }
+
+    [Fact]
+    public void A_session_is_closed_while_its_fetch_waits()
+    {
+        var cache = new FetchSessionCache(new FetchOptions(), TimeProvider.System);
+        var waiting = cache.Plan(Request(0, 0, 0), version: 12).Session!;
+
+        cache.Plan(Request(waiting.Id, -1), version: 12);
+        cache.Return(waiting);
+
+        Assert.Equal(0, cache.Count);
+    }
+
     private static FetchRequest Request(int sessionId, int epoch, params int[] partitions) => new()
     {
         MaxWaitMs = 0,
