@@ -35,6 +35,7 @@ internal sealed class FetchHandler(HandlerServices services) : RequestHandler<Fe
         var replicaId = context.Version >= 15 ? request.ReplicaState.ReplicaId : request.ReplicaId;
         var image = services.Cluster.Image;
         foreach (var target in plan.Targets) Resolve(context, image, target, replicaId >= 0);
+        StaleMetadata.CheckLeaderships(services, plan.Targets);
         new FetchOperation(services, _sessions, context, request, plan, image.AccessRules).Start();
     }
 

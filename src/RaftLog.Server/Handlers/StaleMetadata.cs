@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Server.Connections;
+using RaftLog.Server.Fetching;
 using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Handlers;
@@ -20,6 +21,19 @@ internal static class StaleMetadata
         if (!services.Cluster.IsStale || !errors.Any(MayBeOutdated)) return;
         var since = context.Client.FirstStaleResponse ??= services.Time.GetTimestamp();
         if (services.Time.GetElapsedTime(since) >= CloseAfter) context.EndsWith = ConnectionEnd.StaleMetadata;
+    }
+
+    /// <summary>
+    /// Makes the leaders of fetched partitions contact their followers. A sleeping leader (ADR 0010) would otherwise never step down, and its consumers would
+    /// get empty responses for as long as the broker is isolated.
+    /// </summary>
+    internal static void CheckLeaderships(HandlerServices services, List<FetchTarget> targets)
+    {
+        if (!services.Cluster.IsStale) return;
+        foreach (var target in targets)
+        {
+            if (target.Partition is { Status.IsLeader: true } partition) _ = partition.ConfirmReadAsync();
+        }
     }
 
     private static bool MayBeOutdated(ErrorCode error) =>

@@ -36,4 +36,21 @@ public sealed class LostLeadershipTests
         Assert.Equal((ErrorCode.NotLeaderOrFollower, -1, -1), (produced.Only().ErrorCode, produced.Only().CurrentLeader.LeaderId, produced.Only().CurrentLeader.LeaderEpoch));
         Assert.Empty(produced.NodeEndpoints);
     }
+
+    [Fact]
+    public async Task A_sleeping_leader_without_followers_steps_down_when_a_consumer_keeps_fetching()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.CreateAsync("t", 1, 2, 3);
+        var group = cluster.Image(1).TopicsByName["t"].GroupOf(0);
+        Assert.True(cluster[1].Node.Partitions.TryGet(group, out var replica));
+        await TestCluster.EventuallyAsync(() => replica.Status.IsLeader && cluster[1].Node.Host.SleepingCount > 0);
+        using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
+
+        await cluster.KillAsync(2);
+        await cluster.KillAsync(3);
+
+        await TestCluster.EventuallyAsync(async () =>
+            (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 12)).Only().ErrorCode == ErrorCode.NotLeaderOrFollower);
+    }
 }
