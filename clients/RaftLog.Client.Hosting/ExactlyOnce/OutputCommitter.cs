@@ -156,6 +156,9 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
             var (record, reason) = await FindRefusedAsync(deliveries, ct).ConfigureAwait(false) ?? (current, e);
             if (record is null) throw;
             Bury(record, reason);
+
+            // Each attempt finds one rejected record. With full rounds, many of them would delay every commit.
+            _backlog.Shrink();
         }
     }
 
