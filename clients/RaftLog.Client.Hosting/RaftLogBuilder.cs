@@ -23,8 +23,8 @@ public sealed class RaftLogBuilder
     public string Name { get; }
 
     /// <summary>
-    /// Adds a <see cref="Producer{TKey,TValue}"/> that constructors can ask for. When the application ends, it sends what it has. There is one for each pair of
-    /// types: a further call changes its options, and what earlier ones have set stays.
+    /// Adds a <see cref="Producer{TKey,TValue}"/> that constructors can ask for, also as <see cref="IRaftLogProducer{TKey,TValue}"/>.
+    /// When the application ends, it sends what it has. There is one for each pair of types: a further call changes its options, and what earlier ones have set stays.
     /// </summary>
     /// <param name="configure">Sets its options; null for the defaults. The application does not start when one of them is wrong.</param>
     /// <typeparam name="TKey">The type of the keys.</typeparam>
@@ -34,6 +34,8 @@ public sealed class RaftLogBuilder
         Services.AddOptions<ProducerOptions<TKey, TValue>>(Name).Configure(options => configure?.Invoke(options));
         if (Name.Length == 0) Services.TryAddSingleton(CreateProducer<TKey, TValue>);
         else Services.TryAddKeyedSingleton(Name, (provider, _) => CreateProducer<TKey, TValue>(provider));
+        if (Name.Length == 0) Services.TryAddSingleton<IRaftLogProducer<TKey, TValue>>(Get<Producer<TKey, TValue>>);
+        else Services.TryAddKeyedSingleton<IRaftLogProducer<TKey, TValue>>(Name, (provider, _) => Get<Producer<TKey, TValue>>(provider));
         Services.AddSingleton<IHostedService>(provider => new ProducerService<TKey, TValue>(() => Get<Producer<TKey, TValue>>(provider)));
         return this;
     }

@@ -21,8 +21,9 @@ internal sealed class RecordOutput(IServiceProvider services, string cluster) : 
         var formats = services.GetRequiredService<IOptionsMonitor<ProducerOptions<TKey, TValue>>>().Get(cluster);
         var keys = formats.KeySerializer ?? Serdes.Default<TKey>("AddProducer's KeySerializer");
         var values = formats.ValueSerializer ?? Serdes.Default<TValue>("AddProducer's ValueSerializer");
-        var record = new SerializedRecord();
+        var record = new SerializedRecord { Headers = options.Headers };
         record.Write(topic, key, keys, value, isTombstone: false, values);
+        options = options with { Headers = record.Headers, Partitioner = formats.CreatePartitioner() };
 
         // By the time it is written the handler may have changed its headers, and its span is over.
         if (options.Headers is { } headers) options = options with { Headers = [.. headers.Select(static h => new RecordHeader(h.Key, h.Value?.ToArray()))] };

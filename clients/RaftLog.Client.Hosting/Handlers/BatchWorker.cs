@@ -132,7 +132,7 @@ internal sealed class BatchWorker<TKey, TValue>(
         try
         {
             var typed = new ConsumedRecord<TKey, TValue>[batch.Count];
-            for (var i = 0; i < typed.Length; i++) typed[i] = worker.Deserialize(batch[i]);
+            for (var i = 0; i < typed.Length; i++) typed[i] = await worker.DeserializeAsync(batch[i]).ConfigureAwait(false);
             await worker.Telemetry.ProcessBatchAsync(HandleInScopeAsync, typed, worker.OutOfTime).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (worker.OutOfTime.IsCancellationRequested)

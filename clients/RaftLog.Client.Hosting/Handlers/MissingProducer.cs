@@ -14,7 +14,8 @@ internal static class MissingProducer
         foreach (var parameter in handler.GetConstructors().SelectMany(static c => c.GetParameters()))
         {
             var type = parameter.ParameterType;
-            if (!type.IsConstructedGenericType || type.GetGenericTypeDefinition() != typeof(Producer<,>)) continue;
+            var definition = type.IsConstructedGenericType ? type.GetGenericTypeDefinition() : null;
+            if (definition != typeof(Producer<,>) && definition != typeof(IRaftLogProducer<,>)) continue;
             var cluster = parameter.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;
             if (known.IsKeyedService(type, cluster)) continue;
             var types = string.Join(", ", type.GenericTypeArguments.Select(static t => t.Name));

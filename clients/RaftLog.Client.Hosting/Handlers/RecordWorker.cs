@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Reading;
+using RaftLog.Client.Serialization;
 using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client.Hosting.Handlers;
@@ -181,7 +182,7 @@ internal sealed class RecordWorker<TKey, TValue>
         Status.Begins(record);
         try
         {
-            var typed = Deserialize(record);
+            var typed = await DeserializeAsync(record).ConfigureAwait(false);
             isRead = true;
             await Telemetry.ProcessAsync((read, ct) => HandleInScopeAsync(record, read, attempt, ct), typed, OutOfTime).ConfigureAwait(false);
             return null;
@@ -216,19 +217,9 @@ internal sealed class RecordWorker<TKey, TValue>
         Committer?.Put(source, output);
     }
 
-    internal ConsumedRecord<TKey, TValue> Deserialize(in ConsumedRecord<byte[], byte[]> record)
+    internal async ValueTask<ConsumedRecord<TKey, TValue>> DeserializeAsync(ConsumedRecord<byte[], byte[]> record)
     {
-        var typed = new ConsumedRecord<TKey, TValue>
-        {
-            Topic = record.Topic,
-            Partition = record.Partition,
-            Offset = record.Offset,
-            Timestamp = record.Timestamp,
-            Key = record.Key is null ? default : Keys.Deserialize(record.Key, new SerializationContext(record.Topic, IsKey: true)),
-            Value = record.Value is null ? default : Values.Deserialize(record.Value, new SerializationContext(record.Topic, IsKey: false)),
-            IsTombstone = record.IsTombstone,
-            Headers = record.Headers,
-        };
+        var typed = await RawRecords.DeserializeAsync(record, Keys, Values, OutOfTime).ConfigureAwait(false);
         if (!record.IsTombstone) _hasRead = true; // a tombstone's value fits any type
         return typed;
     }
