@@ -1,4 +1,5 @@
 using RaftLog.Client.Connections;
+using RaftLog.Client.Metadata;
 using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Admin;
@@ -75,7 +76,7 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
         while (view is null)
         {
             if (code == ErrorCode.TopicAuthorizationFailed) throw patience.Failure(new Problem(code));
-            await hearsay.PauseAsync(new Problem(ErrorCode.UnknownTopicOrPartition), ct).ConfigureAwait(false);
+            await hearsay.PauseAsync(ClusterMetadata.NoSuchTopic(topic), ct).ConfigureAwait(false);
             (view, code) = await LookAsync(topic, patience, ct).ConfigureAwait(false);
         }
 

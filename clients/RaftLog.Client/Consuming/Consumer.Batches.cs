@@ -77,7 +77,8 @@ public sealed partial class Consumer<TKey, TValue>
                 }
 
                 // A hosted handler retries until it succeeds, so it has to be stopped when the reading fails.
-                await (_isHosted ? handler(batch, stop.Token) : _telemetry.ProcessBatchAsync(handler, batch, ct)).ConfigureAwait(false);
+                if (_isHosted) await handler(batch, stop.Token).ConfigureAwait(false);
+                else await _telemetry.ProcessBatchAsync(handler, batch, ct).ConfigureAwait(false);
                 collector.Complete();
             }
             catch (OperationCanceledException) when (collector.HasEndedPassage || stop.IsCancellationRequested)

@@ -290,6 +290,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         await _end.CancelAsync().ConfigureAwait(false);
         if (_timers is { } timers) await timers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _fetcher.CloseAsync().ConfigureAwait(false);
         _connections.Dispose();
         _offsets.Dispose();
         _closing.Dispose();

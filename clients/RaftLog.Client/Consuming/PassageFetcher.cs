@@ -101,6 +101,9 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         _answer = null;
     }
 
+    /// <inheritdoc cref="FetchSessions.CloseAsync"/>
+    internal Task CloseAsync() => _sessions.CloseAsync();
+
     private void StartFetches(IEnumerable<OwnedPartition> partitions, CancellationToken ct)
     {
         var idle = new Dictionary<BrokerAddress, List<Part>>();

@@ -11,7 +11,7 @@ internal static class Outage
         IOException or TimeoutException or HttpRequestException or SocketException or OperationCanceledException => true,
         RaftLogException refusal => refusal.IsRetriable,
 
-        // Deserializers are synchronous, so they wait for a task.
+        // A synchronous deserializer may block on a task.
         AggregateException several => several.InnerExceptions.Any(IsBehind),
         _ => failure.InnerException is { } cause && IsBehind(cause),
     };

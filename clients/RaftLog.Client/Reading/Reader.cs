@@ -80,7 +80,7 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
                 yield return record;
             }
 
-            if (refusal is not null) throw refusal;
+            if (refusal is not null) throw refusal.WithRecordOf(batch);
         }
     }
 }

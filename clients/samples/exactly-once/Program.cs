@@ -21,7 +21,7 @@ async Task BillAsync()
         {
             await using var transaction = await producer.BeginTransactionAsync();
             foreach (var purchase in batch)
-                await transaction.SendAsync("receipts", purchase.Key!, $"{purchase.Value}, attempt {attempt}"); // the shop sends keys
+                await transaction.SendAsync("receipts", purchase.Key, $"{purchase.Value}, attempt {attempt}");
             if (attempt == 1) throw new IOException("The till is out of paper.");
             await transaction.SendOffsetsAsync(batch);
             await transaction.CommitAsync();
