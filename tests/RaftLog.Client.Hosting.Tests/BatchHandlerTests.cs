@@ -44,7 +44,7 @@ public sealed class BatchHandlerTests
         await using (await Application.StartBatchesAsync(
             broker.BootstrapServers,
             maxRecords,
-            batch => Has(batch, "poison") ? throw new IOException() : Has(batch, "duplicate") ? throw new ArgumentException() : journal.WriteAll(batch),
+            batch => Has(batch, "poison") ? throw new IOException() : Has(batch, "duplicate") ? throw new ArgumentException("duplicate") : journal.WriteAll(batch),
             static o => (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer, o.RetryRules) =
                 ("orders.dlq", 2, new PickyDeserializer(), [RetryRule.Skip<ArgumentException>()])))
         {
