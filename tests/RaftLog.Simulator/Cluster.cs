@@ -156,7 +156,7 @@ public sealed partial class Cluster
     private void Start(Node node)
     {
         if (node.IsRunning || _away.Contains(node)) return;
-        if (node.RolledBackAt is { } rolledBackAt && MayHaveADeposedLeader(rolledBackAt))
+        if (node.IsBeingRestored(_nodes))
         {
             StartLater(node, 500);
             return;
@@ -165,16 +165,6 @@ public sealed partial class Cluster
         if (node.RolledBackAt is not null) _invariants.Grants.RolledBack(node);
         if (!node.TryStart()) StartAgain(node);
         else if (node.IsReadyToOpen) Open(node);
-    }
-
-    /// <summary>
-    /// A node that forgot a term acknowledges what the leader before it sends, as long as that one does not know that it is deposed: it has not lost its
-    /// quorum for long, or stood still. To restore a disk takes longer than that.
-    /// </summary>
-    private bool MayHaveADeposedLeader(long since)
-    {
-        var window = _world.Now - World.Ms(2500);
-        return since > window || _nodes.Exists(node => node.PausedUntil > window);
     }
 
     /// <summary>The node knows its cluster, or its disk failed on the way there.</summary>

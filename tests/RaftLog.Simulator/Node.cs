@@ -320,6 +320,16 @@ internal sealed class Node
         ExpectRefills();
     }
 
+    /// <summary>
+    /// A node that forgot a term acknowledges what the previous leader sends, until that leader notices that it is deposed. Restoring a disk takes longer than
+    /// that, also after a pause of the leader.
+    /// </summary>
+    internal bool IsBeingRestored(List<Node> nodes)
+    {
+        var window = _world.Now - World.Ms(2500);
+        return RolledBackAt is { } since && (since > window || nodes.Exists(node => node.PausedUntil > window));
+    }
+
     /// <summary>The disk is replaced by a file-by-file copy of itself, while the node is down.</summary>
     internal void MoveToCopy()
     {
