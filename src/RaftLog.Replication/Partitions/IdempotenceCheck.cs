@@ -14,6 +14,9 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     private RefusedBatches? _refused;
     private long _leadsSince;
 
+    /// <summary>False while no other replica can have led since this one was opened. A reassignment may leave a lone voter that has just taken over.</summary>
+    private bool _hasHadOthers = !replica.Node.IsLoneVoter();
+
     /// <summary>Fetched at the first produce: until this replica could be found, others refused in its name.</summary>
     private RefusedBatches RefusedHere => _refused ??= services.Unopened.Take(replica.Id);
 
@@ -53,7 +56,11 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
         if (batch.BaseSequence >= 0) RefusedHere.Add(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, status);
     }
 
-    internal void RoleChanged() => _leadsSince = services.Time.GetTimestamp();
+    internal void RoleChanged()
+    {
+        _leadsSince = services.Time.GetTimestamp();
+        _hasHadOthers |= !replica.Node.IsLoneVoter();
+    }
 
     /// <summary>The batch before it may have been refused on its way here, for its size, and come again in pieces.</summary>
     private bool LacksItsBeginning(in ProducedBatch batch, long nowMs) =>
@@ -71,7 +78,7 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     /// </remarks>
     private bool IsAheadOfItsPredecessor(in ProducedBatch batch, bool isRepeated, long nowMs)
     {
-        if (replica.Node.IsLoneVoter() || services.Time.GetElapsedTime(_leadsSince) > RefusedBatches.KeptFor) return false;
+        if (!_hasHadOthers || services.Time.GetElapsedTime(_leadsSince) > RefusedBatches.KeptFor) return false;
         if (producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs) is { } last)
             return RefusedBatches.IsBehind(batch.BaseSequence, ProducerTable.NextSequence(last));
         if (batch.BaseSequence == 0) return false;

@@ -23,6 +23,21 @@ public sealed class NewLeaderTests
     }
 
     [Fact]
+    public void A_leader_that_a_reassignment_has_just_left_alone_waits_for_the_predecessor_too()
+    {
+        using var cluster = new TestCluster();
+        cluster.Open();
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
+        Assert.Equal(ProduceStatus.Ok, Produce(cluster, 7, 0));
+        var successor = cluster.Nodes.First(node => node != cluster.Leader());
+        foreach (var node in cluster.Nodes) node.Partition().SetTarget([successor.Member]);
+        cluster.RunUntil(() => successor.Partition() is { Status.CanServe: true, Report.Voters.Length: 1 }, 8000, "the successor leads alone");
+
+        Assert.Equal(ProduceStatus.NotLeader, Produce(cluster, 7, 2));
+        Assert.Equal(ProduceStatus.Ok, Produce(cluster, 7, 1));
+    }
+
+    [Fact]
     public async Task A_producer_that_nobody_knows_begins_at_the_beginning_at_first_and_anywhere_later()
     {
         using var cluster = await MovedAsync();
