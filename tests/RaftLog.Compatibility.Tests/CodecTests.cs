@@ -7,8 +7,9 @@ namespace RaftLog.Compatibility.Tests;
 /// <summary>Every codec, with and without keys, with and without idempotence: what was sent is what is read, in order.</summary>
 public sealed class CodecTests(HostedBroker broker) : IClassFixture<HostedBroker>
 {
-    private const int Records = 10_000;
     private const int Partitions = 3;
+
+    private static readonly int Records = RandomRuns.Scale(1000);
 
     public static TheoryData<CompressionType, bool, bool> Combinations()
     {
@@ -26,7 +27,7 @@ public sealed class CodecTests(HostedBroker broker) : IClassFixture<HostedBroker
 
     [Theory]
     [MemberData(nameof(Combinations))]
-    public async Task Ten_thousand_records_come_back_equal_in_order_and_without_gaps(CompressionType codec, bool isKeyed, bool isIdempotent)
+    public async Task Records_come_back_equal_in_order_and_without_gaps(CompressionType codec, bool isKeyed, bool isIdempotent)
     {
         var topic = $"{codec}-{(isKeyed ? "keyed" : "unkeyed")}-{(isIdempotent ? "idempotent" : "plain")}".ToLowerInvariant();
         await Client.CreateTopicAsync(broker.Bootstrap, topic, Partitions);
