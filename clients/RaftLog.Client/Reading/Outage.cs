@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 
 namespace RaftLog.Client.Reading;
@@ -8,6 +9,8 @@ internal static class Outage
     internal static bool IsBehind(Exception failure) => failure switch
     {
         EndOfStreamException => false, // the record is too short
+        IOException when failure.GetType().FullName == "Google.Protobuf.InvalidProtocolBufferException" => false,
+        HttpRequestException { StatusCode: HttpStatusCode.NotFound } => false, // the record names an unknown schema
         IOException or TimeoutException or HttpRequestException or SocketException or OperationCanceledException => true,
         RaftLogException refusal => refusal.IsRetriable,
 
