@@ -71,11 +71,27 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     private Task RefreshAsync(IEnumerable<OwnedPartition> partitions, CancellationToken ct)
     {
         var byLeader = client.Metadata.View.ByLeader(partitions, static p => p.Id.Name);
-        return Task.WhenAll(byLeader.SelectMany(static led => led.GroupBy(static p => p.Id.Topic)).Select(async topic =>
+        return Task.WhenAll(byLeader.SelectMany(static led => led.GroupBy(static p => p.Id.Topic)).Select(topic => RefreshTopicAsync(topic, ct)));
+    }
+
+    /// <summary>Stops waiting for partitions that are revoked meanwhile, as those of a deleted topic are.</summary>
+    private async Task RefreshTopicAsync(IGrouping<string, OwnedPartition> topic, CancellationToken ct)
+    {
+        while (topic.Where(static p => !p.Passage.IsOver).ToList() is { Count: > 0 } owned)
         {
-            List<int> numbers = [.. topic.Select(static p => p.Id.Partition)];
-            var ends = await OffsetLookup.FindAsync(client, topic.Key, Position.End, ct, numbers, flow.Settings.Limits.Isolation).ConfigureAwait(false);
-            foreach (var partition in topic) partition.EndOffset = ends[partition.Id.Partition];
-        }));
+            using var either = CancellationTokenSource.CreateLinkedTokenSource([ct, .. owned.Select(static p => p.Passage.Ending)]);
+            try
+            {
+                List<int> numbers = [.. owned.Select(static p => p.Id.Partition)];
+                var ends = await OffsetLookup.FindAsync(client, topic.Key, Position.End, either.Token, numbers, flow.Settings.Limits.Isolation)
+                    .ConfigureAwait(false);
+                foreach (var partition in owned) partition.EndOffset = ends[partition.Id.Partition];
+                return;
+            }
+            catch (OperationCanceledException) when (either.IsCancellationRequested && !ct.IsCancellationRequested)
+            {
+                // A partition was revoked or moved; the loop asks for the remaining ones.
+            }
+        }
     }
 }
