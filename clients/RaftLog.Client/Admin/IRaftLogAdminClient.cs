@@ -54,7 +54,7 @@ public interface IRaftLogAdminClient
     /// <exception cref="RaftLogException">There is no such topic, or a partition has no leader.</exception>
     Task<IReadOnlyDictionary<int, long>> ListOffsetsAsync(string topic, Position position, CancellationToken ct = default);
 
-    /// <summary>Deletes the records before a position, for good.</summary>
+    /// <summary>Deletes the records before a position permanently.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="before">The first record that stays; <see cref="Position.End"/> to empty the topic.</param>
     /// <param name="ct">Ends the wait.</param>
@@ -147,7 +147,7 @@ public interface IRaftLogAdminClient
     /// <exception cref="RaftLogException">There is no such broker, or it does not answer.</exception>
     Task<IReadOnlyList<ApiDescription>> DescribeApisAsync(int broker, CancellationToken ct = default);
 
-    /// <summary>Has the cluster forget a broker that is gone for good. Its replicas are not moved, and its vote is not taken: do that first.</summary>
+    /// <summary>Unregisters a broker that is permanently gone. Reassign its replicas and remove its vote first.</summary>
     /// <exception cref="RaftLogException">There is no such broker.</exception>
     Task UnregisterBrokerAsync(int broker, CancellationToken ct = default);
 

@@ -21,17 +21,28 @@ public sealed partial class Consumer<TKey, TValue>
     /// <param name="records">Processed records, in any order. Earlier records of their partitions count as processed too.</param>
     /// <param name="ct">Ends the wait.</param>
     /// <inheritdoc cref="CommitOffsetsAsync" path="/returns|/exception"/>
-    public Task<IReadOnlyList<TopicPartition>> CommitRecordsAsync(IEnumerable<ConsumedRecord<TKey, TValue>> records, CancellationToken ct = default)
+    /// <remarks>In a <see cref="RunAsync"/> handler it marks these records as finished, and commits up to each partition's first unfinished record.</remarks>
+    public async Task<IReadOnlyList<TopicPartition>> CommitRecordsAsync(IEnumerable<ConsumedRecord<TKey, TValue>> records, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(records);
-        var offsets = new Dictionary<TopicPartition, long>();
+        RequireManual();
+        var (offsets, unowned) = (new Dictionary<TopicPartition, long>(), new HashSet<TopicPartition>());
         foreach (var record in records)
         {
-            var partition = new TopicPartition(record.Topic, record.Partition);
-            offsets[partition] = Math.Max(offsets.GetValueOrDefault(partition), record.Offset + 1);
+            var name = new TopicPartition(record.Topic, record.Partition);
+            if (OwnerOf(record) is not { } partition)
+            {
+                unowned.Add(name);
+                continue;
+            }
+
+            var isInHandler = partition.Passage.HasUnfinished;
+            partition.Passage.Finish(record.Offset);
+            offsets[name] = Math.Max(offsets.GetValueOrDefault(name), isInHandler ? partition.Committable : record.Offset + 1);
         }
 
-        return CommitOffsetsAsync(offsets, ct);
+        if (unowned.Count > 0) ConsumerLog.CommitSkipped(_log, _flow.Offsets.GroupId, string.Join(", ", unowned));
+        return [.. unowned.Union(await CommitOffsetsAsync(offsets, ct).ConfigureAwait(false))];
     }
 
     /// <summary>
@@ -47,8 +58,7 @@ public sealed partial class Consumer<TKey, TValue>
     public async Task<IReadOnlyList<TopicPartition>> CommitOffsetsAsync(IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(offsets);
-        if (_flow.Settings.AckMode != AckMode.Manual)
-            throw new InvalidOperationException($"AckMode is {_flow.Settings.AckMode}. To commit given records or offsets, set it to Manual.");
+        RequireManual();
         foreach (var (name, offset) in offsets)
         {
             if (offset < 0) throw new ArgumentOutOfRangeException(nameof(offsets), offset, $"The offset of {name} is negative.");
@@ -68,4 +78,14 @@ public sealed partial class Consumer<TKey, TValue>
         if (accepted.Count > 0) await _flow.Offsets.CommitExactlyAsync(accepted, ct).ConfigureAwait(false);
         return [.. skipped, .. accepted.Where(static p => p.Key.Committed < p.Value).Select(static p => p.Key.Id.Name)];
     }
+
+    private void RequireManual()
+    {
+        if (_flow.Settings.AckMode != AckMode.Manual)
+            throw new InvalidOperationException($"AckMode is {_flow.Settings.AckMode}. To commit given records or offsets, set it to Manual.");
+    }
+
+    /// <summary>Null if the consumer does not own the record's partition, or the topic was recreated since the record was read.</summary>
+    private OwnedPartition? OwnerOf(in ConsumedRecord<TKey, TValue> record) =>
+        _flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var owned) && record.Stamp.Matches(owned.TopicId) ? owned : null;
 }

@@ -185,7 +185,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     {
         if (!_isExplicit) throw new InvalidOperationException("Asking for the next record acknowledges the last one. To do it yourself, set AckMode to Explicit.");
         _hasAcknowledged = true;
-        if (_flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition)) partition.Acknowledge(record.Offset);
+        OwnerOf(record)?.Acknowledge(record.Offset);
     }
 
     /// <summary>
@@ -200,13 +200,16 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// <see cref="CommitAsync"/> does. For a batch, pass its last record. Records that the loop has already moved past are committed too: to commit no
     /// more than given records, call <see cref="CommitRecordsAsync"/>.
     /// </summary>
+    /// <remarks>In a <see cref="RunAsync"/> handler it marks only this record, and commits up to the partition's first unfinished record.</remarks>
     /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
     /// <exception cref="InvalidOperationException">The mode is <see cref="AckMode.Explicit"/> or <see cref="AckMode.Transactional"/>.</exception>
     public Task CommitThroughAsync(ConsumedRecord<TKey, TValue> record, CancellationToken ct = default)
     {
         if (_isExplicit || _flow.Offsets.IsTransactional)
             throw new InvalidOperationException("CommitThroughAsync needs AckMode.OnNext or Manual. With Explicit call Acknowledge and CommitAsync; with Transactional call SendOffsetsAsync.");
-        if (_flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition)) partition.Passage.ProveThrough(record.Offset);
+        var passage = OwnerOf(record)?.Passage;
+        passage?.Finish(record.Offset);
+        passage?.ProveThrough(record.Offset);
         return CommitAsync(ct);
     }
 
@@ -278,7 +281,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             {
                 if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
             }
-            catch (Exception) when (!ct.IsCancellationRequested)
+            catch
             {
                 // The program may go on behind this record, so those before it are worked on first. One of them may fail.
                 await _flow.WaitAsync(lanes.DrainAsync(passage), ct).ConfigureAwait(false);

@@ -10,20 +10,21 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
     /// <summary>The decoder of a topic, which has the key hashes and the size of the topic's last batch.</summary>
     internal BatchDecoder<TKey, TValue> Of(string topic)
     {
-        if (!_decoders.TryGetValue(topic, out var decoder))
-            _decoders[topic] = decoder = new BatchDecoder<TKey, TValue>(topic, keys, values) { KeyHashes = hashesKeys ? [] : null };
-        return decoder;
+        if (_decoders.TryGetValue(topic, out var decoder)) return decoder;
+
+        // ProcessingTimeMax limits the deserialization of one record, not of a whole batch.
+        return _decoders[topic] = new BatchDecoder<TKey, TValue>(topic, keys, values) { KeyHashes = hashesKeys ? [] : null, OnProgress = flow.Pulse.Beat };
     }
 
     /// <summary>Awaits async deserializers. <see cref="Decode"/> must follow for the same batch.</summary>
-    internal ValueTask PrepareAsync(in ReadyBatch batch, CancellationToken ct) => Of(batch.Passage.Partition.Id.Topic).PrepareAsync(batch.Batch, ct);
+    internal ValueTask PrepareAsync(in ReadyBatch batch, CancellationToken ct) => For(batch).PrepareAsync(batch.Batch, ct);
 
     /// <summary>The records before the first undeserializable one, valid until the next call. The rest of the batch becomes the flow's next batch.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="failure">Null unless the first record is undeserializable. So the program gets all earlier records before the failure.</param>
     internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in ReadyBatch batch, out RecordFormatException? failure)
     {
-        var records = Of(batch.Passage.Partition.Id.Topic).Decode(batch.Batch, out failure);
+        var records = For(batch).Decode(batch.Batch, out failure);
         if (failure is null) return records;
         if (!batch.IsWanted)
         {
@@ -47,5 +48,12 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
         batch.Passage.UnreadableOffset = null;
         flow.PutBack(batch, failure.Offset + 1);
         ConsumerLog.RecordSkipped(flow.Log, flow.Offsets.GroupId, failure.Offset, failure.Partition, failure.InnerException?.Message);
+    }
+
+    private BatchDecoder<TKey, TValue> For(in ReadyBatch batch)
+    {
+        var decoder = Of(batch.Passage.Partition.Id.Topic);
+        decoder.Stamp = TopicStamp.Of(batch.Passage.Partition.TopicId);
+        return decoder;
     }
 }

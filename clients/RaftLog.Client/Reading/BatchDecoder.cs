@@ -22,6 +22,12 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     /// <summary>If somebody wants them: for each record of the last batch a number that is equal for equal keys; null for one without a key.</summary>
     internal List<int?>? KeyHashes { get; init; }
 
+    /// <summary>Called before each record that an async deserializer gets; null for none.</summary>
+    internal Action? OnProgress { get; init; }
+
+    /// <summary>The stamp for the records of the next batch.</summary>
+    internal TopicStamp Stamp { get; set; }
+
     /// <summary>The uncompressed size of the last batch.</summary>
     internal int Bytes { get; private set; }
 
@@ -33,6 +39,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
 
         // Keys and values are copied first: the fetch's buffer may be released during an await.
         _rawDecoder ??= new BatchDecoder<byte[], byte[]>(topic, Serdes.ByteArray, Serdes.ByteArray) { KeyHashes = KeyHashes };
+        _rawDecoder.Stamp = Stamp;
         var raw = _rawDecoder.Decode(batch, out _preparedRefusal);
         Bytes = _rawDecoder.Bytes;
         return DeserializeAllAsync(raw, ct);
@@ -84,6 +91,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
         foreach (var record in raw)
         {
             ct.ThrowIfCancellationRequested();
+            OnProgress?.Invoke();
             try
             {
                 _records.Add(await RawRecords.DeserializeAsync(record, keys, values, ct).ConfigureAwait(false));
@@ -114,6 +122,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             Value = record.Value.IsNull ? default : values.Deserialize(record.Value.Span, new SerializationContext(topic, IsKey: false) { Headers = headers }),
             IsTombstone = record.Value.IsNull,
             Headers = headers,
+            Stamp = Stamp,
         };
     }
 

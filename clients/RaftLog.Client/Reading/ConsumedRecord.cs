@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using RaftLog.Client.Reading;
 using RaftLog.Records;
 
 namespace RaftLog.Client;
@@ -40,4 +41,6 @@ public readonly record struct ConsumedRecord<TKey, TValue>
 
     /// <summary>The headers, in order.</summary>
     public required IReadOnlyList<RecordHeader> Headers { get; init; }
+
+    internal TopicStamp Stamp { get; init; }
 }

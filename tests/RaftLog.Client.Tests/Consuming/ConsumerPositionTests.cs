@@ -84,6 +84,62 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
         async Task<long> CommittedAsync() => (await client.Admin.ListGroupOffsetsAsync(topic, Ct))[new(topic, 0)];
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_handler_commits_its_own_record(bool isThrough)
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0, 1, 2]);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
+
+        await using var running = new Background(ct => Assert.ThrowsAnyAsync<OperationCanceledException>(() => consumer.RunAsync(
+            async (record, token) => await (isThrough ? consumer.CommitThroughAsync(record, token) : consumer.CommitRecordsAsync([record], token)),
+            new() { Ordering = Ordering.None },
+            ct)));
+
+        await Waiting.UntilAsync(async () => (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new(topic, 0)) == 3);
+    }
+
+    [Theory]
+    [InlineData(AckMode.Explicit)]
+    [InlineData(AckMode.Manual)]
+    public async Task A_record_of_a_deleted_topic_commits_nothing_in_its_successor(AckMode mode)
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0]);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = mode });
+        await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
+        await records.MoveNextAsync();
+        var old = records.Current;
+        await client.Admin.DeleteTopicAsync(topic, Ct);
+        await client.CreateFilledAsync(1, [10], topic);
+        await records.MoveNextAsync();
+        Assert.Equal(10, records.Current.Value);
+
+        if (mode == AckMode.Explicit) consumer.Acknowledge(old);
+        else Assert.Single(await consumer.CommitRecordsAsync([old], Ct));
+        await consumer.CommitAsync(Ct);
+
+        Assert.Equal(0, (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new(topic, 0)));
+    }
+
+    [Fact]
+    public async Task Lag_leaves_out_a_partition_that_is_revoked_during_the_lookup()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0]);
+        var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
+        await consumer.ReadAsync(Ct).FirstAsync(Ct);
+        await client.Admin.DeleteTopicAsync(topic, Ct);
+        await Waiting.UntilAsync(async () => await client.Admin.ListTopicsAsync(Ct).AllAsync(listed => listed.Name != topic, Ct));
+
+        var lag = consumer.GetLagAsync(Ct);
+        await consumer.DisposeAsync();
+
+        Assert.Empty(await lag);
+    }
+
     [Fact]
     public async Task Offsets_that_are_not_owned_or_not_delivered_are_reported_and_not_committed()
     {

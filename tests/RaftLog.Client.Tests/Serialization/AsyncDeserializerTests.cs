@@ -1,4 +1,6 @@
+using RaftLog.Client.Reading;
 using RaftLog.Client.Tests.Brokers;
+using RaftLog.Records;
 
 namespace RaftLog.Client.Tests.Serialization;
 
@@ -106,6 +108,19 @@ public abstract class AsyncDeserializerTests(BrokerUnderTest broker) : IAsyncLif
         await using var reader = _client.CreateReader<string, object>(_topic, new() { ValueDeserializer = new GatedDeserializer(_gates) });
 
         Assert.Equal(["a/1", "slow/1", "b/1"], await reader.ReadAsync(Position.Earliest, Position.End, Ct).Select(static r => r.Value).ToListAsync(Ct));
+    }
+
+    [Fact]
+    public async Task Each_deserialized_record_counts_as_progress_for_ProcessingTimeMax()
+    {
+        var progress = 0;
+        var builder = new RecordBatchBuilder(new RecordBatchOptions());
+        for (var i = 0; i < 3; i++) builder.Append(0, "k"u8.ToArray(), "a"u8.ToArray());
+        var decoder = new BatchDecoder<string, string>(_topic, Serdes.String, new GatedDeserializer(_gates)) { OnProgress = () => progress++ };
+
+        await decoder.PrepareAsync(new FetchedBatch(0, 0, long.MaxValue, builder.ToArray()), Ct);
+
+        Assert.Equal(3, progress);
     }
 
     /// <summary>Reads until the last record, and then cancels.</summary>

@@ -1,0 +1,15 @@
+namespace RaftLog.Client.Reading;
+
+/// <summary>Tells a record of a deleted topic from a record of its successor with the same name. The default value matches any topic.</summary>
+/// <param name="Hash">The hash of the topic id, which keeps records small.</param>
+internal readonly record struct TopicStamp(int Hash)
+{
+    internal static TopicStamp Of(Guid topicId) => new(topicId.GetHashCode());
+
+    internal bool Matches(Guid topicId) => Hash == 0 || Hash == topicId.GetHashCode();
+
+    /// <summary>Always true, so that the stamp has no effect on the equality of <see cref="ConsumedRecord{TKey,TValue}"/>.</summary>
+    public bool Equals(TopicStamp other) => true;
+
+    public override int GetHashCode() => 0;
+}
