@@ -9,7 +9,7 @@ public sealed class ReadmeTests
     [Fact]
     public async Task Code_for_a_single_broker_works()
     {
-#pragma warning disable xUnit1051 // Readers should see what matters.
+#pragma warning disable xUnit1051 // The code must match the README, which passes no test cancellation token.
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 3 } });
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var producer = client.CreateProducer<string, string>();
@@ -36,7 +36,7 @@ public sealed class ReadmeTests
     [Fact]
     public async Task Code_for_SASL_and_ACLs_works()
     {
-#pragma warning disable xUnit1051 // Readers should see what matters.
+#pragma warning disable xUnit1051 // The code must match the README, which passes no test cancellation token.
         await using var broker = await EmbeddedBroker.StartAsync(new()
         {
             Topics = { ["orders"] = 1, ["payroll"] = 1 },
@@ -59,7 +59,7 @@ public sealed class ReadmeTests
     [Fact]
     public async Task Code_for_a_cluster_works()
     {
-#pragma warning disable xUnit1051 // Readers should see what matters.
+#pragma warning disable xUnit1051 // The code must match the README, which passes no test cancellation token.
         await using var cluster = await TestCluster.StartAsync(nodes: 3, new() { Topics = { ["orders"] = 1 } });
         var leader = await cluster.LeaderOfAsync("orders");
         await cluster[leader].CrashAsync();

@@ -115,8 +115,8 @@ public interface IRaftLogAdminClient
     Task FenceProducerAsync(string transactionalId, CancellationToken ct = default);
 
     /// <summary>
-    /// Aborts a transaction that hangs in a partition: one that no coordinator knows of any more (KIP-664). Of one that is going on, the rest could still
-    /// commit without this partition's records; <see cref="FenceProducerAsync"/> ends such a one.
+    /// Aborts a hanging transaction in one partition: a transaction that no coordinator tracks (KIP-664). For an ongoing transaction call
+    /// <see cref="FenceProducerAsync"/> instead, because its other partitions could still commit without this partition's records.
     /// </summary>
     /// <param name="partition">Where it hangs.</param>
     /// <param name="producer">Whose it is, from <see cref="DescribeProducersAsync"/>.</param>
