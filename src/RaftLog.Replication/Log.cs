@@ -43,8 +43,8 @@ internal static partial class Log
     [LoggerMessage(2015, LogLevel.Warning, "{Partition} keeps its records from offset {Offset} on, however old the later ones get: one of them has the timestamp {TimestampMs} ms, which is in the future")]
     internal static partial void RecordsOfTheFuture(ILogger logger, TopicPartition partition, Offset offset, long timestampMs);
 
-    [LoggerMessage(2114, LogLevel.Error, "Missing segments in {Partition}: this leader's log starts at offset {First}, but the partition starts at {Start}. Consumers skip the offsets between. If another replica still has them, stop this broker, remove the partition's folder and start it again")]
-    internal static partial void OldestSegmentsMissing(ILogger logger, TopicPartition partition, Offset first, Offset start);
+    [LoggerMessage(2114, LogLevel.Error, "Missing segments in {Partition}: this leader's log starts at offset {First}, but the partition starts at {Start}. Consumers skip the offsets between. If another replica still has them, that replica takes over and refills this one. Otherwise restore the files from a backup")]
+    internal static partial void OldestSegmentsMissing(ILogger logger, string partition, Offset first, Offset start);
 
     [LoggerMessage(2012, LogLevel.Error, "{Replica} has no majority of replicas that are sure to hold all they acknowledged, after a power cut (with raftlog.durability=quorum-memory) or because data directories went back in time: records that were acknowledged may be missing from offset {EndOffset} on")]
     internal static partial void MayHaveLostAcknowledged(ILogger logger, string replica, Offset endOffset);

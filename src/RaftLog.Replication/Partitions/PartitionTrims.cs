@@ -15,7 +15,6 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
 
     private readonly PartitionLog _log = replica.Store;
     private LogIndex _warnedOfFuture;
-    private bool _hasReportedMissingSegments;
     private bool _isOwed;
 
     // The log start and the last segment when it was last clear that nothing more can go before one of them moves.
@@ -42,7 +41,6 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
     internal void DropSegments()
     {
         _isOwed = false;
-        if (state.LogStartOffset < _log.FirstOffset) ReportMissingSegments();
         if (state.LogStartOffset <= _log.FirstOffset) return;
         var current = (state.LogStartOffset, _log.LastSegmentIndex);
         if (_settled == current) return;
@@ -69,14 +67,6 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
     internal void RoundEnded()
     {
         if (_isOwed && replica.Health < PartitionHealth.Failed) DropSegments();
-    }
-
-    /// <summary>Only a leader can tell: a follower that was filled from a snapshot may not have received the trim yet.</summary>
-    private void ReportMissingSegments()
-    {
-        if (_hasReportedMissingSegments || !replica.Node.IsLeader || _log.TermAt(replica.CommitIndex) != replica.Node.Term) return;
-        _hasReportedMissingSegments = true;
-        Log.OldestSegmentsMissing(services.Logger, partition.Name, _log.FirstOffset, state.LogStartOffset);
     }
 
     /// <summary>Logs once for each segment why retention by age stops there, so that an operator can find the reason.</summary>

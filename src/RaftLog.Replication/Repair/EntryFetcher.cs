@@ -47,7 +47,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     {
         if (_fetch is not { } fetch || message.Sequence != _sequence || message.From != fetch.Asked) return;
         if (message.Chunk is { } chunk && EntryBlock.TryDecode(chunk.Span) is { } block && TryTake(fetch, block)) return;
-        fetch.IsTrimmedElsewhere |= message.SnapshotDone;
+        fetch.IsTrimmedElsewhere |= message is { Rejected: true, SnapshotDone: true };
         if (message.Urgent) fetch.Awaited.Add(fetch.Asked);
         AskNext(fetch);
     }

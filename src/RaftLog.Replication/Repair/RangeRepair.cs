@@ -28,6 +28,8 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     /// <summary>False if there is nothing to repair, or if an attempt has failed since the last new source.</summary>
     internal bool MaySucceed => _segments.Count > 0 && _segments.TrueForAll(static segment => segment.Failures == 0);
 
+    internal MissingSegments MissingSegments { get; } = new(replica, services);
+
     private EntryFetcher Fetcher => field ??= new EntryFetcher(replica, services);
 
     /// <summary>True if rewriting one segment can repair this kind of corruption.</summary>
@@ -55,6 +57,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     {
         if (message.Kind is not (RaftMessageKind.RepairRequest or RaftMessageKind.RepairResponse)) return false;
         if (message.Kind == RaftMessageKind.RepairRequest) RepairSource.Serve(replica, services, message);
+        else if (message.Sequence == MissingSegments.Sequence) MissingSegments.OnResponse(message);
         else Fetcher.OnResponse(message);
         return true;
     }

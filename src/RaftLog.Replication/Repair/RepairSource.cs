@@ -20,7 +20,6 @@ internal sealed class RepairSource : IIoJob
     private readonly RepairRequest _request;
     private readonly RaftMessage _response;
     private readonly bool _isOpen;
-    private readonly bool _isTrimmed;
     private readonly bool _mustWait;
 
     /// <summary>The last entry of this replica's own log that is known to be the one wanted.</summary>
@@ -30,8 +29,10 @@ internal sealed class RepairSource : IIoJob
     {
         var log = replica.Store;
         (_replica, _services, _request, _isOpen) = (replica, services, RepairRequest.Of(message), log.Damage is null);
-        _response = RepairRequest.Envelope(RaftMessageKind.RepairResponse, replica.Node, new Member(message.From, message.FromReplica), message.Sequence);
-        (_last, _isTrimmed) = (_request.Last, _isOpen && _request.From < log.FirstIndex);
+        var isTrimmed = _isOpen && _request.From < log.FirstIndex;
+        var requester = new Member(message.From, message.FromReplica);
+        _response = RepairRequest.Envelope(RaftMessageKind.RepairResponse, replica.Node, requester, message.Sequence) with { SnapshotDone = isTrimmed };
+        _last = _request.Last;
         if (_request.CleanedEnd > replica.CleanedEnd)
         {
             // A copy that was left behind never becomes clean.
@@ -39,7 +40,7 @@ internal sealed class RepairSource : IIoJob
             else _mustWait = true;
         }
 
-        if (!_isOpen || _isTrimmed || _request.Anchor is not var (index, term)) return;
+        if (!_isOpen || isTrimmed || _request.Anchor is not var (index, term)) return;
 
         // A log that ends before the anchor may be waiting for this very repair. A log with another entry there is about to be truncated, or the requester's is.
         if (index > log.LastIndex) _last = LogIndex.Min(_last, replica.CommitIndex);
@@ -88,7 +89,7 @@ internal sealed class RepairSource : IIoJob
 
     private static LogIndex StartOf(EntryLease lease) => lease.Entries is [var first, ..] ? first.Index : new LogIndex(long.MaxValue);
 
-    private void Reject(bool isTemporary) => _replica.Send(_response with { Rejected = true, Urgent = isTemporary, SnapshotDone = _isTrimmed });
+    private void Reject(bool isTemporary) => _replica.Send(_response with { Rejected = true, Urgent = isTemporary });
 
     private void ReadOwn(EntryLease lease)
     {

@@ -150,9 +150,9 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         {
             if (peer.Member.Node == _node.SelfId || !replica.Members.IsInSync(peer) || !MaySucceed(reason, peer.Member)) continue;
 
-            // With a full disk, ask any of them: if its disk is full as well, it declines.
+            // Ask any of them: one that also has a full disk or a corrupt log declines.
             candidates++;
-            var isBetter = reason == HandoverReason.DiskFull
+            var isBetter = reason is HandoverReason.DiskFull or HandoverReason.Damaged
                 ? services.Random.Next(candidates) == 0
                 : best is not { } known || peer.AckableIndex > known.AckableIndex;
             if (isBetter) best = peer;

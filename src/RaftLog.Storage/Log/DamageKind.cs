@@ -32,4 +32,7 @@ public enum DamageKind : byte
 
     /// <summary>The other copies were compacted while this one was no member, or lay in a backup: it may hold records whose tombstones are gone.</summary>
     LeftBehind,
+
+    /// <summary>The oldest segments are gone although no trim removed them, and another replica still has them.</summary>
+    MissingStart,
 }
