@@ -63,14 +63,15 @@ internal static class Leadership
     }
 
     /// <summary>
-    /// True when nobody leads the partition and nobody can: most of its voters are gone. Clients are sent to the last leader all the same, since they find the
+    /// True when nobody leads the partition and nobody can: most of its voters are gone, or the last leader has lost its data directory. Clients are sent to the last leader all the same, since they find the
     /// next one sooner that way; whoever asks how the partition does is told the truth.
     /// </summary>
     internal static bool IsOutOfReach(HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition)
     {
         if (!partition.State.IsReported) return false;
         if (services.Partitions.TryGet(topic.GroupOf(partition.Index), out var replica) && !replica.Status.Leader.IsNone) return false;
-        return partition.State.Voters.Count(image.IsInUse) < VotesNeeded(partition);
+        var voters = partition.State.Voters;
+        return voters.Count(image.IsInUse) < VotesNeeded(partition) || voters.Any(voter => voter.Node == partition.Leader && !voter.IsWitness && !image.IsInUse(voter));
     }
 
     /// <summary>With fewer of the voters that were last reported, nobody can lead.</summary>

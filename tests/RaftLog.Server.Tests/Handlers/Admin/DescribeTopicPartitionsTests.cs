@@ -54,6 +54,22 @@ public sealed class DescribeTopicPartitionsTests
     }
 
     [Fact]
+    public async Task A_leader_that_returns_with_an_empty_data_directory_is_not_named()
+    {
+        using var bench = new AdminBench();
+        bench.Cluster.Register(2);
+        bench.Cluster.Register(3);
+        bench.Cluster.CreateOn("orders", [1, 2, 3]);
+        bench.Cluster.Report("orders", 0, leader: 3, epoch: 4);
+
+        bench.Cluster.Fence(3);
+        bench.Cluster.Register(3, disk: 2);
+
+        var partition = Assert.Single(Assert.Single((await AskAsync(bench, DescribePartitions("orders"))).Topics).Partitions);
+        Assert.Equal((ErrorCode.LeaderNotAvailable, -1), (partition.ErrorCode, partition.LeaderId));
+    }
+
+    [Fact]
     public async Task Topics_come_by_name_each_once_and_what_is_unknown_or_misnamed_says_so()
     {
         using var bench = new AdminBench();
