@@ -69,7 +69,8 @@ internal static class PartitionCauses
                     "Check that disk. The broker repairs corrupt ranges from other replicas. This command reports the leader's, and offers to discard those that no replica has.",
                     $"raftlog topic discard-corrupt {Word(partition.Topic.Name)} --partition {partition.Id.Partition}"),
                 ReplicaCondition.Refilling => new(
-                    Severity.Info, "refilling", $"{its} may have lost records, and is filled again.", [], "Restart no other broker until it is in sync."),
+                    Severity.Info, "refilling", $"{its} may have lost records. {(partition.Leader is null ? "It needs a leader to check and refill it" : "The leader is refilling it")}.", [],
+                    "Restart no other broker until it is in sync."),
                 _ => null,
             };
             if (cause is not null) yield return cause with { Broker = broker };
