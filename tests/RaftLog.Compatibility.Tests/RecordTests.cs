@@ -58,7 +58,9 @@ public sealed class RecordTests(HostedBroker broker) : IClassFixture<HostedBroke
 
         Assert.Equal(ErrorCode.MsgSizeTooLarge, refused.Error.Code);
         var read = Client.ReadToEnd(broker.Bootstrap, "large");
-        Assert.Equal([largest, [2]], read.Select(r => r.Message.Value));
+        Assert.Equal(2, read.Count);
+        Assert.True(largest.AsSpan().SequenceEqual(read[0].Message.Value), "the largest value came back changed");
+        Assert.Equal([2], read[1].Message.Value);
     }
 
     [Theory]
@@ -100,7 +102,7 @@ public sealed class RecordTests(HostedBroker broker) : IClassFixture<HostedBroke
         var (read, received) = ReadCounted(topic);
 
         Assert.Equal(Enumerable.Range(0, Count), read.Select(r => (int)r.Message.Value![0]).Order());
-        Assert.All(read, r => Assert.Equal(Enumerable.Repeat(r.Message.Value![0], Bytes), r.Message.Value));
+        Assert.All(read, r => Assert.Equal((Bytes, -1), (r.Message.Value!.Length, r.Message.Value.AsSpan().IndexOfAnyExcept(r.Message.Value[0]))));
         if (codec == "zstd") Assert.InRange(received, 1, Count * Bytes / 10);
         else Assert.True(received > Count * Bytes, $"{received} bytes came for {Count * Bytes}");
     }

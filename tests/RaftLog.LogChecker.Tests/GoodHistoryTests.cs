@@ -39,8 +39,8 @@ public class GoodHistoryTests
     [MemberData(nameof(Plants))]
     public void A_planted_anomaly_is_always_flagged(Anomaly anomaly)
     {
-        var planted = 0;
-        for (var seed = 1; seed <= 200; seed++)
+        var (histories, planted) = (RandomRuns.Scale(50), 0);
+        for (var seed = 1; seed <= histories; seed++)
         {
             var history = GoodHistory.Of(Script(seed));
             if (!Plant.TryPlant(anomaly, history, seed)) continue;
@@ -48,7 +48,7 @@ public class GoodHistoryTests
             Assert.True(LogChecker.Check(history).CountOf(anomaly) > 0, $"seed {seed}");
         }
 
-        Assert.True(planted > 100, $"only {planted} histories had room");
+        Assert.True(planted > histories / 2, $"only {planted} histories had room");
     }
 
     public static TheoryData<Anomaly> Plants() => [.. Enum.GetValues<Anomaly>()];

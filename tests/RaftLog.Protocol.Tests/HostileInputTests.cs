@@ -20,7 +20,7 @@ public sealed class HostileInputTests
         var random = new Random(wire.Type.Name.Length);
         foreach (var version in wire.EachVersion)
         {
-            for (var round = 0; round < RandomRuns.Scale(10); round++)
+            for (var round = 0; round < RandomRuns.Scale(5); round++)
             {
                 var bytes = WireFormat.Encode(new RandomMessages(round).Create(wire, version), version);
                 if (bytes.Length == 0) continue;

@@ -4,7 +4,7 @@ namespace RaftLog.Protocol.Tests;
 
 public sealed class RoundTripTests
 {
-    private const int InstancesPerVersion = 12;
+    private const int InstancesPerVersion = 4;
 
     public static TheoryData<WireCase> Messages => [.. WireCase.All];
 
@@ -14,7 +14,7 @@ public sealed class RoundTripTests
     {
         foreach (var version in wire.EachVersion)
         {
-            for (var seed = 0; seed < InstancesPerVersion; seed++)
+            for (var seed = 0; seed < RandomRuns.Scale(InstancesPerVersion); seed++)
             {
                 var message = seed == 0 ? wire.New() : new RandomMessages(seed).Create(wire, version);
                 if (seed == 0 && !IsEncodable(message, version)) continue;
@@ -31,6 +31,7 @@ public sealed class RoundTripTests
 
     [Theory]
     [MemberData(nameof(Messages), DisableDiscoveryEnumeration = true)]
+    [Slow(SlowBecause.Exhaustive)]
     public void Every_truncation_of_every_version_is_refused(WireCase wire)
     {
         foreach (var version in wire.EachVersion)

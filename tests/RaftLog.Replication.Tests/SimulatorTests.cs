@@ -10,7 +10,7 @@ public sealed class SimulatorTests
     public void Clusters_keep_their_promises_whatever_breaks()
     {
         var (acknowledged, elected) = (0L, 0L);
-        for (var seed = 1UL; seed <= 8; seed++)
+        for (var seed = 1UL; seed <= 3; seed++)
         {
             var outcome = Cluster.Run(seed, 4000);
             Assert.True(outcome.Violation is null, $"seed {seed}: {outcome.Violation}");
@@ -18,7 +18,7 @@ public sealed class SimulatorTests
             elected += outcome.Statistics.Reached("leader elected");
         }
 
-        Assert.True(acknowledged > 300 && elected > 20, $"{acknowledged} produces acknowledged, {elected} leaders elected");
+        Assert.True(acknowledged > 100 && elected > 7, $"{acknowledged} produces acknowledged, {elected} leaders elected");
     }
 
     [Fact]

@@ -89,7 +89,7 @@ public sealed class LiveCluster : IAsyncLifetime
 
     private void Alter(BrokerOptions options, string tokenFile)
     {
-        if (_isSteady) options.Cluster.ElectionTimeout = TimeSpan.FromSeconds(3);
+        if (_isSteady) (options.Cluster.Heartbeat, options.Cluster.ElectionTimeout) = (TimeSpan.FromMilliseconds(300), TimeSpan.FromSeconds(3));
         options.Listeners.Add(new ListenerOptions { Name = "logins", Address = "127.0.0.1", Port = 0, Security = ListenerSecurity.SaslPlaintext });
         options.Security = new SecurityOptions { Authorizer = AuthorizerKind.Acl, Administrator = { Name = User, Password = Password } };
         options.Admin.TokenFile = tokenFile;

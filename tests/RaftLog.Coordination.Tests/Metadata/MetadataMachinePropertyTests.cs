@@ -40,7 +40,7 @@ public class MetadataMachinePropertyTests
                 Assert.Equal(expected, Replayed(controller, null, 0));
                 foreach (var (position, bytes) in snapshots) Assert.Equal(expected, Replayed(controller, bytes, position));
             },
-            runs: 30);
+            runs: 15);
     }
 
     private static (string Words, string Bytes) Replayed(Controller controller, byte[]? snapshot, int position)

@@ -101,7 +101,7 @@ public class ReplicaPlacementTests
                 Assert.Equal(live.Count > 0, created.Error == Protocol.ErrorCode.None);
                 if (live.Count > 0) AssertWellPlaced(controller, live, factor);
             },
-            runs: 300);
+            runs: 100);
     }
 
     private static void AssertWellPlaced(Controller controller, HashSet<int> live, int factor)

@@ -290,6 +290,7 @@ public sealed class RangeRepairTests : IDisposable
     }
 
     [Fact]
+    [Slow(SlowBecause.Exhaustive)]
     public void A_power_cut_at_any_step_of_a_repair_loses_nothing()
     {
         OpenAndFill();

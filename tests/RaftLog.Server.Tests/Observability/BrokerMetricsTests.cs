@@ -273,8 +273,8 @@ public class BrokerMetricsTests
 
             await scrape;
             foreach (var name in names) metrics.Topics.Of(name).Received(10, 1);
-            var text = await ScrapeAsync(metrics);
-            Assert.All(names, name => Assert.Contains($"raftlog_topic_records_in_total{{topic=\"{name}\"}}", text, StringComparison.Ordinal));
+            var series = (await ScrapeAsync(metrics)).Split('\n').Select(static line => line.Split(' ')[0]);
+            Assert.Empty(names.Select(static name => $"raftlog_topic_records_in_total{{topic=\"{name}\"}}").Except(series));
         }
     }
 

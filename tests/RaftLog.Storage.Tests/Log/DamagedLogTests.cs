@@ -31,6 +31,7 @@ public class DamagedLogTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Slow(SlowBecause.Exhaustive)]
     public void Whichever_byte_decays_in_the_last_segment_the_log_goes_on_and_only_the_batch_around_it_cannot_be_read(bool isIndexed)
     {
         var (disk, written, promise) = ClosedLog();

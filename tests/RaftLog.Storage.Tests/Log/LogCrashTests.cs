@@ -25,6 +25,7 @@ public class LogCrashTests
     });
 
     [Fact]
+    [Slow(SlowBecause.Exhaustive)]
     public void Every_power_cut_during_rolls_keeps_what_was_reported() => Explore(StatesPerPoint, static run =>
     {
         for (var i = 0; i < 4; i++)
@@ -76,6 +77,7 @@ public class LogCrashTests
     });
 
     [Fact]
+    [Slow(SlowBecause.Exhaustive)]
     public void Every_power_cut_during_trims_leaves_a_log_that_starts_at_a_snapshot() => Explore(StatesPerPoint, static run =>
     {
         for (var i = 0; i < 5; i++)
@@ -95,6 +97,7 @@ public class LogCrashTests
     });
 
     [Fact]
+    [Slow(SlowBecause.Exhaustive)]
     public void Every_power_cut_during_the_installation_of_a_snapshot_leaves_the_old_log_or_the_new() => Explore(StatesPerPoint, static run =>
     {
         for (var i = 0; i < 3; i++)

@@ -215,7 +215,7 @@ public class PartitionLogTests
             Index = log.Log.LastIndex + 1,
             Term = log.Log.LastTerm,
             BaseOffset = log.Log.EndOffset,
-            Payload = new PayloadPool().Rent(payloadBytes),
+            Payload = new PayloadPool(0).Rent(payloadBytes),
         };
         if (log.Log.ShouldRollBefore(next.PayloadLength, 1)) log.Roll((byte)log.Log.LastIndex.Value);
     }

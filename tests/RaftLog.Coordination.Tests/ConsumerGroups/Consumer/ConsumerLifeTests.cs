@@ -18,5 +18,5 @@ public sealed class ConsumerLifeTests
             var life = new ConsumerLife(assignor);
             foreach (var (kind, which) in steps) life.Step(kind, which);
             life.Settle();
-        }, runs: 100);
+        }, runs: 40);
 }

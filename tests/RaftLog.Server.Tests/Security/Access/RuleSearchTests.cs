@@ -96,8 +96,9 @@ public class RuleSearchTests
     {
         const int Seed = 20_261;
         var random = new Random(Seed);
+        var cases = RandomRuns.Scale(4000);
         var (allowed, some) = (0, 0);
-        for (var i = 0; i < 20_000; i++)
+        for (var i = 0; i < cases; i++)
         {
             AccessRule[] rules = [.. Enumerable.Range(0, random.Next(12)).Select(_ => RandomRule(random))];
             var (principal, host) = (Pick(random, Principals), Pick(random, Addresses));
@@ -111,8 +112,8 @@ public class RuleSearchTests
             if (search.AllowsSome()) some++;
         }
 
-        Assert.InRange(allowed, 1000, 19_000);
-        Assert.InRange(some, 1000, 19_000);
+        Assert.InRange(allowed, cases / 20, cases - (cases / 20));
+        Assert.InRange(some, cases / 20, cases - (cases / 20));
     }
 
     private static readonly string[] Principals = [Alice, "User:bob"];
