@@ -34,6 +34,9 @@ public sealed class BrokerOptions
     /// <summary>Whether a topic is created when a client first asks for it.</summary>
     public bool AutoCreateTopics { get; set; } = true;
 
+    /// <summary>Whether clients can delete topics: Kafka's <c>delete.topic.enable</c>.</summary>
+    public bool DeleteTopics { get; set; } = true;
+
     /// <summary>How the disk is used.</summary>
     public StorageOptions Storage { get; set; } = new();
 

@@ -30,6 +30,8 @@ internal static class BrokerKeys
             "Configs of the transaction coordinators: Kafka's broker configs such as `transaction.max.timeout.ms` and `transactional.id.expiration.ms`, under Kafka's own names and with the same units."),
         Value("autoCreateTopics", new TrueOrFalse(), o => o.AutoCreateTopics, (o, v) => o.AutoCreateTopics = v,
             "Create a topic when a client first names it. Handy for development; switch it off in production."),
+        Value("deleteTopics", new TrueOrFalse(), o => o.DeleteTopics, (o, v) => o.DeleteTopics = v,
+            "Whether clients can delete topics: Kafka's `delete.topic.enable`. The controller's value applies, so set it on every broker."),
         new SectionKey<BrokerOptions, StorageOptions>("storage", o => o.Storage, "How the disk is used.",
             new ValueKey<StorageOptions, long>("minFreeDisk", new Size(0, 1L << 50), o => o.MinFreeDisk, (o, v) => o.MinFreeDisk = v,
                 "With less free space than this, the broker refuses produces with a retriable error until there is room again. The limit is never more than 5 % of the filesystem."),

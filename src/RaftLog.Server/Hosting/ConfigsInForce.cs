@@ -38,6 +38,7 @@ internal static class ConfigsInForce
         if (encrypted.Count > 0) pairs[BrokerConfigs.SslClientAuth] = KafkaName(encrypted.Min(static l => l.Tls.ClientAuth));
         if (options.Network.ConnectionsPerIpMax is { } perIp) pairs[BrokerConfigs.MaxConnectionsPerIp] = Text(perIp);
         if (options.Security.Authorizer != AuthorizerKind.None) pairs[BrokerConfigs.AuthorizerClassName] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+        if (!options.DeleteTopics) pairs[BrokerConfigs.DeleteTopicEnable] = "false";
         if (options.Node.Rack is { } rack) pairs[BrokerConfigs.BrokerRack] = rack;
         if (options.Listeners.All(static l => l.Advertised is not null || l.Port != 0))
             pairs[BrokerConfigs.AdvertisedListeners] = string.Join(',', options.Listeners.Select(AdvertisedOf));

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Text.Json;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
 
@@ -149,6 +151,19 @@ public class KafkaVariablesTests
         Assert.Equal([ListenerSaslMechanism.Plain], read.Options.Listeners[0].Sasl.Mechanisms);
         Assert.Equal(["User:admin", "User:CN=ops,O=Acme"], read.Options.Security.SuperUsers);
         Assert.Equal(["these variables are ignored: KAFKA_SASL_ENABLED_MECHANISMS, KAFKA_SSL_KEYSTORE_PASSWORD"], read.Warnings);
+    }
+
+    [Fact]
+    public async Task Topic_deletion_can_be_disabled()
+    {
+        var options = Valid("KAFKA_DELETE_TOPIC_ENABLE=false KAFKA_LOG_DIRS=:memory: RAFTLOG__LISTENERS__0__PORT=0 RAFTLOG__ADMIN__PORT=0").Options;
+        await using var broker = await BrokerServer.StartAsync(options, cancellationToken: TestContext.Current.CancellationToken);
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        await client.CreateTopicAsync("ledger");
+
+        var response = await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "ledger" }], TimeoutMs = 20_000 }, 6);
+
+        Assert.Equal(ErrorCode.TopicDeletionDisabled, Assert.Single(response.Responses).ErrorCode);
     }
 
     [Theory]

@@ -24,6 +24,7 @@ internal sealed class KafkaVariables
         ("node.rack", [BrokerConfigs.BrokerRack]),
         ("cluster.seeds", ["controller.quorum.voters"]),
         ("autoCreateTopics", [BrokerConfigs.AutoCreateTopicsEnable]),
+        ("deleteTopics", [BrokerConfigs.DeleteTopicEnable]),
         ("network.requestBytesMax", [BrokerConfigs.SocketRequestMaxBytes]),
         ("network.connectionsMax", [BrokerConfigs.MaxConnections]),
         ("network.connectionsPerIpMax", [BrokerConfigs.MaxConnectionsPerIp]),
