@@ -12,6 +12,9 @@ public sealed class SecurityOptions
     /// <summary>Who needs none, by name; the <see cref="Administrator"/> is one of them.</summary>
     public List<string> SuperUsers { get; set; } = [];
 
+    /// <summary>Whether a resource without any ACL is open to all clients: Kafka's <c>allow.everyone.if.no.acl.found</c>.</summary>
+    public bool AllowEveryoneIfNoAcl { get; set; }
+
     /// <summary>Where else than in the log it is kept who did what.</summary>
     public AuditOptions Audit { get; set; } = new();
 }

@@ -7,6 +7,7 @@ internal static class AccessChecks
 {
     private const string Authorizer = "security.authorizer";
     private const string SuperUsers = "security.superUsers";
+    private const string AllowEveryone = "security.allowEveryoneIfNoAcl";
 
     /// <summary>Who may do everything, as principals: who is named, and the first administrator.</summary>
     internal static IEnumerable<string> SuperUsersOf(SecurityOptions security)
@@ -17,7 +18,8 @@ internal static class AccessChecks
 
     internal static void AddErrors(BrokerOptions options, ConfigErrors errors)
     {
-        if (options.Security.Authorizer != AuthorizerKind.Acl || !errors.IsSound(Authorizer) || !errors.IsSound(SuperUsers)) return;
+        if (options.Security is not { Authorizer: AuthorizerKind.Acl, AllowEveryoneIfNoAcl: false }) return;
+        if (!errors.IsSound(Authorizer) || !errors.IsSound(SuperUsers) || !errors.IsSound(AllowEveryone)) return;
         var superUsers = SuperUsersOf(options.Security).ToList();
         if (superUsers.Count == 0)
         {
@@ -39,6 +41,8 @@ internal static class AccessChecks
         }
 
         if (options.Security.Authorizer == AuthorizerKind.Observe) warnings.Add($"{Authorizer} is observe: permissions are looked up, and nothing is refused");
+        if (options.Security.AllowEveryoneIfNoAcl)
+            warnings.Add($"{AllowEveryone} is true: every client has full access to resources without an ACL, and can change ACLs until the cluster has one");
         foreach (var listener in options.Listeners.Where(static listener => !Identifies(listener)))
             warnings.Add($"listener '{listener.Name}' asks clients for no name: they are all {ClientIdentity.Anonymous}, and have the permissions of that name");
     }

@@ -19,7 +19,9 @@ internal static class SecurityKeys
             o => o.Authorizer, (o, v) => o.Authorizer = v,
             "Whether clients need permissions (ACLs). With `acl`, what nobody has allowed is refused. `observe` allows it, and logs what `acl` would refuse. With `none`, everybody may do everything."),
         new NamesKey<SecurityOptions>("superUsers", o => o.SuperUsers,
-            "Who may do everything without a permission, such as `[admin, 'User:CN=ops,O=Acme']`. The administrator above always may."));
+            "Who may do everything without a permission, such as `[admin, 'User:CN=ops,O=Acme']`. The administrator above always may."),
+        new ValueKey<SecurityOptions, bool>("allowEveryoneIfNoAcl", new TrueOrFalse(), o => o.AllowEveryoneIfNoAcl, (o, v) => o.AllowEveryoneIfNoAcl = v,
+            "Opens every resource that no ACL matches to all clients: Kafka's `allow.everyone.if.no.acl.found`. That includes the cluster, and with it the ACLs."));
 
     internal static SectionKey<ListenerOptions, ListenerSaslOptions> Sasl() => new("sasl", o => o.Sasl,
         "How clients log in. Only with `security: saslTls` or `saslPlaintext`.",

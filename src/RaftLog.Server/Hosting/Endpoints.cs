@@ -160,7 +160,7 @@ internal sealed class Endpoints : IAsyncDisposable
         _groupDeadlines?.Dispose();
     }
 
-    private static (ConnectionServices Connections, HandlerServices Handlers) CreateConnections(
+    private (ConnectionServices Connections, HandlerServices Handlers) CreateConnections(
         BrokerNode node, ClusterMember member, GroupCoordinator groups, TransactionService transactions, BrokerMetrics metrics, ILoggerFactory loggers)
     {
         var requests = new RequestMetricsAdapter(metrics);
@@ -213,11 +213,14 @@ internal sealed class Endpoints : IAsyncDisposable
         return (connections, services);
     }
 
-    private static IAuthorizer AuthorizerOf(BrokerNode node, ClusterMetadata cluster, BrokerMetrics metrics, ILoggerFactory loggers)
+    private IAuthorizer AuthorizerOf(BrokerNode node, ClusterMetadata cluster, BrokerMetrics metrics, ILoggerFactory loggers)
     {
         var security = node.Options.Security;
         if (security.Authorizer == AuthorizerKind.None) return new AllowAll();
-        var rules = new AclAuthorizer(() => cluster.Image.AccessRules, AccessChecks.SuperUsersOf(security));
+        var rules = new AclAuthorizer(() => cluster.Image.AccessRules, AccessChecks.SuperUsersOf(security))
+        {
+            AllowsEveryoneIfNoAcl = () => security.AllowEveryoneIfNoAcl && _isOpen.Task.IsCompletedSuccessfully,
+        };
         return security.Authorizer == AuthorizerKind.Acl
             ? rules
             : new ObservingAuthorizer(

@@ -166,6 +166,23 @@ public class KafkaVariablesTests
         Assert.Equal(ErrorCode.TopicDeletionDisabled, Assert.Single(response.Responses).ErrorCode);
     }
 
+    [Fact]
+    public async Task An_authorizer_that_allows_everyone_needs_no_super_user()
+    {
+        var options = Valid("""
+            KAFKA_AUTHORIZER_CLASS_NAME=any KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND=true
+            KAFKA_LOG_DIRS=:memory: RAFTLOG__LISTENERS__0__PORT=0 RAFTLOG__ADMIN__PORT=0
+            """).Options;
+        await using var broker = await BrokerServer.StartAsync(options, cancellationToken: TestContext.Current.CancellationToken);
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        await client.CreateTopicAsync("open");
+
+        var response = await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9);
+
+        Assert.Equal("open", Assert.Single(response.Topics).Name);
+        Assert.Contains(BrokerOptionsChecks.WarningsOf(options), static warning => warning.StartsWith("security.allowEveryoneIfNoAcl is true", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("SSL", TlsClientAuth.Require)]
     [InlineData("SASL_SSL", TlsClientAuth.None)]

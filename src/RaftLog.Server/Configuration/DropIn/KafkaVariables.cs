@@ -137,6 +137,7 @@ internal sealed class KafkaVariables
         if (_environment.Take(BrokerConfigs.AuthorizerClassName) is not { } authorizer) return;
         _overrides.Apply("security.authorizer", "acl", authorizer.Origin);
         Set("security.superUsers", "super.users");
+        Set("security.allowEveryoneIfNoAcl", "allow.everyone.if.no.acl.found");
     }
 
     /// <summary>Brokers that were to meet in another way would each be a cluster of their own, and clients would not notice.</summary>

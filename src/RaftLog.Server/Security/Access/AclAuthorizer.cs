@@ -16,6 +16,10 @@ namespace RaftLog.Server.Security.Access;
 internal sealed class AclAuthorizer(Func<ImmutableSortedSet<AccessRule>> current, IEnumerable<string> superUsers) : IAuthorizer
 {
     private readonly FrozenSet<string> _superUsers = superUsers.ToFrozenSet(StringComparer.Ordinal);
+    private volatile ResourcesWithAcls? _withAcls;
+
+    /// <summary>Returns true if a resource without any ACL is open. It must return false until the broker has loaded the ACLs.</summary>
+    internal Func<bool> AllowsEveryoneIfNoAcl { get; init; } = static () => false;
 
     /// <inheritdoc/>
     public bool HasRules => true;
@@ -40,8 +44,17 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<AccessRule>> current
         if (known is null || !known.AreOf(rules, principal)) client.KnownAnswers = known = new KnownAnswers(rules, principal);
         if (known.TryGet(question, out var isAllowed)) return isAllowed;
         var search = new RuleSearch(rules, principal, client.Address.Address, question.Operation, question.Resource);
-        isAllowed = _superUsers.Contains(principal) || (question.Name is { } name ? search.Allows(name) : search.AllowsSome());
+        isAllowed = _superUsers.Contains(principal)
+            || (question.Name is { } name ? search.Allows(name) : search.AllowsSome())
+            || (AllowsEveryoneIfNoAcl() && !HasAcl(rules, question));
         if (isKept) known.Add(question, isAllowed);
         return isAllowed;
+    }
+
+    private bool HasAcl(ImmutableSortedSet<AccessRule> rules, in KnownAnswers.Question question)
+    {
+        var withAcls = _withAcls;
+        if (withAcls is null || !withAcls.AreOf(rules)) _withAcls = withAcls = new ResourcesWithAcls(rules);
+        return withAcls.Contains(question.Resource, question.Name);
     }
 }

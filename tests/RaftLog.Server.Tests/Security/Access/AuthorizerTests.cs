@@ -39,6 +39,24 @@ public sealed class AuthorizerTests : IAsyncDisposable
         Assert.True(Ask("User:admin"));
     }
 
+    [Theory]
+    [InlineData(AclResource.Topic, AclPattern.Literal, "orders", false, true)]
+    [InlineData(AclResource.Topic, AclPattern.Prefixed, "ord", false, true)]
+    [InlineData(AclResource.Topic, AclPattern.Literal, "*", false, false)]
+    [InlineData(AclResource.Topic, AclPattern.Literal, "ord", true, true)]
+    [InlineData(AclResource.Topic, AclPattern.Prefixed, "orders-eu", true, true)]
+    [InlineData(AclResource.Group, AclPattern.Literal, "*", true, true)]
+    public async Task Allow_everyone_ends_with_any_ACL_that_matches_the_resource(AclResource resource, AclPattern pattern, string name, bool isOpen, bool isAnyOpen)
+    {
+        _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.AccessRules, []) { AllowsEveryoneIfNoAcl = static () => true };
+        var client = NewClient(ClientIdentity.Anonymous);
+        Assert.True(Ask(client));
+
+        await GiveAsync(new AccessRule("User:other", resource, pattern, name, AccessRule.AnyHost, AclOperation.Describe, AclPermission.Allow));
+
+        Assert.Equal((isOpen, isAnyOpen), (Ask(client), _authorizer.AllowsSome(ContextOf(client), AclOperation.Write, AclResource.Topic)));
+    }
+
     [Fact]
     public async Task A_rule_acts_on_open_connections_at_once_and_so_does_its_end()
     {
