@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.RegularExpressions;
 
 namespace RaftLog.Server.Security;
 
@@ -11,9 +10,6 @@ internal sealed class PrincipalRules
 {
     private const string Subject = "DEFAULT";
     private const string Start = "RULE:";
-
-    /// <summary>A pattern may be one that takes for ever with a name it was not made for.</summary>
-    private static readonly TimeSpan PatternTimeMax = TimeSpan.FromSeconds(1);
 
     private readonly List<Rule> _rules = [];
 
@@ -54,7 +50,7 @@ internal sealed class PrincipalRules
         if (rest.StartsWith(Subject, StringComparison.Ordinal))
         {
             rest = rest[Subject.Length..];
-            return new Rule(null, "", ' ');
+            return new Rule(null, ' ');
         }
 
         if (!rest.StartsWith(Start, StringComparison.Ordinal)) throw new FormatException($"'{rest}' begins with neither {Start} nor {Subject}");
@@ -69,14 +65,7 @@ internal sealed class PrincipalRules
             rest = rest[1..];
         }
 
-        try
-        {
-            return new Rule(new Regex($@"\A(?:{pattern})\z", RegexOptions.CultureInvariant, PatternTimeMax), replacement, letters);
-        }
-        catch (ArgumentException e)
-        {
-            throw new FormatException($"'{pattern}' is no regular expression: {e.Message}", e);
-        }
+        return new Rule(new JavaSubstitution(pattern, replacement), letters);
     }
 
     /// <summary>Up to the next slash without a backslash before it.</summary>
@@ -103,13 +92,12 @@ internal sealed class PrincipalRules
         throw new FormatException($"'{rule}' lacks a slash: RULE:pattern/replacement/");
     }
 
-    private sealed record Rule(Regex? Pattern, string Replacement, char Letters)
+    private sealed record Rule(JavaSubstitution? Substitution, char Letters)
     {
         internal string? NameOf(string subject)
         {
-            if (Pattern is null) return subject;
-            if (Pattern.Match(subject) is not { Success: true } match) return null;
-            var name = match.Result(Replacement);
+            if (Substitution is null) return subject;
+            if (Substitution.Apply(subject) is not { } name) return null;
             return Letters switch
             {
                 'L' => name.ToLowerInvariant(),

@@ -68,12 +68,34 @@ public sealed class PrincipalTests
     public void The_first_rule_that_fits_the_whole_subject_counts(string? rules, string subject, string? name) =>
         Assert.Equal(name, PrincipalRules.Parse(rules).NameOf(subject));
 
+    /// <summary>Each name is what Kafka 4.3.1's SslPrincipalMapper gives.</summary>
+    [Theory]
+    [InlineData(@"RULE:^CN=(.*?),OU=(.*?)$/$1\.$2/", "billing.eng")]
+    [InlineData("RULE:^CN=(?<n>[^,]+),OU=([^,]+)$/$1/", "billing")]
+    [InlineData("RULE:^CN=([^,]+),OU=(?<unit>[^,]+)$/${unit}-$1/", "eng-billing")]
+    [InlineData("RULE:^CN=([^,(]+),.*$/$10/", "billing0")]
+    [InlineData(@"RULE:^CN=([\w-.]+)\W.*$/\$$1/", "$billing")]
+    [InlineData("RULE:(?i)^cn=(?:x)?(.*),ou=.*$/$1/", "billing")]
+    [InlineData("RULE:.*/x/", "xx")]
+    public void Patterns_and_replacements_mean_what_they_mean_in_Java(string rules, string name) =>
+        Assert.Equal(name, PrincipalRules.Parse(rules).NameOf("CN=billing,OU=eng"));
+
+    [Theory]
+    [InlineData(@"RULE:CN=(\w+)/$1/")]
+    [InlineData(@"RULE:CN=([\w-]+)/$1/")]
+    public void Predefined_classes_hold_ASCII_only(string rules) => Assert.Null(PrincipalRules.Parse(rules).NameOf("CN=Zoë"));
+
     [Theory]
     [InlineData("CN=(.*)", "'CN=(.*)' begins with neither RULE: nor DEFAULT")]
     [InlineData("", "'' begins with neither RULE: nor DEFAULT")]
     [InlineData("RULE:a/b", "'RULE:a/b' lacks a slash: RULE:pattern/replacement/")]
     [InlineData("RULE:a/b/X", "there is no comma before 'X'")]
     [InlineData("RULE:(/b/", "'(' is no regular expression: ")]
+    [InlineData("RULE:[a-z&&[^,]]/b/", "'&&' in '[a-z&&[^,]]' is not supported")]
+    [InlineData("RULE:[a-z-[b]]/b/", "'[' in '[a-z-[b]]' is not supported")]
+    [InlineData("RULE:(?'n'a)/b/", "'(?' in '(?'n'a)' is not supported")]
+    [InlineData("RULE:(a)/$2/", "'$2' in '$2' names no group")]
+    [InlineData("RULE:(a)/$&/", "'$' in '$&' names no group")]
     public void Rules_that_are_none_are_told(string rules, string why) =>
         Assert.StartsWith(why, Assert.Throws<FormatException>(() => PrincipalRules.Parse(rules)).Message, StringComparison.Ordinal);
 }
