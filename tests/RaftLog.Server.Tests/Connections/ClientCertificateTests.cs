@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
@@ -68,6 +69,23 @@ public sealed class ClientCertificateTests : IDisposable
         await AskAsync(billing);
 
         await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(theirs.Issue("billing")), SslProtocols.None);
+    }
+
+    [Fact]
+    public async Task The_handshake_advertises_the_names_of_the_CAs()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows can only advertise a system store");
+        await using var broker = await StartAsync(Listener(TlsClientAuth.Request));
+        var (options, advertised) = (Nobody(), new HashSet<string>());
+        options.LocalCertificateSelectionCallback = (_, _, _, _, issuers) =>
+        {
+            advertised.UnionWith(issuers);
+            return null;
+        };
+
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], options);
+
+        Assert.Equal(["CN=ours"], advertised);
     }
 
     [Fact]

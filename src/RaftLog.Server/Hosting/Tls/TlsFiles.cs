@@ -62,7 +62,8 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
             : OwnCertificate.Check(own, chain, authorities, now);
         if (problem is not null) throw Unusable("certificate", certificate, problem);
         if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null); // its TLS takes no key from memory
-        return new TlsCredentials(SslStreamCertificateContext.Create(own, chain, offline: true), authorities, firstToExpire);
+        var trust = IsForClients ? authorities?.ToAdvertise() : null;
+        return new TlsCredentials(SslStreamCertificateContext.Create(own, chain, offline: true, trust), authorities, firstToExpire);
     }
 
     private (X509Certificate2 Own, X509Certificate2Collection Chain) ReadOwn()

@@ -32,6 +32,10 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
         return policy;
     }
 
+    /// <summary>The CA names for the handshake, by which a client with several certificates picks one. Windows can only advertise a system store.</summary>
+    internal SslCertificateTrust? ToAdvertise() =>
+        OperatingSystem.IsWindows() ? null : SslCertificateTrust.CreateForX509Collection(certificates, sendTrustInHandshake: true);
+
     /// <summary>The certificates of a chain from its first one up to the authority that is believed; empty when there is none.</summary>
     internal X509Certificate2[] Anchored(X509Chain chain)
     {
