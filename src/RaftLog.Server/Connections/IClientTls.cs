@@ -9,7 +9,7 @@ internal interface IClientTls
     /// <summary>For the connection that is made now.</summary>
     /// <param name="refuse">Is told why the client does not come in, when that is for want of a certificate that is believed.</param>
     /// <param name="believe">Gets the certificate that it comes in with, to be asked every second for as long as the connection is open.</param>
-    SslServerAuthenticationOptions ForAccepting(Action<string> refuse, Action<IBelievedCertificate> believe);
+    SslServerAuthenticationOptions ForAccepting(Action<Refusal> refuse, Action<IBelievedCertificate> believe);
 
     /// <summary>Who the client is, in Kafka's form.</summary>
     /// <param name="certificate">What it has shown and <see cref="ForAccepting"/> has believed; null for nothing.</param>

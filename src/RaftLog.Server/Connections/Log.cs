@@ -23,7 +23,7 @@ internal static partial class Log
     internal static partial void SaslRefused(ILogger logger, ClientIdentity client, string listener, string protocol);
 
     [LoggerMessage(5011, LogLevel.Warning, "Closed {Client} on listener {Listener}: its TLS handshake failed. {Problem}")]
-    internal static partial void HandshakeFailed(ILogger logger, ClientIdentity client, string listener, string problem);
+    internal static partial void HandshakeFailed(ILogger logger, ClientIdentity client, string listener, Refusal problem);
 
     [LoggerMessage(5014, LogLevel.Warning, "Closed {Client} on listener {Listener}: its certificate is withdrawn. {Problem}")]
     internal static partial void CertificateWithdrawn(ILogger logger, ClientIdentity client, string listener, string problem);

@@ -5,7 +5,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Connections;
 
-/// <summary>What a client sent that closes its connection, to be read after "it sent".</summary>
+/// <summary>The reason for closing a connection. The factory methods give text that follows "it sent".</summary>
 /// <param name="What">What it was; the same for each time it happens.</param>
 /// <param name="Detail">What may differ each time, and what to do.</param>
 internal sealed record Refusal(string What, string Detail = "") : INamesRepeats

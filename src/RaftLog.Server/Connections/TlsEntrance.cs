@@ -16,7 +16,7 @@ internal sealed class TlsEntrance(IClientTls tls, ConnectionServices services)
     internal async Task<(TlsTransport? Secured, ConnectionEnd End)> EnterAsync(ConnectionContext connection, ClientIdentity client)
     {
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
-        string? refused = null;
+        Refusal? refused = null;
         using var deadline = new CancellationTokenSource(services.Options.HandshakeTimeout, services.Time);
         using var any = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, connection.ConnectionClosed, stopping);
         try
@@ -32,8 +32,10 @@ internal sealed class TlsEntrance(IClientTls tls, ConnectionServices services)
         }
         catch (AuthenticationException e)
         {
-            Log.HandshakeFailed(services.Logger, client, client.Listener, refused ?? e.GetBaseException().Message);
-            return (null, ConnectionEnd.Protocol);
+            Log.HandshakeFailed(services.Logger, client, client.Listener, refused ?? new(e.GetBaseException().Message));
+            if (refused is null) return (null, ConnectionEnd.Protocol);
+            services.Audit?.CertificateRejected(client);
+            return (null, ConnectionEnd.LoginFailed);
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {

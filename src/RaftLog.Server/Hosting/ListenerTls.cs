@@ -70,7 +70,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
     internal bool IsFor(string host) => _identity.Latest.Own.TargetCertificate.MatchesHostname(host);
 
     /// <inheritdoc/>
-    public SslServerAuthenticationOptions ForAccepting(Action<string> refuse, Action<IBelievedCertificate> believe)
+    public SslServerAuthenticationOptions ForAccepting(Action<Refusal> refuse, Action<IBelievedCertificate> believe)
     {
         var credentials = _identity.Latest;
         var options = new SslServerAuthenticationOptions
@@ -106,11 +106,12 @@ internal sealed class ListenerTls : IClientTls, IDisposable
             IsForClients = true,
         };
 
-    private string? ProblemWith(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, TrustedAuthorities authorities)
+    private Refusal? ProblemWith(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, TrustedAuthorities authorities)
     {
-        if (certificate is null) return _isCertificateRequired ? $"It shows no certificate, and {_section}.clientAuth is require." : null;
-        if (authorities.ProblemWithOther(certificate, chain, errors) is { } problem) return $"Its certificate is refused: {problem}";
-        return certificate is X509Certificate2 full && NameOf(full) is not null ? null : $"No rule in {_section}.principalRules fits {certificate.Subject}.";
+        if (certificate is null) return _isCertificateRequired ? new("It shows no certificate", $", and {_section}.clientAuth is require.") : null;
+        if (authorities.ProblemWithOther(certificate, chain, errors) is { } problem) return new("Its certificate is refused", $": {problem}");
+        if (certificate is X509Certificate2 full && NameOf(full) is not null) return null;
+        return new($"No rule in {_section}.principalRules fits", $" {certificate.Subject}.");
     }
 
     private string? NameOf(X509Certificate2 certificate)

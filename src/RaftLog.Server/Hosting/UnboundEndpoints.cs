@@ -164,7 +164,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         var address = (connection.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
         if (_adminConnections.Enter(address) is var (limit, allowed))
         {
-            Log.AdminHandshakeFailed(_loggers.CreateLogger("RaftLog.Server"), connection.RemoteEndPoint, $"network.{limit} is {allowed}.");
+            Log.AdminHandshakeFailed(_loggers.CreateLogger("RaftLog.Server"), connection.RemoteEndPoint, new($"network.{limit} is {allowed}."));
             connection.Abort();
             return;
         }
@@ -181,7 +181,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
 
     /// <summary>A connection whose certificate is withdrawn ends at Kestrel's next heartbeat; the log says why when its client comes again.</summary>
     private SslServerAuthenticationOptions Show(ListenerTls tls, ConnectionContext connection) => tls.ForAccepting(
-        why => Log.AdminHandshakeFailed(_loggers.CreateLogger("RaftLog.Server"), connection.RemoteEndPoint, why),
+        why => _access.CertificateRejected(connection.RemoteEndPoint, why),
         certificate => connection.Features.GetRequiredFeature<IConnectionHeartbeatFeature>().OnHeartbeat(
             _ =>
             {

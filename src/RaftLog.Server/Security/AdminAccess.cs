@@ -63,13 +63,22 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         if (!AuthenticationHeaderValue.TryParse(context.Request.Headers.Authorization, out var shown))
         {
             if (tls is not null) client.Principal = tls.PrincipalOf(context.Connection.ClientCertificate);
-            return (client, client.Principal == ClientIdentity.Anonymous ? Credential.None : Credential.Certificate);
+            if (client.Principal == ClientIdentity.Anonymous) return (client, Credential.None);
+            _users?.Logins.Audit?.LoggedIn(client, "certificate");
+            return (client, Credential.Certificate);
         }
 
         if (shown.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)) return (client, CheckToken(client, shown.Parameter ?? ""));
         if (_users is null) return (client, Credential.TooEarly);
         await LogInAsync(client, shown, context.RequestAborted);
         return (client, client.Principal == ClientIdentity.Anonymous ? Credential.Wrong : Credential.Password);
+    }
+
+    /// <summary>Logs and audits a TLS handshake that failed because of the client's certificate.</summary>
+    internal void CertificateRejected(EndPoint? address, Refusal reason)
+    {
+        Hosting.Log.AdminHandshakeFailed(logger, address, reason);
+        _users?.Logins.Audit?.CertificateRejected(new ClientIdentity(Listener, address as IPEndPoint ?? new(IPAddress.None, 0)));
     }
 
     private static string TextOf(int status) => status switch

@@ -55,6 +55,24 @@ public sealed class ClientCertificateTests : IDisposable
         AssertSaid("on listener external: its TLS handshake failed. It shows no certificate, and listeners.0.tls.clientAuth is require.");
         AssertSaid("on listener external: its TLS handshake failed. Its certificate is refused: CN=billing is not believed: it leads to CN=theirs, which is no authority in ");
         AssertSaid("on listener external: its TLS handshake failed. No rule in listeners.0.tls.principalRules fits CN=audit.");
+        AssertSaid("(its certificate is missing or not accepted): SaslAuthenticationFailed");
+    }
+
+    [Fact]
+    public async Task Rejected_certificates_cannot_flood_the_log()
+    {
+        await using (var broker = await StartAsync(Listener(TlsClientAuth.Require)))
+        {
+            for (var i = 0; i < 10; i++)
+            {
+                using var theirs = new TestAuthority($"{i}, DC={new string('x', 5000)}");
+                await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(theirs.Self), SslProtocols.Tls13);
+            }
+        }
+
+        var lines = _log.Lines.Where(static line => line.Contains("Its certificate is refused", StringComparison.Ordinal)).ToList();
+        Assert.InRange(lines.Count, 1, 2);
+        Assert.All(lines, static line => Assert.InRange(line.Length, 1, 1000));
     }
 
     [Fact]

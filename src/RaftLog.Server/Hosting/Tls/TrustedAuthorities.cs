@@ -13,6 +13,7 @@ namespace RaftLog.Server.Hosting.Tls;
 /// <param name="withdrawn">What they have issued and is not believed; null for nothing.</param>
 internal sealed class TrustedAuthorities(string file, X509Certificate2Collection certificates, WithdrawnCertificates? withdrawn)
 {
+    private const int NameCharsMax = 200;
     private const X509ChainStatusFlags LeadsNowhere = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
 
     /// <summary>
@@ -48,7 +49,7 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
     {
         if (certificate is null || chain is null) return "it shows none";
         var isSound = (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
-        return ProblemWith(chain, isSound) is { } why ? $"{certificate.Subject} is not believed: {why}" : null;
+        return ProblemWith(chain, isSound) is { } why ? $"{Shortened(certificate.Subject)} is not believed: {why}" : null;
     }
 
     /// <summary>Why a chain is not believed; null when it is.</summary>
@@ -57,7 +58,7 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
     internal string? ProblemWith(X509Chain chain, bool isSound)
     {
         var path = Anchored(chain);
-        if (path.Length == 0) return $"it leads to {chain.ChainElements.LastOrDefault()?.Certificate.Issuer}, which is no authority in {file}";
+        if (path.Length == 0) return $"it leads to {Shortened(chain.ChainElements.LastOrDefault()?.Certificate.Issuer)}, which is no authority in {file}";
         if (withdrawn is not null && Array.Find(path, withdrawn.Contains) is { } named) return $"{withdrawn.File} withdraws the certificate of {named.Subject}";
         if (isSound) return null;
         var reasons = chain.ChainStatus.Where(static s => (s.Status & LeadsNowhere) == 0).Select(static s => s.StatusInformation.Trim());
@@ -74,6 +75,9 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
         chain.ChainPolicy.ExtraStore.AddRange(shown[1..]);
         return ProblemWith(chain, chain.Build(shown[0])) is { } why ? $"{shown[0].Subject} is not believed: {why}" : null;
     }
+
+    /// <summary>An unauthenticated client chooses the names in its certificate, at any length.</summary>
+    private static string? Shortened(string? name) => name is { Length: > NameCharsMax } ? name[..NameCharsMax] + "..." : name;
 
     /// <summary>To .NET two certificates are equal that have the same issuer and serial number, which anybody can write into one.</summary>
     private bool IsAuthority(X509Certificate2 certificate) =>

@@ -56,6 +56,9 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
         if (IsNews(client, "", principal, reason, "", RefusalInterval)) Tell(client, client.Id, principal, Login, "", reason, ErrorCode.SaslAuthenticationFailed, isChange: false);
     }
 
+    /// <summary>A TLS handshake failed because the client's certificate was missing or not accepted.</summary>
+    internal void CertificateRejected(ClientIdentity client) => LoginFailed(client, user: null, "its certificate is missing or not accepted");
+
     /// <summary>The authorizer has refused something.</summary>
     internal void Refused(RequestContext context, AclOperation operation, AclResource resource, string name)
     {
