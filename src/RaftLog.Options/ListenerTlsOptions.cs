@@ -31,4 +31,7 @@ public sealed class ListenerTlsOptions
     /// Null takes the whole subject.
     /// </summary>
     public string? PrincipalRules { get; set; }
+
+    /// <summary>The field of a client's certificate that <see cref="PrincipalRules"/> are applied to.</summary>
+    public TlsPrincipalSource PrincipalFrom { get; set; }
 }

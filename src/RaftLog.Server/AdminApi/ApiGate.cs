@@ -23,7 +23,8 @@ internal sealed class ApiGate(BrokerOptions options, AdminAccess access)
     /// <summary>An authority that is believed for metrics alone vouches for no client of Kafka's.</summary>
     private bool TakesCertificates => options.Listeners.Exists(listener =>
         listener is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None } tls }
-        && (tls.Ca, tls.Withdrawn, tls.PrincipalRules) == (options.Admin.Tls.Ca, options.Admin.Tls.Withdrawn, options.Admin.Tls.PrincipalRules));
+        && (tls.Ca, tls.Withdrawn, tls.PrincipalRules) == (options.Admin.Tls.Ca, options.Admin.Tls.Withdrawn, options.Admin.Tls.PrincipalRules)
+        && tls.PrincipalFrom == options.Admin.Tls.PrincipalFrom);
 
     /// <exception cref="ApiException">The request stays out.</exception>
     internal async Task<Caller> AdmitAsync(HttpContext context, ApiServices services)
@@ -45,7 +46,7 @@ internal sealed class ApiGate(BrokerOptions options, AdminAccess access)
             case Credential.Token:
                 throw Forbidden("The token of admin.tokenFile reads metrics and health only. Log in as a user.");
             case Credential.Certificate when !TakesCertificates:
-                throw LogIn("No listener takes this certificate by the same ca, withdrawn and principalRules, so it reads metrics and health only. Log in as a user.");
+                throw LogIn("No listener takes this certificate by the same ca, withdrawn, principalRules and principalFrom, so it reads metrics and health only. Log in as a user.");
             case Credential.None when TakesGuests && !IsOwnName(context.Request.Host.Host):
                 throw Forbidden($"Without a login this API is not served under the name '{context.Request.Host.Host}'. Use localhost or an IP address.");
             case Credential.None when TakesGuests && caller.May(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName):

@@ -140,7 +140,12 @@ internal static class BrokerKeys
         new ValueKey<ListenerTlsOptions, string?>("withdrawn", new OptionalText(new Text("a file")), o => o.Withdrawn, (o, v) => o.Withdrawn = v,
             "Certificates of clients that are not believed any more, or revocation lists, PEM. The file may be empty; what is added closes open connections, too."),
         new ValueKey<ListenerTlsOptions, string?>("principalRules", new OptionalText(new Text("a list of rules")), o => o.PrincipalRules, (o, v) => o.PrincipalRules = v,
-            "Who a client with a certificate is, written as Kafka's `ssl.principal.mapping.rules`. Null takes the whole subject: `User:CN=billing,O=Acme`."));
+            "Who a client with a certificate is, written as Kafka's `ssl.principal.mapping.rules`. Null takes the whole subject: `User:CN=billing,O=Acme`."),
+        new ValueKey<ListenerTlsOptions, TlsPrincipalSource>("principalFrom",
+            new OneOf<TlsPrincipalSource>(
+                ("subject", TlsPrincipalSource.Subject), ("uri", TlsPrincipalSource.Uri), ("dns", TlsPrincipalSource.Dns), ("email", TlsPrincipalSource.Email)),
+            o => o.PrincipalFrom, (o, v) => o.PrincipalFrom = v,
+            "The field that `principalRules` are applied to: the subject, or the first subject alternative name of a kind."));
 
     private static SectionKey<BrokerOptions, AdminOptions> Admin() => new("admin", o => o.Admin,
         "The HTTP endpoint: `/metrics`, `/healthz`, `/readyz`, `/startupz`, `/restartz`, the API at `/api/v1`, and the console.",

@@ -47,9 +47,14 @@ internal static class ListenerTlsChecks
             return false;
         }
 
-        foreach (var (name, value) in (ReadOnlySpan<(string, string?)>)[("ca", tls.Ca), ("withdrawn", tls.Withdrawn), ("principalRules", tls.PrincipalRules)])
+        ReadOnlySpan<(string, bool)> keys =
+        [
+            ("ca", tls.Ca is not null), ("withdrawn", tls.Withdrawn is not null), ("principalRules", tls.PrincipalRules is not null),
+            ("principalFrom", tls.PrincipalFrom != TlsPrincipalSource.Subject),
+        ];
+        foreach (var (name, isSet) in keys)
         {
-            if (isAsked || value is null) continue;
+            if (isAsked || !isSet) continue;
             errors.Add($"{section}.{name}", $"has no effect while {section}.clientAuth is none; set that to request or require, or leave this out");
             return false;
         }
@@ -67,7 +72,7 @@ internal static class ListenerTlsChecks
     }
 
     internal static bool IsSet(ListenerTlsOptions tls) =>
-        tls.ClientAuth != TlsClientAuth.None
+        tls.ClientAuth != TlsClientAuth.None || tls.PrincipalFrom != TlsPrincipalSource.Subject
         || new[] { tls.Certificate, tls.Key, tls.PasswordFile, tls.Ca, tls.Withdrawn, tls.PrincipalRules }.Any(static value => value is not null);
 
     private static string Word(ListenerSecurity security) => BrokerKeys.Security.Format(security);

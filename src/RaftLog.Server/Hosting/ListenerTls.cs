@@ -20,10 +20,13 @@ internal sealed class ListenerTls : IClientTls, IDisposable
     private readonly PrincipalRules _rules;
     private readonly string _section;
     private readonly bool _isCertificateRequired;
+    private readonly TlsPrincipalSource _principalFrom;
 
-    private ListenerTls(TlsIdentity identity, ListenerTlsOptions options, string section) =>
-        (_identity, _rules, _section, _isCertificateRequired) =
-        (identity, PrincipalRules.Parse(options.PrincipalRules), section, options.ClientAuth == TlsClientAuth.Require);
+    private ListenerTls(TlsIdentity identity, ListenerTlsOptions options, string section)
+    {
+        (_identity, _rules, _section) = (identity, PrincipalRules.Parse(options.PrincipalRules), section);
+        (_isCertificateRequired, _principalFrom) = (options.ClientAuth == TlsClientAuth.Require, options.PrincipalFrom);
+    }
 
     /// <summary>Reads the files, and follows them until it is disposed; null for a listener without TLS.</summary>
     /// <param name="options">The listener.</param>
@@ -110,15 +113,19 @@ internal sealed class ListenerTls : IClientTls, IDisposable
     {
         if (certificate is null) return _isCertificateRequired ? new("It shows no certificate", $", and {_section}.clientAuth is require.") : null;
         if (authorities.ProblemWithOther(certificate, chain, errors) is { } problem) return new("Its certificate is refused", $": {problem}");
-        if (certificate is X509Certificate2 full && NameOf(full) is not null) return null;
-        return new($"No rule in {_section}.principalRules fits", $" {certificate.Subject}.");
+        if (certificate is not X509Certificate2 full || FieldOf(full) is not { Length: > 0 } field)
+            return new("Its certificate lacks the field that names its principal", $"; {_section}.principalFrom chooses that field.");
+        return NameOf(full) is null ? new($"No rule in {_section}.principalRules fits", $" {field}.") : null;
     }
+
+    private string? FieldOf(X509Certificate2 certificate) =>
+        _principalFrom == TlsPrincipalSource.Subject ? SubjectName.Of(certificate.SubjectName) : AlternativeName.First(certificate, _principalFrom);
 
     private string? NameOf(X509Certificate2 certificate)
     {
         try
         {
-            return _rules.NameOf(SubjectName.Of(certificate.SubjectName));
+            return FieldOf(certificate) is { } field ? _rules.NameOf(field) : null;
         }
         catch (RegexMatchTimeoutException)
         {

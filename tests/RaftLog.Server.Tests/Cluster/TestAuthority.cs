@@ -35,11 +35,14 @@ internal sealed class TestAuthority : IDisposable
     /// <param name="until">Its last day, counted from today.</param>
     /// <param name="usages">Its extended key usage; null for none, which allows all.</param>
     /// <param name="issuerAddress">Where it says that its issuer's certificate can be fetched.</param>
-    internal (string Certificate, string Key) Issue(string name, int from = -20, int until = 1000, string[]? usages = null, string? issuerAddress = null)
+    /// <param name="extension">One more extension.</param>
+    internal (string Certificate, string Key) Issue(
+        string name, int from = -20, int until = 1000, string[]? usages = null, string? issuerAddress = null, X509Extension? extension = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         if (usages is not null) request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([.. usages.Select(static usage => new Oid(usage))], critical: false));
+        if (extension is not null) request.CertificateExtensions.Add(extension);
         if (issuerAddress is not null) request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(null, [issuerAddress]));
         return (Sign(_certificate, request, from, until, [1, ++_serial]), key.ExportPkcs8PrivateKeyPem());
     }

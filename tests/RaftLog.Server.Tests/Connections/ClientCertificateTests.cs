@@ -40,6 +40,31 @@ public sealed class ClientCertificateTests : IDisposable
     }
 
     [Theory]
+    [InlineData(TlsPrincipalSource.Uri, null, "User:spiffe://acme/billing")]
+    [InlineData(TlsPrincipalSource.Uri, @"RULE:spiffe:\/\/acme\/(.+)/$1/", "User:billing")]
+    [InlineData(TlsPrincipalSource.Dns, null, "User:billing.acme")]
+    [InlineData(TlsPrincipalSource.Email, null, "User:billing@acme.test")]
+    public async Task An_alternative_name_can_be_the_principal_and_is_then_required(TlsPrincipalSource source, string? rules, string principal)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddDnsName("billing.acme");
+        names.AddDnsName("second.acme");
+        names.AddUri(new Uri("spiffe://acme/billing"));
+        names.AddEmailAddress("billing@acme.test");
+        var listener = Listener(TlsClientAuth.Require, rules);
+        listener.Tls.PrincipalFrom = source;
+        await using (var broker = await StartAsync(listener))
+        {
+            using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], TlsHandshake.StrangerDialling(_authority.Issue("a", extension: names.Build())));
+            await AskAsync(client);
+            await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(_authority.Issue("b")), SslProtocols.None);
+        }
+
+        AssertSaid($"{principal} at ");
+        AssertSaid("Its certificate lacks the field that names its principal; listeners.0.tls.principalFrom chooses that field.");
+    }
+
+    [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
     public async Task Who_shows_none_or_another_authority_s_is_refused_and_the_log_says_why(SslProtocols version)
