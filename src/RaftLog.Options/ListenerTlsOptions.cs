@@ -14,6 +14,9 @@ public sealed class ListenerTlsOptions
     /// <summary>A file with the password of the key, or of the PKCS#12 file; null when there is none.</summary>
     public string? PasswordFile { get; set; }
 
+    /// <summary>The oldest TLS version that clients may use.</summary>
+    public TlsVersion MinVersion { get; set; }
+
     /// <summary>Whether clients are asked for a certificate, which says who they are.</summary>
     public TlsClientAuth ClientAuth { get; set; }
 

@@ -131,6 +131,8 @@ internal static class BrokerKeys
             "Its private key, PEM. Null when the key is in the same file."),
         new ValueKey<ListenerTlsOptions, string?>("passwordFile", new OptionalText(new Text("a file")), o => o.PasswordFile, (o, v) => o.PasswordFile = v,
             "A file with the password of the key, or of the PKCS#12 file; white space around it does not count. Null when there is none."),
+        new ValueKey<ListenerTlsOptions, TlsVersion>("minVersion", new OneOf<TlsVersion>(("TLSv1.2", TlsVersion.Tls12), ("TLSv1.3", TlsVersion.Tls13)),
+            o => o.MinVersion, (o, v) => o.MinVersion = v, "The oldest TLS version that clients may use."),
         new ValueKey<ListenerTlsOptions, TlsClientAuth>("clientAuth",
             new OneOf<TlsClientAuth>(("none", TlsClientAuth.None), ("request", TlsClientAuth.Request), ("require", TlsClientAuth.Require)),
             o => o.ClientAuth, (o, v) => o.ClientAuth = v,

@@ -72,7 +72,7 @@ internal static class ListenerTlsChecks
     }
 
     internal static bool IsSet(ListenerTlsOptions tls) =>
-        tls.ClientAuth != TlsClientAuth.None || tls.PrincipalFrom != TlsPrincipalSource.Subject
+        tls.ClientAuth != TlsClientAuth.None || tls.PrincipalFrom != TlsPrincipalSource.Subject || tls.MinVersion != TlsVersion.Tls12
         || new[] { tls.Certificate, tls.Key, tls.PasswordFile, tls.Ca, tls.Withdrawn, tls.PrincipalRules }.Any(static value => value is not null);
 
     private static string Word(ListenerSecurity security) => BrokerKeys.Security.Format(security);

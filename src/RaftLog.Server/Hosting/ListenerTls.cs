@@ -21,11 +21,13 @@ internal sealed class ListenerTls : IClientTls, IDisposable
     private readonly string _section;
     private readonly bool _isCertificateRequired;
     private readonly TlsPrincipalSource _principalFrom;
+    private readonly SslProtocols _protocols;
 
     private ListenerTls(TlsIdentity identity, ListenerTlsOptions options, string section)
     {
         (_identity, _rules, _section) = (identity, PrincipalRules.Parse(options.PrincipalRules), section);
         (_isCertificateRequired, _principalFrom) = (options.ClientAuth == TlsClientAuth.Require, options.PrincipalFrom);
+        _protocols = options.MinVersion == TlsVersion.Tls13 ? SslProtocols.Tls13 : SslProtocols.Tls12 | SslProtocols.Tls13;
     }
 
     /// <summary>Reads the files, and follows them until it is disposed; null for a listener without TLS.</summary>
@@ -79,7 +81,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         var options = new SslServerAuthenticationOptions
         {
             ServerCertificateContext = credentials.Own,
-            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+            EnabledSslProtocols = _protocols,
         };
         if (credentials.Authorities is not { } authorities) return options;
 

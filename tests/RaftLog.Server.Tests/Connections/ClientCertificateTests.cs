@@ -132,6 +132,19 @@ public sealed class ClientCertificateTests : IDisposable
     }
 
     [Fact]
+    public async Task A_listener_can_require_TLS_1_3()
+    {
+        var listener = Listener(TlsClientAuth.Request);
+        listener.Tls.MinVersion = TlsVersion.Tls13;
+        await using var broker = await StartAsync(listener);
+
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], Nobody());
+
+        await AskAsync(client);
+        await AssertRefusedAsync(broker, Nobody(), SslProtocols.Tls12);
+    }
+
+    [Fact]
     public void Settings_that_do_not_fit_together_are_told_with_their_place()
     {
         var own = Listener(TlsClientAuth.None).Tls;
