@@ -47,6 +47,10 @@ internal sealed class TestAuthority : IDisposable
         return (Sign(_certificate, request, from, until, [1, ++_serial]), key.ExportPkcs8PrivateKeyPem());
     }
 
+    /// <summary>A certificate, as PEM, for a public key of any algorithm.</summary>
+    internal string IssueForKey(PublicKey key) =>
+        Sign(_certificate, new CertificateRequest(new X500DistinguishedName("CN=any"), key, HashAlgorithmName.SHA256), -1, 1, [1, ++_serial]);
+
     /// <summary>A revocation list that names these certificates, as PEM.</summary>
     internal string Revoke(params string[] certificates)
     {

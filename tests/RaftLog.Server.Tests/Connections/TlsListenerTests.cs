@@ -184,6 +184,11 @@ public sealed class TlsListenerTests : IDisposable
         var other = _folder.WriteForClients("other", _authority);
         var client = _folder.Write("client", _authority.Issue("client", usages: ["1.3.6.1.5.5.7.3.2"]), "");
 
+        File.WriteAllText(In("reversed"), _authority.Pem + "\n" + File.ReadAllText(files.Certificate!));
+        File.WriteAllText(In("ed25519"), _authority.IssueForKey(new PublicKey(new Oid("1.3.101.112"), null, new AsnEncodedData(new byte[32]))));
+
+        AssertRefused($"certificate: {In("reversed")}\n      key: {files.Key}", $"5:7: listeners.0.tls.key: {files.Key} cannot be used: it belongs to CN=");
+        AssertRefused($"certificate: {In("ed25519")}\n      key: {files.Key}", $"5:7: listeners.0.tls.key: {files.Key} cannot be used: the certificate has an Ed25519 key");
         AssertRefused("certificate: no-such-file", "4:7: listeners.0.tls.certificate: no-such-file cannot be used: Could not find file");
         AssertRefused($"certificate: {files.Certificate}", $"4:7: listeners.0.tls.certificate: {files.Certificate} cannot be used: it holds no private key in PEM form");
         AssertRefused($"certificate: {files.Certificate}\n      key: {other.Key}", $"5:7: listeners.0.tls.key: {other.Key} cannot be used: it is not the key of the certificate in {files.Certificate}");

@@ -13,6 +13,16 @@ internal static class CertificateReader
     private const byte AsnSequence = 0x30; // how everything binary begins here
     private const int WrongPassword = unchecked((int)0x80070056); // ERROR_INVALID_PASSWORD
 
+    private static readonly Dictionary<string, string> UnsupportedAlgorithms = new(StringComparer.Ordinal)
+    {
+        ["1.3.101.112"] = "Ed25519",
+        ["1.3.101.113"] = "Ed448",
+        ["1.2.840.113549.1.1.10"] = "RSA-PSS",
+    };
+
+    /// <summary>The encoded OID 1.3.6.1.4.1.11591.4.11.</summary>
+    private static ReadOnlySpan<byte> ScryptOid => [0x06, 0x09, 0x2b, 0x06, 0x01, 0x04, 0x01, 0xda, 0x47, 0x04, 0x0b];
+
     private static ReadOnlySpan<byte> JavaKeystoreStart => [0xfe, 0xed, 0xfe, 0xed];
 
     /// <summary>True when the file is PKCS#12, which holds the key as well.</summary>
@@ -35,22 +45,19 @@ internal static class CertificateReader
     internal static X509Certificate2 ReadPemWithKey(string certificate, string key, string? password)
     {
         var text = File.ReadAllText(key);
-        var isEncrypted = text.Contains("-----BEGIN ENCRYPTED PRIVATE KEY-----", StringComparison.Ordinal);
-        try
-        {
-            return isEncrypted && password is not null
-                ? X509Certificate2.CreateFromEncryptedPemFile(certificate, password, key)
-                : X509Certificate2.CreateFromPemFile(certificate, key);
-        }
-        catch (Exception e) when (e is CryptographicException or ArgumentException)
-        {
-            throw new CryptographicException(
-                isEncrypted && password is not null ? "its password is not the one in passwordFile, or it is not the key of the certificate"
-                : text.Contains("ENCRYPTED", StringComparison.Ordinal) ? "it is encrypted; openssl pkey -in FILE -out NEWFILE decrypts it"
-                : text.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? $"it is not the key of the certificate in {certificate}"
-                : "it holds no private key in PEM form",
-                e);
-        }
+        var certificates = ReadPem(certificate);
+        if (UnsupportedAlgorithms.TryGetValue(certificates[0].GetKeyAlgorithm(), out var algorithm))
+            throw new CryptographicException($"the certificate has an {algorithm} key, which is not supported; issue one with an RSA or ECDSA key");
+        var keyPassword = text.Contains("-----BEGIN ENCRYPTED PRIVATE KEY-----", StringComparison.Ordinal) ? password : null;
+        if (WithKey(certificates[0], text, keyPassword) is { } own) return own;
+        throw new CryptographicException(
+            certificates.Skip(1).FirstOrDefault(other => WithKey(other, text, keyPassword) is not null) is { } later
+                ? $"it belongs to {later.Subject}, which is not the first certificate in {certificate}; put the broker's own certificate first"
+            : UsesScrypt(text) ? "it is encrypted with scrypt, which is not supported; openssl pkcs8 -topk8 -in FILE -out NEWFILE encrypts it with PBKDF2"
+            : keyPassword is not null ? "its password is not the one in passwordFile, or it is not the key of the certificate"
+            : text.Contains("ENCRYPTED", StringComparison.Ordinal) ? "it is encrypted; openssl pkey -in FILE -out NEWFILE decrypts it"
+            : text.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? $"it is not the key of the certificate in {certificate}"
+            : "it holds no private key in PEM form");
     }
 
     /// <summary>The certificate of a PKCS#12 file that has a key, and the other ones in it.</summary>
@@ -67,5 +74,28 @@ internal static class CertificateReader
         {
             throw new CryptographicException(password is null ? "it needs a password; name a file with it in passwordFile" : "its password is not the one in passwordFile", e);
         }
+    }
+
+    private static X509Certificate2? WithKey(X509Certificate2 certificate, string keyPem, string? password)
+    {
+        try
+        {
+            var pem = certificate.ExportCertificatePem();
+            return password is null ? X509Certificate2.CreateFromPem(pem, keyPem) : X509Certificate2.CreateFromEncryptedPem(pem, keyPem, password);
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        {
+            return null;
+        }
+    }
+
+    private static bool UsesScrypt(string pem)
+    {
+        for (; PemEncoding.TryFind(pem, out var fields); pem = pem[fields.Location.End..])
+        {
+            if (pem[fields.Label] == "ENCRYPTED PRIVATE KEY") return Convert.FromBase64String(pem[fields.Base64Data]).AsSpan().IndexOf(ScryptOid) >= 0;
+        }
+
+        return false;
     }
 }
