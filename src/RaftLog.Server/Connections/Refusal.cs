@@ -42,7 +42,7 @@ internal sealed record Refusal(string What, string Detail = "") : INamesRepeats
     internal static Refusal AfterFailedLogin(ApiKey api) => new($"a {api} request after a login that failed");
 
     /// <summary>A request from a client that was to log in again and did not.</summary>
-    internal static Refusal SessionOver(ApiKey api) => new($"a {api} request after the time that a login lasts", " (sasl.sessionLifetime of the listener)");
+    internal static Refusal SessionOver(ApiKey api) => new($"a {api} request after the time that a login lasts", " (the lifetime of its token, or sasl.sessionLifetime of the listener)");
 
     /// <summary>A version that this broker does not read.</summary>
     internal static Refusal Version(ApiKey api, short version)

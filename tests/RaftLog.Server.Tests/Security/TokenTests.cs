@@ -61,7 +61,7 @@ public sealed class TokenTests : IDisposable
     [InlineData("sub", "its token has no name in the claim sub")]
     [InlineData("key", "its token is not signed by a key of the issuer")]
     [InlineData("nbf", "its token is not valid yet")]
-    [InlineData("none", "its token is not")]
+    [InlineData("none", "its token is signed by an algorithm that does not count")]
     [InlineData("hmac", "its token is")]
     [InlineData("text", "its token is not valid")]
     public async Task What_proves_nothing_is_refused_in_two_steps(string wrong, string reason)
@@ -131,6 +131,42 @@ public sealed class TokenTests : IDisposable
 
         Assert.Equal("alice", (await rules.JudgeAsync(Token(key: OtherKey))).User);
         Assert.Null((await rules.JudgeAsync(Token())).User);
+    }
+
+    [Theory]
+    [InlineData("""{"keys":[]}""", null)]
+    [InlineData("""{"error":"try again"}""", "alice")]
+    public async Task An_empty_key_set_revokes_all_keys(string text, string? user)
+    {
+        var source = new Source { Text = text };
+        using var rules = TokenRules.Of(Options(), source, KeysOf(Key), _bench.Time, _bench.Log.CreateLogger("keys"));
+
+        await rules.JudgeAsync(Token(key: OtherKey));
+
+        Assert.Equal(user, (await rules.JudgeAsync(Token())).User);
+    }
+
+    [Theory]
+    [InlineData("\"alg\":\"RSA-OAEP\"")]
+    [InlineData("\"key_ops\":[\"encrypt\"]")]
+    public void A_key_for_encryption_is_not_accepted_for_signatures(string purpose)
+    {
+        File.WriteAllText(KeysFile, KeysOf(Key).Replace("\"use\":\"sig\"", purpose, StringComparison.Ordinal));
+
+        Assert.EndsWith("it holds no public keys for signatures", Assert.Throws<BrokerStartException>(() => Open(Options())).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"alg":"RS256","kid":"1","crit":["x"],"x":1}""", "its token has a critical header, which is not supported")]
+    [InlineData("""{"alg":"EdDSA","kid":"2"}""", "its token is signed by an algorithm that does not count")]
+    public async Task An_unsupported_header_is_rejected_with_its_reason(string header, string problem)
+    {
+        WriteKeys(Key);
+        using var rules = Open(Options());
+        var unsigned = $"{Encode(Encoding.UTF8.GetBytes(header))}.{Token().Split('.')[1]}";
+        var signature = Key.SignData(Encoding.UTF8.GetBytes(unsigned), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+
+        Assert.Equal(problem, (await rules.JudgeAsync($"{unsigned}.{Encode(signature)}")).Problem);
     }
 
     [Theory]

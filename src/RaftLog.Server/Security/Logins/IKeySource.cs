@@ -42,7 +42,7 @@ internal sealed class KeyUrl(Uri url) : IKeySource
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc/>
-    public string Name => url.ToString();
+    public string Name => url.GetLeftPart(UriPartial.Path); // a query may hold a secret
 
     /// <inheritdoc/>
     public TimeSpan Interval => TimeSpan.FromMinutes(5);
@@ -59,6 +59,7 @@ internal sealed class KeyUrl(Uri url) : IKeySource
             Timeout = Timeout,
             MaxResponseContentBufferSize = BytesMax,
         };
+        client.DefaultRequestHeaders.UserAgent.ParseAdd("RaftLog"); // some firewalls reject requests without one
         using var answer = await client.GetAsync(url, cancellationToken);
         return answer.IsSuccessStatusCode
             ? await answer.Content.ReadAsStringAsync(cancellationToken)

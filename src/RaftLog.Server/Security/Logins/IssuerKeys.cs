@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
 
@@ -61,7 +62,7 @@ internal sealed class IssuerKeys : IDisposable
         try
         {
             var text = await _source.ReadAsync(_end.Token);
-            if (text != _text) Take(text);
+            if (text != _text) Take(text, mayBeEmpty: true);
             _problem = null;
         }
         catch (Exception e)
@@ -75,27 +76,38 @@ internal sealed class IssuerKeys : IDisposable
     }
 
     /// <summary>Believes the keys of a JWK set from now on, and no others.</summary>
+    /// <param name="text">The set.</param>
+    /// <param name="mayBeEmpty">True to accept a set without usable keys, by which the issuer revokes all.</param>
     /// <exception cref="ArgumentException">It is none, or has no public key for signatures.</exception>
-    internal void Take(string text)
+    internal void Take(string text, bool mayBeEmpty = false)
     {
-        Volatile.Write(ref _keys, Parse(text));
+        var keys = Parse(text);
+        if (keys.Length == 0 && !mayBeEmpty) throw new ArgumentException("it holds no public keys for signatures");
+        Volatile.Write(ref _keys, keys);
         _text = text;
         Log.KeysRead(_logger, Known.Count, _source.Name);
     }
 
     private static SecurityKey[] Parse(string text)
     {
-        SecurityKey[] keys;
         try
         {
+            // Any JSON object would pass for an empty set, also an error message.
+            using var json = JsonDocument.Parse(text);
+            _ = json.RootElement.GetProperty("keys").GetArrayLength();
+            var set = new JsonWebKeySet(text);
+            foreach (var key in set.Keys.Where(static key => !IsForSignatures(key)).ToList()) set.Keys.Remove(key);
+
             // A key that both sides know is none to believe: whoever can check a token could make one.
-            keys = [.. new JsonWebKeySet(text).GetSigningKeys().Where(static key => key is not SymmetricSecurityKey)];
+            return [.. set.GetSigningKeys().Where(static key => key is not SymmetricSecurityKey)];
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             throw new ArgumentException("that is no JWK set", e);
         }
-
-        return keys.Length > 0 ? keys : throw new ArgumentException("it holds no public keys for signatures");
     }
+
+    /// <summary>The library checks only <c>use</c>.</summary>
+    private static bool IsForSignatures(JsonWebKey key) =>
+        (key.KeyOps.Count == 0 || key.KeyOps.Contains("verify")) && (string.IsNullOrEmpty(key.Alg) || TokenRules.Algorithms.Contains(key.Alg));
 }

@@ -9,8 +9,10 @@ namespace RaftLog.Server.Security.Logins;
 /// <summary>Which OAuth tokens a listener accepts. Any thread.</summary>
 internal sealed class TokenRules : IDisposable
 {
+    private const string AlgorithmProblem = "its token is signed by an algorithm that does not count";
+
     /// <summary>Only signatures that need the issuer's private key: with others, whoever can check a token could make one.</summary>
-    private static readonly string[] Algorithms =
+    internal static readonly string[] Algorithms =
     [
         SecurityAlgorithms.RsaSha256, SecurityAlgorithms.RsaSha384, SecurityAlgorithms.RsaSha512,
         SecurityAlgorithms.RsaSsaPssSha256, SecurityAlgorithms.RsaSsaPssSha384, SecurityAlgorithms.RsaSsaPssSha512,
@@ -69,8 +71,11 @@ internal sealed class TokenRules : IDisposable
         }
 
         if (_keys.Known.Count == 0) return Refuse("the keys of its token's issuer are not known yet");
-        if (!result.IsValid) return Refuse(ProblemOf(result.Exception));
+        if (!result.IsValid) return Refuse(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception));
         var read = (JsonWebToken)result.SecurityToken;
+
+        // No extension is supported, so every critical one is unknown (RFC 7515 §4.1.11).
+        if (read.TryGetHeaderValue<object>("crit", out _)) return Refuse("its token has a critical header, which is not supported");
         var names = read.Claims.Where(claim => claim.Type == _options.NameClaim).ToList();
         if (names is not [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }]) return Refuse($"its token has no name in the claim {_options.NameClaim}");
         var left = read.ValidTo - DateTime.UtcNow;
@@ -78,6 +83,18 @@ internal sealed class TokenRules : IDisposable
     }
 
     private static (string? User, TimeSpan Lifetime, string Problem) Refuse(string problem) => (null, TimeSpan.Zero, problem);
+
+    private static bool HasUnknownAlgorithm(string token)
+    {
+        try
+        {
+            return !Algorithms.Contains(new JsonWebToken(token).Alg);
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
 
     private Task<TokenValidationResult> ValidateAsync(string token, IReadOnlyList<SecurityKey> keys) => _handler.ValidateTokenAsync(token, new TokenValidationParameters
     {
@@ -94,7 +111,7 @@ internal sealed class TokenRules : IDisposable
         SecurityTokenNotYetValidException => "its token is not valid yet",
         SecurityTokenInvalidIssuerException => "its token is of another issuer",
         SecurityTokenInvalidAudienceException => "its token is for another audience",
-        SecurityTokenInvalidAlgorithmException => "its token is signed by an algorithm that does not count",
+        SecurityTokenInvalidAlgorithmException => AlgorithmProblem,
         SecurityTokenInvalidSignatureException => "its token is not signed by a key of the issuer",
         _ => "its token is not valid",
     };
