@@ -6,10 +6,13 @@ public sealed class ListenerOAuthOptions
     /// <summary>Who has issued them: their claim <c>iss</c>. Required.</summary>
     public string? Issuer { get; set; }
 
-    /// <summary>Whom they are for: their claim <c>aud</c>. Required.</summary>
+    /// <summary>Whom they are for: their claim <c>aud</c>. Either this or <see cref="Audiences"/> is required.</summary>
     public string? Audience { get; set; }
 
-    /// <summary>A file with the issuer's public keys, as a JWK set. Either this or <see cref="KeysUrl"/> is required.</summary>
+    /// <summary>Further audiences. A token must name one of all.</summary>
+    public List<string> Audiences { get; set; } = [];
+
+    /// <summary>A file with the issuer's public keys, as a JWK set. Without this and <see cref="KeysUrl"/>, OpenID Connect discovery finds the keys.</summary>
     public string? KeysFile { get; set; }
 
     /// <summary>Where the issuer publishes its keys: an <c>https</c> address, or an <c>http</c> one on this machine's loopback.</summary>

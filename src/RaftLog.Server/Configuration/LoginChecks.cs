@@ -1,3 +1,5 @@
+using RaftLog.Server.Security.Logins;
+
 namespace RaftLog.Server.Configuration;
 
 /// <summary>What must hold between the options of logins.</summary>
@@ -39,21 +41,26 @@ internal static class LoginChecks
     {
         var isOffered = listener.Sasl.Mechanisms.Contains(ListenerSaslMechanism.OAuthBearer);
         var oauth = listener.Sasl.OAuth;
-        foreach (var (key, value) in (ReadOnlySpan<(string, string?)>)[("issuer", oauth.Issuer), ("audience", oauth.Audience), ("keysFile", oauth.KeysFile), ("keysUrl", oauth.KeysUrl)])
+        var isDiscovered = oauth.KeysFile is null && oauth.KeysUrl is null && (oauth.Issuer is null || KeyUrl.IsSafe(oauth.Issuer));
+        ReadOnlySpan<(string Key, bool IsSet, bool IsRequired)> keys =
+        [
+            ("issuer", oauth.Issuer is not null, true),
+            ("audience", oauth.Audience is not null, oauth.Audiences.Count == 0),
+            ("audiences", oauth.Audiences.Count > 0, false),
+            ("keysFile", oauth.KeysFile is not null, oauth.KeysUrl is null && !isDiscovered),
+            ("keysUrl", oauth.KeysUrl is not null, false),
+        ];
+        foreach (var (key, isSet, isRequired) in keys)
         {
-            var isNeeded = isOffered && value is null && (key != "keysUrl" && (key != "keysFile" || oauth.KeysUrl is null));
-            if (isNeeded) errors.Add($"{path}.oauth.{key}", $"is required because {path}.mechanisms has OAUTHBEARER{(key == "keysFile" ? "; set it or keysUrl" : "")}");
-            if (!isOffered && value is not null) errors.Add($"{path}.oauth.{key}", $"has no effect, because {path}.mechanisms has no OAUTHBEARER");
+            var advice = key == "keysFile" ? "; set it or keysUrl, or give an https address as the issuer" : "";
+            if (isOffered && isRequired && !isSet) errors.Add($"{path}.oauth.{key}", $"is required because {path}.mechanisms has OAUTHBEARER{advice}");
+            if (!isOffered && isSet) errors.Add($"{path}.oauth.{key}", $"has no effect, because {path}.mechanisms has no OAUTHBEARER");
         }
 
         if (isOffered && oauth.KeysUrl is not null && oauth.KeysFile is not null) errors.Add($"{path}.oauth.keysUrl", $"is one source of keys too many; set it or {path}.oauth.keysFile");
-        if (oauth.KeysUrl is { } url && !IsSafe(url))
+        if (oauth.KeysUrl is { } url && !KeyUrl.IsSafe(url))
             errors.Add($"{path}.oauth.keysUrl", "is no https address; whoever could change the answer on its way could log in as anybody. http is for localhost only, and an address holds no password");
     }
-
-    private static bool IsSafe(string url) =>
-        Uri.TryCreate(url, UriKind.Absolute, out var address) && address.UserInfo.Length == 0
-        && (address.Scheme == Uri.UriSchemeHttps || (address.Scheme == Uri.UriSchemeHttp && address.IsLoopback));
 
     internal static void AddWarnings(BrokerOptions options, List<string> warnings)
     {

@@ -222,6 +222,41 @@ public sealed class TokenTests : IDisposable
         Assert.Single(_bench.Log.Lines, static line => line.Contains("stay in force", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("{0}/realm", "{0}/keys", null)]
+    [InlineData("{0}/other", "{0}/keys", "it names another issuer")]
+    [InlineData("{0}/realm", "file:///keys", "its jwks_uri is missing, or is not a remote https address")]
+    public async Task Discovery_finds_the_keys_of_the_configured_issuer_only(string namedIssuer, string namedKeys, string? problem)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        await using var app = builder.Build();
+        app.Urls.Add("http://127.0.0.1:0");
+        app.MapGet("/keys", () => KeysOf(Key));
+        app.MapGet("/realm/.well-known/openid-configuration", () =>
+            $$"""{"issuer":"{{namedIssuer}}","jwks_uri":"{{namedKeys}}"}""".Replace("{0}", app.Urls.First(), StringComparison.Ordinal));
+        await app.StartAsync(TestContext.Current.CancellationToken);
+        var issuer = $"{app.Urls.First()}/realm";
+        using var rules = Open(new ListenerOAuthOptions { Issuer = issuer, Audience = "raftlog" });
+
+        Assert.Equal(problem is null ? "alice" : null, (await rules.JudgeAsync(Token(issuer))).User);
+        if (problem is not null) Assert.True(_bench.Log.Says(problem));
+    }
+
+    [Theory]
+    [InlineData("raftlog", "alice")]
+    [InlineData("events", "alice")]
+    [InlineData("other", null)]
+    public async Task A_token_must_name_one_of_the_audiences(string audience, string? user)
+    {
+        WriteKeys(Key);
+        var options = Options();
+        options.Audiences = ["kafka", "events"];
+        using var rules = Open(options);
+
+        Assert.Equal(user, (await rules.JudgeAsync(Token(audience: audience))).User);
+    }
+
     [Fact]
     public async Task Keys_come_from_where_the_address_is_and_no_redirection_counts()
     {

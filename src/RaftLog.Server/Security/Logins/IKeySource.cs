@@ -50,6 +50,11 @@ internal sealed class KeyUrl(Uri url) : IKeySource
     /// <inheritdoc/>
     public TimeSpan Pause => TimeSpan.FromSeconds(15);
 
+    /// <summary>True for an address whose response cannot be changed on the network, and that holds no password.</summary>
+    internal static bool IsSafe(string url) =>
+        Uri.TryCreate(url, UriKind.Absolute, out var address) && address.UserInfo.Length == 0
+        && (address.Scheme == Uri.UriSchemeHttps || (address.Scheme == Uri.UriSchemeHttp && address.IsLoopback));
+
     /// <inheritdoc/>
     public async Task<string> ReadAsync(CancellationToken cancellationToken)
     {

@@ -35,7 +35,8 @@ internal sealed class TokenRules : IDisposable
     /// <exception cref="BrokerStartException">The file with the keys cannot be used.</exception>
     internal static TokenRules Open(ListenerOAuthOptions options, string section, TimeProvider time, ILogger logger)
     {
-        if (options.KeysFile is not { } file) return Of(options, new KeyUrl(new Uri(options.KeysUrl!)), null, time, logger); // one of both, as was checked
+        if (options.KeysUrl is { } url) return Of(options, new KeyUrl(new Uri(url)), null, time, logger);
+        if (options.KeysFile is not { } file) return Of(options, new DiscoveredKeys(options.Issuer!), null, time, logger); // required, as was checked
         try
         {
             return Of(options, new KeyFile(file), SecretFile.Read($"{section}.keysFile", file), time, logger);
@@ -100,6 +101,7 @@ internal sealed class TokenRules : IDisposable
     {
         ValidIssuer = _options.Issuer,
         ValidAudience = _options.Audience,
+        ValidAudiences = _options.Audiences,
         IssuerSigningKeys = keys,
         ValidAlgorithms = Algorithms,
         ClockSkew = _options.ClockSkew,
