@@ -189,6 +189,40 @@ public class KafkaVariablesTests
     public void Certificates_of_clients_are_asked_for_where_Kafka_would(string protocol, TlsClientAuth asked) =>
         Assert.Equal(asked, Parse($"{On} KAFKA_LISTENERS={protocol}://localhost:9092 KAFKA_SSL_CLIENT_AUTH=required").Options.Listeners[0].Tls.ClientAuth);
 
+    [Fact]
+    public void TLS_and_SASL_restrictions_are_applied_to_their_listeners()
+    {
+        var read = Parse($"""
+            {On} KAFKA_LISTENERS=SSL://localhost:1,SASL_SSL://localhost:2 KAFKA_SSL_CLIENT_AUTH=required KAFKA_SSL_PRINCIPAL_MAPPING_RULES=RULE:a/b/
+            KAFKA_SSL_ENABLED_PROTOCOLS=TLSv1.3 KAFKA_LISTENER_NAME_SSL_SSL_ENABLED_PROTOCOLS=TLSv1.3,TLSv1.2 KAFKA_CONNECTIONS_MAX_REAUTH_MS=60000
+            """);
+
+        Assert.Equal(
+            [(TlsVersion.Tls12, "RULE:a/b/", null), (TlsVersion.Tls13, null, TimeSpan.FromMinutes(1))],
+            read.Options.Listeners.Select(static listener => (listener.Tls.MinVersion, listener.Tls.PrincipalRules, listener.Sasl.SessionLifetime)));
+    }
+
+    [Theory]
+    [InlineData("KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME=a.B", "plaintext", true)]
+    [InlineData("KAFKA_CFG_MAX_CONNECTION_CREATION_RATE=5", "plaintext", true)]
+    [InlineData("KAFKA_LISTENER_NAME_EXTERNAL_MAX_CONNECTIONS=5", "plaintext", true)]
+    [InlineData("KAFKA_PRINCIPAL_BUILDER_CLASS=a.B", "plaintext", true)]
+    [InlineData("KAFKA_PRINCIPAL_BUILDER_CLASS=a.DefaultKafkaPrincipalBuilder", "plaintext", false)]
+    [InlineData("KAFKA_SSL_CIPHER_SUITES=TLS_AES_256_GCM_SHA384", "tls", true)]
+    [InlineData("KAFKA_SSL_CIPHER_SUITES=TLS_AES_256_GCM_SHA384", "plaintext", false)]
+    [InlineData("KAFKA_SSL_ENABLED_PROTOCOLS=TLSv1.3", "tls", true)]
+    [InlineData("KAFKA_SSL_ENABLED_PROTOCOLS=TLSv1.2,TLSv1.3", "tls", false)]
+    [InlineData("KAFKA_SSL_CLIENT_AUTH=required", "tls", true)]
+    [InlineData("KAFKA_SSL_CLIENT_AUTH=required", "saslTls", false)]
+    [InlineData("KAFKA_CONNECTIONS_MAX_REAUTH_MS=60000", "saslPlaintext", true)]
+    [InlineData("KAFKA_CONNECTIONS_MAX_REAUTH_MS=0", "saslPlaintext", false)]
+    public void A_protection_that_would_be_ignored_stops_the_start(string variable, string security, bool isError)
+    {
+        var lines = Parse($"{On} {variable}", $"listeners: [{{ name: external, security: {security} }}]").Lines();
+
+        Assert.Equal(isError, lines.Any(line => line.StartsWith($"{variable.Split('=')[0]}: is a protection", StringComparison.Ordinal)));
+    }
+
     [Theory]
     [InlineData("RAFTLOG_KAFKA_VARIABLES=yes", "RAFTLOG_KAFKA_VARIABLES: 'yes' is not true or false")]
     [InlineData("KAFKA_NODE_ID=one", "KAFKA_NODE_ID: node.id: 'one' is not a whole number")]

@@ -29,6 +29,9 @@ internal sealed class KafkaEnvironment
     /// <summary>The names of the variables that have no effect.</summary>
     internal IReadOnlyCollection<string> Left => _left;
 
+    /// <summary>The variables that have no effect, by the names of their configs.</summary>
+    internal IEnumerable<KeyValuePair<string, KafkaVariable>> LeftByConfig => _byConfig.Where(pair => _left.Contains(pair.Value.Origin.Text));
+
     /// <summary>The variable of the first of these configs that has one; it is still left afterwards.</summary>
     internal KafkaVariable? Find(params string[] configs) => configs.Select(config => _byConfig.GetValueOrDefault(config)).FirstOrDefault(static v => v is not null);
 

@@ -56,13 +56,35 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
 
         overrides.Apply(path + ".security", JsonNamingPolicy.CamelCase.ConvertName(security.ToString()), origin);
         var own = $"listener.name.{KafkaEnvironment.Fold(listener.Name)}.";
-        if (security.WantsLogins() && environment.Take(own + BrokerConfigs.SaslEnabledMechanisms, BrokerConfigs.SaslEnabledMechanisms) is { } mechanisms)
-            overrides.Apply(path + ".sasl.mechanisms", mechanisms.Value, mechanisms.Origin);
+        if (security.WantsLogins()) ApplySasl(path + ".sasl", own);
+        if (security.IsEncrypted()) ApplyTls(path + ".tls", own, security);
+    }
+
+    private void ApplySasl(string path, string own)
+    {
+        if (environment.Take(own + BrokerConfigs.SaslEnabledMechanisms, BrokerConfigs.SaslEnabledMechanisms) is { } mechanisms)
+            overrides.Apply(path + ".mechanisms", mechanisms.Value, mechanisms.Origin);
+        if (Take(own, "connections.max.reauth.ms") is { Value: not "0" } lifetime) overrides.Apply(path + ".sessionLifetime", lifetime.Value, lifetime.Origin);
+    }
+
+    private void ApplyTls(string path, string own, ListenerSecurity security)
+    {
+        if (Take(own, "ssl.enabled.protocols") is { } protocols && !KafkaProtections.AllowsTls12(protocols))
+            overrides.Apply(path + ".minVersion", "TLSv1.3", protocols.Origin);
 
         // Where clients log in, Kafka asks for their certificates only when that is said for the listener itself.
-        if (!security.IsEncrypted()) return;
-        var clientAuth = environment.Take(own + BrokerConfigs.SslClientAuth) ?? (security.WantsLogins() ? null : environment.Take(BrokerConfigs.SslClientAuth));
-        if (clientAuth is not null) overrides.Apply(path + ".tls.clientAuth", ClientAuthOf(clientAuth.Value), clientAuth.Origin);
+        var clientAuth = security.WantsLogins() ? environment.Take(own + BrokerConfigs.SslClientAuth) : Take(own, BrokerConfigs.SslClientAuth);
+        if (clientAuth is null) return;
+        overrides.Apply(path + ".clientAuth", ClientAuthOf(clientAuth.Value), clientAuth.Origin);
+        if (ClientAuthOf(clientAuth.Value) != "none" && Take(own, "ssl.principal.mapping.rules") is { } rules)
+            overrides.Apply(path + ".principalRules", rules.Value, rules.Origin);
+    }
+
+    /// <summary>The listener's own variable, or else the general one. A general one that is overridden does not count as ignored.</summary>
+    private KafkaVariable? Take(string own, string config)
+    {
+        var general = environment.Take(config);
+        return environment.Take(own + config) ?? general;
     }
 
     /// <summary>Kafka looks a name up and listens there. A broker binds addresses only, and a container has few.</summary>

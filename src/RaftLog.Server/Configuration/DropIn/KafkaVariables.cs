@@ -68,6 +68,7 @@ internal sealed class KafkaVariables
         if (options.Cluster.Seeds.Count == 0 && _errors.IsSound("cluster.seeds")) JudgeLoneliness(options);
         if (_listeners.ProtectedPeers is { } origin && !PeerListener.IsAlone(options) && options.Cluster.SecretFile is null && !options.Cluster.Listener.Tls.IsOn)
             _errors.Add(origin, "", "protects the controller's listener; between these brokers, cluster.listener.tls or cluster.secretFile does that: set one");
+        KafkaProtections.AddErrors(_environment, options, _errors);
         if (_environment.Left.Count > 0) _warnings.Add($"these variables are ignored: {string.Join(", ", _environment.Left)}");
         return _warnings;
     }

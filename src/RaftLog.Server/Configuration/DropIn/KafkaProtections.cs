@@ -1,0 +1,61 @@
+namespace RaftLog.Server.Configuration.DropIn;
+
+/// <summary>Stops the start for a variable that would protect something in Kafka and has no effect here.</summary>
+internal static class KafkaProtections
+{
+    private const string ListenerPrefix = "listener.name.";
+    private const string Quota = "set a quota with raftlog quota set";
+    private const string Acls = "restrict clients with ACLs (security.authorizer)";
+
+    private static readonly Protection[] All =
+    [
+        new("ssl.cipher.suites", "cipher suites come from the system's OpenSSL configuration", HasTls),
+        new("ssl.enabled.protocols", "set listeners.N.tls.minVersion", static (o, v) => HasTls(o, v) && !AllowsTls12(v) && !o.Listeners.TrueForAll(IsTls13)),
+        new("ssl.client.auth", "set listeners.N.tls.clientAuth", static (o, v) => Is(v, "required") && o.Listeners.Exists(AcceptsAnonymousTls)),
+        new("ssl.principal.mapping.rules", "set listeners.N.tls.principalRules", static (o, v) => !Is(v, "DEFAULT") && o.Listeners.Exists(MapsNoPrincipal)),
+        new("connections.max.reauth.ms", "set listeners.N.sasl.sessionLifetime", static (o, v) => !Is(v, "0") && o.Listeners.Exists(HasEndlessSessions)),
+        new("principal.builder.class", "set listeners.N.tls.principalRules and principalFrom",
+            static (_, v) => !v.Value.EndsWith(".DefaultKafkaPrincipalBuilder", StringComparison.Ordinal)),
+        new("create.topic.policy.class.name", Acls),
+        new("alter.config.policy.class.name", Acls),
+        new("client.quota.callback.class", Quota),
+        new("quota.producer.default", Quota),
+        new("quota.consumer.default", Quota),
+        new("max.connection.creation.rate", Quota),
+        new("max.connections", "network.connectionsMax limits all listeners together"),
+        new("max.connections.per.ip.overrides", "network.connectionsPerIpMax limits all addresses alike"),
+    ];
+
+    internal static void AddErrors(KafkaEnvironment environment, BrokerOptions options, ConfigErrors errors)
+    {
+        foreach (var (config, variable) in environment.LeftByConfig)
+        {
+            // A config for the controller's listener is judged with cluster.listener.
+            var own = options.Listeners.Select(static listener => $"{ListenerPrefix}{KafkaEnvironment.Fold(listener.Name)}.").Append("");
+            if (Array.Find(All, protection => own.Any(prefix => config == prefix + protection.Config)) is not { } found) continue;
+            if (found.Applies?.Invoke(options, variable) ?? true)
+                errors.Add(variable.Origin, "", $"is a protection that this broker cannot take from the variable; remove it: {found.Advice}");
+        }
+    }
+
+    /// <summary>For a value of <c>ssl.enabled.protocols</c>.</summary>
+    internal static bool AllowsTls12(KafkaVariable protocols) => protocols.Items().Contains("TLSv1.2", StringComparer.OrdinalIgnoreCase);
+
+    private static bool Is(KafkaVariable variable, string value) => variable.Value.Equals(value, StringComparison.OrdinalIgnoreCase);
+
+    private static bool HasTls(BrokerOptions options, KafkaVariable _) => options.Listeners.Exists(static listener => listener.Security.IsEncrypted());
+
+    private static bool IsTls13(ListenerOptions listener) => !listener.Security.IsEncrypted() || listener.Tls.MinVersion == TlsVersion.Tls13;
+
+    private static bool AcceptsAnonymousTls(ListenerOptions listener) => listener is { Security: ListenerSecurity.Tls, Tls.ClientAuth: not TlsClientAuth.Require };
+
+    private static bool MapsNoPrincipal(ListenerOptions listener) =>
+        listener is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None, PrincipalRules: null } };
+
+    private static bool HasEndlessSessions(ListenerOptions listener) => listener.Security.WantsLogins() && listener.Sasl.SessionLifetime is null;
+
+    /// <param name="Config">Kafka's name.</param>
+    /// <param name="Advice">The nearest protection here.</param>
+    /// <param name="Applies">False if the variable would change nothing with these options; null if it always would.</param>
+    private sealed record Protection(string Config, string Advice, Func<BrokerOptions, KafkaVariable, bool>? Applies = null);
+}
