@@ -141,6 +141,7 @@ internal sealed class Endpoints : IAsyncDisposable
         using var cutOff = new CancellationTokenSource(drain, time);
         var stopping = _app.StopAsync(cutOff.Token);
         if (_connections is { } connections) await connections.Connections.DrainAsync(cutOff.Token);
+        _connections?.Audit?.Flush();
         if (_connections?.Audit?.Topic is { } topic) await topic.DisposeAsync();
         await disconnectPeers();
         await stopping;
@@ -154,6 +155,7 @@ internal sealed class Endpoints : IAsyncDisposable
         await _app.DisposeAsync();
         foreach (var owned in _owned) owned?.Dispose();
         _connections?.Connections.Dispose();
+        _connections?.Audit?.Flush();
         if (_connections?.Audit?.Topic is { } topic) await topic.DisposeAsync();
         _transactions?.Dispose();
         _groups?.Dispose();

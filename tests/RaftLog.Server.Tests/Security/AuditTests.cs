@@ -133,6 +133,24 @@ public sealed class AuditTests
         Assert.Equal(3, Audited(bench.Log).Count);
     }
 
+    [Fact]
+    public void Many_denials_of_one_API_are_counted_and_hide_none_of_another()
+    {
+        using var bench = new LoginBench();
+        var authorizer = new AuditingAuthorizer(new RecordingAuthorizer { Forbids = static (_, _) => true }, new AuditTrail(bench.Log, bench.Time));
+
+        for (var i = 0; i < 25; i++) authorizer.Allows(ContextOf(ApiKey.Metadata), AclOperation.Describe, AclResource.Topic, $"topic-{i}");
+        authorizer.Allows(ContextOf(ApiKey.DeleteTopics), AclOperation.Delete, AclResource.Topic, "payments");
+        bench.Time.Advance(TimeSpan.FromMinutes(1));
+
+        var lines = Audited(bench.Log);
+        Assert.Equal(22, lines.Count);
+        Assert.Contains("DeleteTopics topic payments", lines[20], StringComparison.Ordinal);
+        Assert.Contains("Metadata 5 more", lines[21], StringComparison.Ordinal);
+
+        RequestContext ContextOf(ApiKey api) => new(new Attempt(), bench.Client, new RequestHeader { RequestApiKey = api }, bench.Time);
+    }
+
     /// <summary>Every request that changes a cluster, with secrets wherever a client may put one. They may be in no line, and in no answer.</summary>
     [Fact]
     public async Task No_secret_is_in_the_log_an_answer_or_a_metric()

@@ -35,7 +35,7 @@ internal sealed class ObservingAuthorizer(IAuthorizer rules, Action<AclOperation
     {
         refused(operation, resource);
         var told = context.Client.ToldRefusals ??= new ToldRefusals(time);
-        if (told.IsNews(operation, resource, name))
+        if (told.IsNews(context.Api, operation, resource, name, out _))
             Log.WouldRefuse(logger, context.Client.Principal, operation, resource, name.Length == 0 ? "" : $" '{LoggedId.Of(name)}'", context.Client);
     }
 }

@@ -11,11 +11,17 @@ internal sealed class ToldRefusals(TimeProvider time)
     private const int RefusalsMax = 20;
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    private readonly HashSet<(AclOperation Operation, AclResource Resource, string Name)> _told = [];
+    /// <summary>By API, so that a listing of many resources does not hide a denied change. A name's hash stands for it, which may be long.</summary>
+    private readonly Dictionary<ApiKey, HashSet<(AclOperation Operation, AclResource Resource, int Name)>> _told = [];
     private long _since = time.GetTimestamp();
 
-    /// <summary>True when it is to be told: not more than once a minute.</summary>
-    internal bool IsNews(AclOperation operation, AclResource resource, string name)
+    /// <summary>Returns true if the denial is to be logged: each at most once a minute.</summary>
+    /// <param name="api">The API of the request.</param>
+    /// <param name="operation">The denied operation.</param>
+    /// <param name="resource">The resource type.</param>
+    /// <param name="name">The resource's name.</param>
+    /// <param name="isOverLimit">True if it was not logged in this minute, and too many others were.</param>
+    internal bool IsNews(ApiKey api, AclOperation operation, AclResource resource, string name, out bool isOverLimit)
     {
         lock (_told)
         {
@@ -25,7 +31,10 @@ internal sealed class ToldRefusals(TimeProvider time)
                 _since = time.GetTimestamp();
             }
 
-            return _told.Count < RefusalsMax && _told.Add((operation, resource, name));
+            if (!_told.TryGetValue(api, out var told)) _told[api] = told = [];
+            var denial = (operation, resource, name.GetHashCode(StringComparison.Ordinal));
+            isOverLimit = told.Count >= RefusalsMax && !told.Contains(denial);
+            return !isOverLimit && told.Add(denial);
         }
     }
 }

@@ -35,9 +35,16 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
 
     private readonly RecentEvents _recent = new(time);
     private readonly ILogger _logger = loggers.CreateLogger(Category);
+    private OmittedDenials? _omitted;
 
     /// <summary>Gets the events, too; null for no topic.</summary>
     internal AuditTopic? Topic { get; init; }
+
+    private OmittedDenials Omitted => LazyInitializer.EnsureInitialized(ref _omitted, () => new(time, (denial, count) =>
+        Tell(denial.Client, denial.Client.Id, denial.Client.Principal, denial.Api.ToString(), $"{count} more", "", denial.Error, isChange: false)));
+
+    /// <summary>Writes the pending counts, before the broker stops.</summary>
+    internal void Flush() => _omitted?.Flush();
 
     /// <summary>A client has proved who it is.</summary>
     internal void LoggedIn(ClientIdentity client, string mechanism)
@@ -64,7 +71,12 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
     {
         var client = context.Client;
         var told = client.ToldRefusals ??= new ToldRefusals(time);
-        if (!told.IsNews(operation, resource, name)) return;
+        if (!told.IsNews(context.Api, operation, resource, name, out var isOverLimit))
+        {
+            if (isOverLimit) Omitted.Add(new(client, context.Api, ErrorOf(resource)));
+            return;
+        }
+
         var (lacking, what) = ($"lacks {operation}", $"{resource.ToString().ToLowerInvariant()} {name}".TrimEnd());
         if (IsNews(client, context.ClientId, client.Principal, lacking, what, RefusalInterval))
             Tell(client, context.ClientId, client.Principal, context.Api.ToString(), what, lacking, ErrorOf(resource), isChange: false);
