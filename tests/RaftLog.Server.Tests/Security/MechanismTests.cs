@@ -124,7 +124,7 @@ public sealed class MechanismTests : IDisposable
     [Fact]
     public async Task Strangers_are_challenged_as_users_are_and_always_in_the_same_way()
     {
-        await _bench.SetAsync("alice", "secret", iterations: 8192);
+        await _bench.SetAsync("alice", "secret", salt: "1x9k2m3n4b5v6c7x8z9a0s1d2f"u8.ToArray(), iterations: 8192);
 
         var challenges = new List<string[]>();
         foreach (var user in (string[])["eve", "eve", "mallory", "admin"])
@@ -162,6 +162,21 @@ public sealed class MechanismTests : IDisposable
         Assert.NotEqual(SaltIn(one), SaltIn(other)); // clusters of the same id
 
         static byte[] SaltIn(LoginBench bench) => [.. bench.Services.Users.Find("eve", ScramMechanism.Sha256).Credential.Salt];
+    }
+
+    [Theory]
+    [InlineData(32)]
+    [InlineData(64)]
+    public async Task Salts_of_unknown_users_are_binary_where_those_of_most_users_are(int length)
+    {
+        await _bench.SetAsync("alice", "secret", salt: [.. Enumerable.Repeat((byte)0xA0, length)]);
+        await _bench.SetAsync("bob", "secret", salt: [.. Enumerable.Repeat((byte)0xB0, length)]);
+        await _bench.SetAsync("carol", "secret", salt: "1x9k2m3n4b5v6c7x8z9a0s1d2f"u8.ToArray());
+
+        var salt = _bench.Services.Users.Find("eve", ScramMechanism.Sha256).Credential.Salt;
+
+        Assert.Equal(length, salt.Length);
+        Assert.Contains(salt, static b => b > 0x7F);
     }
 
     [Theory]

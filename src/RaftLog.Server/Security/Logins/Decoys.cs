@@ -20,8 +20,11 @@ namespace RaftLog.Server.Security.Logins;
 internal sealed record Decoys(Guid SaltKey, int Sha256Iterations, int Sha512Iterations, ScramMechanism PasswordMechanism)
 {
     private const int SaltBits = 130;
-
+    private const int SaltBytesMax = 4096;
     private const string SaltDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
+
+    /// <summary>The length of the usual salt if that is binary, as RaftLog's and librdkafka's are; 0 if it is text, as Kafka's are.</summary>
+    internal int BinarySaltBytes { get; init; }
 
     /// <summary>The decoys that go with the users of a cluster.</summary>
     internal static Decoys Of(MetadataImage image)
@@ -31,7 +34,12 @@ internal sealed record Decoys(Guid SaltKey, int Sha256Iterations, int Sha512Iter
             image.Brokers.IsEmpty ? Guid.Empty : image.Brokers.First().Value.NodeUuid,
             MostUsual(users.Select(static user => user.Sha256)),
             MostUsual(users.Select(static user => user.Sha512)),
-            users.Count(static user => user.Sha512 is null) * 2 > users.Length ? ScramMechanism.Sha256 : ScramMechanism.Sha512);
+            users.Count(static user => user.Sha512 is null) * 2 > users.Length ? ScramMechanism.Sha256 : ScramMechanism.Sha512)
+        {
+            BinarySaltBytes = users.SelectMany(static user => (ScramCredential?[])[user.Sha256, user.Sha512]).OfType<ScramCredential>()
+                .CountBy(static credential => IsText(credential.Salt) ? 0 : Math.Min(credential.Salt.Length, SaltBytesMax))
+                .DefaultIfEmpty().MaxBy(static form => (form.Value, form.Key)).Key,
+        };
     }
 
     internal int IterationsOf(ScramMechanism mechanism) => mechanism == ScramMechanism.Sha512 ? Sha512Iterations : Sha256Iterations;
@@ -44,15 +52,18 @@ internal sealed record Decoys(Guid SaltKey, int Sha256Iterations, int Sha512Iter
         return new ScramCredential(IterationsOf(mechanism), salt, key, key);
     }
 
-    /// <summary>A salt that looks like those of Kafka's tools: a number of 130 bits, written with the digits and the alphabet.</summary>
+    /// <summary>A salt of the usual form. That of Kafka's tools is a number of 130 bits in base 36.</summary>
     internal ImmutableArray<byte> SaltOf(string name, ScramMechanism mechanism)
     {
         var hash = HMACSHA256.HashData(SaltKey.ToByteArray(), Encoding.UTF8.GetBytes($"{(int)mechanism} {name}"));
+        if (BinarySaltBytes > 0) return [.. HKDF.Expand(HashAlgorithmName.SHA256, hash, BinarySaltBytes)];
         var number = new BigInteger(hash, isUnsigned: true) & ((BigInteger.One << SaltBits) - 1);
         var digits = new Stack<byte>();
         for (; number > 0; number /= SaltDigits.Length) digits.Push((byte)SaltDigits[(int)(number % SaltDigits.Length)]);
         return [.. digits];
     }
+
+    private static bool IsText(ImmutableArray<byte> salt) => salt.All(static b => SaltDigits.Contains((char)b, StringComparison.Ordinal));
 
     /// <summary>The iterations that most of the credentials have; of several the highest.</summary>
     private static int MostUsual(IEnumerable<ScramCredential?> credentials) =>
