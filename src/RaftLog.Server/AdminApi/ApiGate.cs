@@ -18,7 +18,7 @@ internal sealed class ApiGate(BrokerOptions options, AdminAccess access)
 
     private bool TakesPasswords => IsOnLoopback || options.Admin.Tls.Certificate is not null;
 
-    private bool TakesGuests => options.Admin.Anonymous || (IsOnLoopback && !AdminChecks.WantsLogins(options.Admin) && !options.Listeners.Exists(AsksWho));
+    private bool TakesGuests => options.Admin.Anonymous || (IsOnLoopback && !AdminChecks.RequiresAuthentication(options));
 
     /// <summary>An authority that is believed for metrics alone vouches for no client of Kafka's.</summary>
     private bool TakesCertificates => options.Listeners.Exists(listener =>
@@ -59,8 +59,6 @@ internal sealed class ApiGate(BrokerOptions options, AdminAccess access)
                 throw LogIn("Log in with the name and password of a user of the cluster (HTTP Basic).");
         }
     }
-
-    private static bool AsksWho(ListenerOptions listener) => listener.Security.WantsLogins() || listener.Tls.ClientAuth == TlsClientAuth.Require;
 
     /// <summary>Browsers say where a request comes from, the older ones by <c>Origin</c> only. Programs say nothing. A link may lead here.</summary>
     private static bool IsFromAnotherSite(HttpRequest request)

@@ -9,6 +9,10 @@ internal static class AdminChecks
     /// <summary>True when the endpoint asks who reads it: wherever others can reach it, unless it is meant for all, and where there is a token.</summary>
     internal static bool WantsLogins(AdminOptions admin) => !admin.Insecure && (admin.TokenFile is not null || !BrokerOptionsChecks.IsLoopback(admin.Address));
 
+    /// <summary>True if this endpoint or a listener admits authenticated clients only. The admin API then does the same.</summary>
+    internal static bool RequiresAuthentication(BrokerOptions options) => WantsLogins(options.Admin)
+        || options.Listeners.Exists(static listener => listener.Security.WantsLogins() || listener.Tls.ClientAuth == TlsClientAuth.Require);
+
     internal static void AddErrors(AdminOptions admin, ConfigErrors errors)
     {
         if (admin.Tls.Certificate is not null) ListenerTlsChecks.AddFileErrors(admin.Tls, Tls, errors);

@@ -11,7 +11,7 @@ internal static class LoginChecks
     /// <exception cref="BrokerStartException">The file with the password cannot be read, or is empty.</exception>
     internal static (string Name, string Password)? ReadAdministrator(BrokerOptions options)
     {
-        if (options.Security.Administrator is not { Name: { } name } administrator || !(AdminChecks.WantsLogins(options.Admin) || options.Listeners.Exists(static l => l.Security.WantsLogins()))) return null;
+        if (options.Security.Administrator is not { Name: { } name } administrator || !AcceptsPasswords(options)) return null;
         var password = administrator.PasswordFile is { } file ? SecretFile.Read($"{Administrator}.passwordFile", file) : administrator.Password;
         return string.IsNullOrEmpty(password) ? throw new BrokerStartException($"{Administrator}.passwordFile: {administrator.PasswordFile} holds no password.") : (name, password);
     }
@@ -35,6 +35,9 @@ internal static class LoginChecks
         if (name is not null && password is null && file is null) errors.Add($"{Administrator}.passwordFile", $"is required because {Administrator}.name is set");
         if (name is null && (password ?? file) is not null) errors.Add($"{Administrator}.name", "is required because there is a password");
     }
+
+    /// <summary>The admin API also asks for a password when the authorizer denies anonymous clients.</summary>
+    private static bool AcceptsPasswords(BrokerOptions options) => AdminChecks.RequiresAuthentication(options) || options.Security.Authorizer == AuthorizerKind.Acl;
 
     /// <summary>A token that any issuer made, or made for another service, proves nothing.</summary>
     private static void AddTokenErrors(ListenerOptions listener, string path, ConfigErrors errors)
@@ -68,7 +71,7 @@ internal static class LoginChecks
         if (!options.Listeners.Exists(static l => l.Security.WantsLogins()))
         {
             // No error: logins are switched on listener by listener, and the administrator may be there first.
-            if (hasAdministrator && !AdminChecks.WantsLogins(options.Admin)) warnings.Add($"{Administrator} has no effect, because no listener asks clients to log in; set the security of one to saslTls or saslPlaintext");
+            if (hasAdministrator && !AcceptsPasswords(options)) warnings.Add($"{Administrator} has no effect, because no listener asks clients to log in; set the security of one to saslTls or saslPlaintext");
             return;
         }
 

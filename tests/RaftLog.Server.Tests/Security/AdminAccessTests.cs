@@ -164,6 +164,30 @@ public sealed class AdminAccessTests : IDisposable
         Assert.Equal(isAsked, AdminChecks.WantsLogins(configuration.Options.Admin));
     }
 
+    [Fact]
+    public async Task The_administrator_gets_into_the_API_when_listeners_require_certificates_only()
+    {
+        var options = OnLoopback();
+        var tls = _folder.WriteForClients("broker", _authority);
+        (tls.ClientAuth, tls.Ca) = (TlsClientAuth.Require, Write("ca", _authority.Pem));
+        (options.Listeners[0].Security, options.Listeners[0].Tls) = (ListenerSecurity.Tls, tls);
+        options.Security.Administrator = new() { Name = "admin", Password = "first-secret" };
+        await using var broker = await BrokerServer.StartAsync(options, cancellationToken: TestContext.Current.CancellationToken);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(broker, "/api/v1/topics", "localhost"));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(broker, "/api/v1/topics", "localhost", Basic("admin", "first-secret")));
+    }
+
+    private static BrokerOptions OnLoopback() => new() { Node = { DataDir = NodeOptions.InMemoryDataDir }, Listeners = [new() { Port = 0 }], Admin = { Port = 0 } };
+
+    private static async Task<HttpStatusCode> StatusAsync(BrokerServer broker, string path, string host, AuthenticationHeaderValue? login = null)
+    {
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{broker.AdminEndpoint}{path}") { Headers = { Host = host, Authorization = login } };
+        using var response = await client.SendAsync(request, TestContext.Current.CancellationToken);
+        return response.StatusCode;
+    }
+
     private async Task<BrokerServer> StartAsync(TlsClientAuth clientAuth = TlsClientAuth.None, int? connectionsPerIpMax = null)
     {
         var options = new BrokerOptions
