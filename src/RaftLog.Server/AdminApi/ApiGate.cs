@@ -1,4 +1,3 @@
-using System.Net;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
@@ -47,7 +46,7 @@ internal sealed class ApiGate(BrokerOptions options, AdminAccess access)
                 throw Forbidden("The token of admin.tokenFile reads metrics and health only. Log in as a user.");
             case Credential.Certificate when !TakesCertificates:
                 throw LogIn("No listener takes this certificate by the same ca, withdrawn, principalRules and principalFrom, so it reads metrics and health only. Log in as a user.");
-            case Credential.None when TakesGuests && !IsOwnName(context.Request.Host.Host):
+            case Credential.None when TakesGuests && !new HostCheck(options).IsOwnName(context.Request.Host.Host, allowsSingleLabel: options.Admin.Anonymous):
                 throw Forbidden($"Without a login this API is not served under the name '{context.Request.Host.Host}'. Use localhost or an IP address.");
             case Credential.None when TakesGuests && caller.May(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName):
                 return caller;
@@ -67,17 +66,6 @@ internal sealed class ApiGate(BrokerOptions options, AdminAccess access)
         if (request.Headers["Sec-Fetch-Site"] is [var site]) return site is not ("same-origin" or "none");
         return request.Headers.Origin.Count > 0 && !string.Equals(request.Headers.Origin, $"{request.Scheme}://{request.Host}", StringComparison.OrdinalIgnoreCase);
     }
-
-    /// <summary>
-    /// False for a name whose owner could have it point here, and so make a page of theirs this endpoint's own (DNS rebinding). A name without a dot is
-    /// nobody's on the internet, and is how containers call each other.
-    /// </summary>
-    private bool IsOwnName(string host) =>
-        IPAddress.TryParse(host, out _)
-        || HostAddress.IsLocalhost(host)
-        || host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
-        || (options.Admin.Anonymous && !host.Contains('.', StringComparison.Ordinal))
-        || options.Listeners.Exists(listener => listener.AdvertisedEndpoint(listener.Port).Host.Equals(host, StringComparison.OrdinalIgnoreCase));
 
     private static ApiException Forbidden(string detail) => new(StatusCodes.Status403Forbidden, ErrorCode.ClusterAuthorizationFailed, detail);
 

@@ -76,6 +76,8 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         _app.Use(next => context => _api.InvokeAsync(context, next)); // it has a gate of its own
         if (AdminChecks.WantsLogins(options.Admin)) _app.Use(next => context => _access.InvokeAsync(context, next));
         _app.Use(next => context => files.InvokeAsync(context, next));
+        var hosts = new HostCheck(options);
+        if (!AdminChecks.WantsLogins(options.Admin) && !options.Admin.Insecure) _app.Use(next => context => hosts.InvokeAsync(context, next));
         _app.UseRouting();
         _app.MapAdminEndpoints(metrics, health);
         foreach (var listener in options.Listeners) metrics.Connections.Listening(listener.Name);

@@ -178,6 +178,21 @@ public sealed class AdminAccessTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(broker, "/api/v1/topics", "localhost", Basic("admin", "first-secret")));
     }
 
+    [Theory]
+    [InlineData("/metrics", "page.example", false, HttpStatusCode.Forbidden)]
+    [InlineData("/readyz?verbose", "page.example", false, HttpStatusCode.Forbidden)]
+    [InlineData("/readyz", "page.example", false, HttpStatusCode.OK)]
+    [InlineData("/metrics", "broker-1", false, HttpStatusCode.OK)]
+    [InlineData("/metrics", "page.example", true, HttpStatusCode.OK)]
+    public async Task Metrics_on_loopback_are_not_served_under_a_foreign_name(string path, string host, bool isInsecure, HttpStatusCode status)
+    {
+        var options = OnLoopback();
+        options.Admin.Insecure = isInsecure;
+        await using var broker = await BrokerServer.StartAsync(options, cancellationToken: TestContext.Current.CancellationToken);
+
+        Assert.Equal(status, await StatusAsync(broker, path, host));
+    }
+
     private static BrokerOptions OnLoopback() => new() { Node = { DataDir = NodeOptions.InMemoryDataDir }, Listeners = [new() { Port = 0 }], Admin = { Port = 0 } };
 
     private static async Task<HttpStatusCode> StatusAsync(BrokerServer broker, string path, string host, AuthenticationHeaderValue? login = null)
