@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers;
 
@@ -52,7 +53,8 @@ internal sealed class OffsetForLeaderEpochHandler(HandlerServices services)
     private OffsetForLeaderEpochResponse.EpochEndOffset Answer(
         RequestContext context, string topicName, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topicName))
+        if (!services.Authorizer.Allows(context, AclOperation.ClusterAction, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.AskForOther)
+            && !services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topicName))
             return Failed(ErrorCode.TopicAuthorizationFailed);
         if (!services.Cluster.Image.TryGetTopic(topicName, out var topic) || (uint)asked.Partition >= (uint)topic.Partitions.Length)
             return Failed(ErrorCode.UnknownTopicOrPartition);

@@ -25,7 +25,7 @@ internal static class ServedApis
             Concurrent(ApiKey.SaslHandshake, new SaslHandshakeHandler(services)),
             new(ApiKey.SaslAuthenticate, Apis.AdvertisedVersions(ApiKey.SaslAuthenticate), RequestOrder.Exclusive, [], new SaslAuthenticateHandler(services)),
             Concurrent(ApiKey.InitProducerId, new InitProducerIdHandler(services), OnCluster(IdempotentWrite), OnTopic(Write), TransactionApis.OnId(Write)),
-            Concurrent(ApiKey.OffsetForLeaderEpoch, new OffsetForLeaderEpochHandler(services), OnTopic(Describe)),
+            Concurrent(ApiKey.OffsetForLeaderEpoch, new OffsetForLeaderEpochHandler(services), OnCluster(ClusterAction), OnTopic(Describe)),
             Concurrent(ApiKey.DescribeProducers, new DescribeProducersHandler(services), OnTopic(Read)),
             .. AdminApis.Rows(services),
             .. GroupApis.Rows(services),

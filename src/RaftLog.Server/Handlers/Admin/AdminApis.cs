@@ -17,7 +17,7 @@ internal static class AdminApis
         return
         [
             Controlled(ApiKey.CreateTopics, new CreateTopicsHandler(services), OnCluster(Create), OnTopic(Create), OnTopic(DescribeConfigs)),
-            Controlled(ApiKey.DeleteTopics, new DeleteTopicsHandler(services), OnTopic(Delete), OnTopic(Describe)),
+            Controlled(ApiKey.DeleteTopics, new DeleteTopicsHandler(services), OnCluster(Delete), OnTopic(Delete), OnTopic(Describe)),
             Exclusive(ApiKey.DeleteRecords, new DeleteRecordsHandler(services), OnTopic(Delete)),
             Concurrent(ApiKey.DescribeAcls, new DescribeAclsHandler(services), OnCluster(Describe)),
             Exclusive(ApiKey.CreateAcls, new ControllerHandler(services, new CreateAclsHandler(services), ClusterFeatures.AccessLevel), OnCluster(Alter)),

@@ -25,9 +25,10 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
         var asked = Asked(request, context.Version);
         var refusals = new Dictionary<TopicToDelete, DeletableTopicResult>();
         var quota = new MutationQuota(Services.Quotas, context, StrictQuotaFromVersion);
+        var mayDeleteAny = AllowsCluster(context, AclOperation.Delete, OnRefusal.AskForOther);
         foreach (var topic in asked.Distinct())
         {
-            if (RefusalOf(context, image, topic) is { } refusal) refusals[topic] = refusal;
+            if (!mayDeleteAny && RefusalOf(context, image, topic) is { } refusal) refusals[topic] = refusal;
         }
 
         ImmutableArray<TopicToDelete> allowed = [.. asked.Where(topic => !refusals.ContainsKey(topic))];
@@ -39,7 +40,7 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
         return response;
 
         // A topic that was not there a moment ago may be one that somebody is creating, which takes the permission to delete it.
-        (ErrorCode Error, string? Message)? Veto(string name, int partitions) => AllowsTopic(context, AclOperation.Delete, name, OnRefusal.LeaveOut)
+        (ErrorCode Error, string? Message)? Veto(string name, int partitions) => mayDeleteAny || AllowsTopic(context, AclOperation.Delete, name, OnRefusal.LeaveOut)
             ? quota.Veto(name, partitions)
             : (ErrorCode.UnknownTopicOrPartition, KafkaTexts.Of(ErrorCode.UnknownTopicOrPartition));
     }

@@ -18,7 +18,7 @@ internal static class AccessTable
     private const string NoCluster = nameof(ErrorCode.ClusterAuthorizationFailed);
 
     /// <summary>Topics that are deleted.</summary>
-    internal static string[] Doomed { get; } = ["doomed-by-name", "doomed-by-id"];
+    internal static string[] Doomed { get; } = ["doomed-by-name", "doomed-by-id", "doomed-by-cluster-acl"];
 
     internal static IReadOnlyList<AccessCase> Cases { get; } = [.. Records(), .. Topics(), .. Configs(), .. ClusterApis(), .. Groups(), .. TransactionAccess.Cases()];
 
@@ -38,6 +38,11 @@ internal static class AccessTable
             ReplicaId = -1,
             Topics = [new() { Topic = Topic, Partitions = [new()] }],
         }, "", OnTopic(Describe)),
+        new("find the end of an epoch as a broker", ApiKey.OffsetForLeaderEpoch, 4, _ => new OffsetForLeaderEpochRequest
+        {
+            ReplicaId = -1,
+            Topics = [new() { Topic = Topic, Partitions = [new()] }],
+        }, "", OnCluster(ClusterAction, NoTopic)),
         new("describe producers", ApiKey.DescribeProducers, 0, _ => new DescribeProducersRequest { Topics = [new() { Name = Topic, PartitionIndexes = [0] }] }, "", OnTopic(Read)),
         new("delete records", ApiKey.DeleteRecords, 2, _ => AdminRequests.DeleteRecords(Topic, (0, 0)), "", OnTopic(Delete)),
         new("get a producer id", ApiKey.InitProducerId, 4, _ => ProducerId, "", OnCluster(IdempotentWrite)),
@@ -69,6 +74,7 @@ internal static class AccessTable
         {
             Sees = static answer => $"{Answers.ErrorsIn(answer)} {((DeleteTopicsResponse)answer).Responses.Single().Name ?? "null"}",
         },
+        new("delete any topic", ApiKey.DeleteTopics, 6, _ => AdminRequests.DeleteByName(Doomed[2]), "", OnCluster(Delete, NoTopic)),
         new("delete a topic that is not there", ApiKey.DeleteTopics, 6, _ => AdminRequests.DeleteByName("nowhere"), nameof(ErrorCode.UnknownTopicOrPartition), OnTopic(Describe, "nowhere")),
         new("add partitions", ApiKey.CreatePartitions, 3, _ => Growth(), "", OnTopic(Alter)),
     ];
