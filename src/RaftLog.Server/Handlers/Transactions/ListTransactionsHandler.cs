@@ -27,7 +27,8 @@ internal sealed class ListTransactionsHandler(HandlerServices services) : AsyncR
             if (error is not (ErrorCode.None or ErrorCode.NotCoordinator)) return Refuse(context, request, error);
             foreach (var (id, stored) in ids ?? [])
             {
-                if (filter.Passes(id, stored, nowMs) && services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnRefusal.LeaveOut))
+                // Authorization first: a pattern can be expensive.
+                if (services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnRefusal.LeaveOut) && filter.Passes(id, stored, nowMs))
                     response.TransactionStates.Add(new() { TransactionalId = id, ProducerId = stored.Producer.Id, TransactionState = stored.Status.ToString() });
             }
         }
