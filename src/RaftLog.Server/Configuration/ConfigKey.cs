@@ -61,8 +61,9 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
             var key = keys.FirstOrDefault(k => k.Name == name);
             var childPath = Join(path, name);
             errors.Remember(childPath, child.Origin);
-            if (key is null) errors.Add(child.Origin, childPath, "unknown key" + Suggestion.Hint(name, NamesOf(keys)));
-            else key.Bind(owner, child, childPath, errors);
+            if (key is not null) key.Bind(owner, child, childPath, errors);
+            else if (FollowsPassword(mapping, child)) errors.Add(child.Origin, path, "unknown key after the password; quote a password that has a comma");
+            else errors.Add(child.Origin, childPath, "unknown key" + Suggestion.Hint(name, NamesOf(keys)));
         }
 
         foreach (var key in keys)
@@ -72,6 +73,11 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
     }
 
     public static string Join(string path, string name) => path.Length == 0 ? name : $"{path}.{name}";
+
+    /// <summary>In <c>{ password: a,b }</c>, YAML reads the rest of the password as a key.</summary>
+    private static bool FollowsPassword(RawNode mapping, RawNode child) =>
+        mapping.Children.GetValueOrDefault("password")?.Origin is { Source: ConfigSource.File } password
+        && child.Origin.Source == ConfigSource.File && child.Origin.Line == password.Line && child.Origin.Column > password.Column;
 
     private static string[] NamesOf(IReadOnlyList<ConfigKey<TOwner>> keys) =>
         [.. keys.Where(k => k.Shape != KeyShape.NotSupported).Select(k => k.Name)];

@@ -7,8 +7,6 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
 {
     private const string Prefix = VariableNames.Product + VariableNames.Separator;
 
-    private static readonly string[] SecretWords = ["password", "secret"];
-
     private readonly HashSet<string> _applied = new(StringComparer.Ordinal);
     private readonly List<(RawNode Value, string Meant)> _misspelt = [];
 
@@ -80,10 +78,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         var end = setting.AsSpan().IndexOfAny('=', ':', ' ');
         if (end <= 0) return setting;
         var key = setting[..end];
-        var isSecret = key.StartsWith("security.", StringComparison.OrdinalIgnoreCase)
-            || SecretWords.Any(word => key.Contains(word, StringComparison.OrdinalIgnoreCase))
-            || key.Split('.').Any(static segment => Suggestion.For(segment, SecretWords) is not null);
-        return isSecret ? key : setting;
+        return SecretKeys.Contains(key) ? key : setting;
     }
 
     /// <summary>What the file says about the key of a variable.</summary>

@@ -97,7 +97,7 @@ internal sealed class YamlReader
         {
             return _anchors.TryGetValue(alias.Value, out var target)
                 ? Copy(target, origin, alias, depth)
-                : throw new YamlException(alias.Start, alias.End, $"unknown anchor '{alias.Value}'");
+                : throw new YamlException(alias.Start, alias.End, SecretKeys.Contains(path) ? "unknown anchor; quote a value that starts with *" : $"unknown anchor '{alias.Value}'");
         }
 
         if (_parser.TryConsume<MappingStart>(out var mapping))

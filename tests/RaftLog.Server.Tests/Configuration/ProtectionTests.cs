@@ -65,8 +65,20 @@ public sealed class ProtectionTests
     }
 
     [Theory]
+    [InlineData("{ name: a, password: *hunter2 }", "unknown anchor; quote a value that starts with *")]
+    [InlineData("{ name: a, password: a,hunter2 }", "unknown key after the password; quote a password that has a comma")]
+    public void A_password_that_YAML_misreads_is_in_no_message(string administrator, string end)
+    {
+        var lines = Load.Yaml($"security:\n  administrator: {administrator}").Lines();
+
+        Assert.Contains(lines, line => line.EndsWith(end, StringComparison.Ordinal));
+        Assert.DoesNotContain("hunter2", string.Concat(lines), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("listeners.0.tls.password=hunter2", "--set listeners.0.tls.password: unknown key")]
     [InlineData("listeners.0.tls.Pasword=hunter2", "--set listeners.0.tls.Pasword: unknown key")]
+    [InlineData("admin.token=hunter2", "--set admin.token: unknown key")]
     [InlineData("cluster.secret=hunter2", "--set cluster.secret: unknown key")]
     [InlineData("CLUSTER.SECRET=hunter2", "--set CLUSTER.SECRET: ")]
     [InlineData("security.administrator.password:hunter2", "--set security.administrator.password: expected key=value")]

@@ -1,0 +1,13 @@
+namespace RaftLog.Server.Configuration;
+
+/// <summary>The keys whose values may be secrets, also under a misspelt name. Errors are logged, so they must not repeat such a value.</summary>
+internal static class SecretKeys
+{
+    private static readonly string[] Words = ["password", "secret"];
+
+    internal static bool Contains(string key) =>
+        key.StartsWith("security.", StringComparison.OrdinalIgnoreCase)
+        || key.EndsWith("token", StringComparison.OrdinalIgnoreCase)
+        || Words.Any(word => key.Contains(word, StringComparison.OrdinalIgnoreCase))
+        || key.Split('.').Any(static segment => Suggestion.For(segment, Words) is not null);
+}
