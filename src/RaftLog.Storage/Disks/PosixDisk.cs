@@ -19,7 +19,7 @@ public sealed class PosixDisk : IDisk
     public PosixDisk(string root)
     {
         _root = Path.GetFullPath(root);
-        Guarded(_root, () => Directory.CreateDirectory(_root));
+        Guarded(_root, () => CreatePrivateDirectory(_root));
     }
 
     /// <summary>The root's absolute path, for messages.</summary>
@@ -54,8 +54,13 @@ public sealed class PosixDisk : IDisk
     public void CreateDirectory(string directory)
     {
         var full = FullDirectory(directory);
-        Guarded(full, () => Directory.CreateDirectory(full));
+        Guarded(full, () => CreatePrivateDirectory(full));
     }
+
+    /// <summary>The data holds records and SCRAM keys, so only the broker's user may enter. A directory that exists keeps its mode.</summary>
+    private static DirectoryInfo CreatePrivateDirectory(string path) => OperatingSystem.IsWindows()
+        ? Directory.CreateDirectory(path)
+        : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
 
     /// <inheritdoc/>
     public void Rename(string from, string to)
