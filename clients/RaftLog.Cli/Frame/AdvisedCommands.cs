@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using RaftLog.Server;
 
 namespace RaftLog.Cli;
 
@@ -12,7 +13,7 @@ internal static partial class AdvisedCommands
     /// <summary>A command is the end of its text, so the same word further on is in somebody's name.</summary>
     internal static string LeadTo(IEnumerable<string> flags, string text) =>
         Program().Match(text) is { Success: true } program && program.Index + program.Length is var verb && !NeedsNoCluster().IsMatch(text.AsSpan(verb))
-            ? text.Insert(verb, string.Concat(flags.Select(static word => Quoted(word) + " ")))
+            ? text.Insert(verb, string.Concat(flags.Select(static word => UserText.ShellWord(word, "VALUE") + " ")))
             : text;
 
     /// <summary>The same for what a failure says to try.</summary>
@@ -30,11 +31,6 @@ internal static partial class AdvisedCommands
             (var option, var value) => [option.Aliases.FirstOrDefault() ?? option.Name, value],
         }));
     }
-
-    private static string Quoted(string word) => Plain().IsMatch(word) ? word : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
-
-    [GeneratedRegex(@"\A[A-Za-z0-9._:,/=-]+\z")]
-    private static partial Regex Plain();
 
     [GeneratedRegex(@"(?<!\S)raftlog (?=[a-z])")]
     private static partial Regex Program();

@@ -1,6 +1,8 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using RaftLog.Server;
 
 namespace RaftLog.Cli;
 
@@ -62,7 +64,8 @@ internal sealed class JsonResult : IDocument, IDisposable
     private void Pass(bool endsLine)
     {
         _json.Flush();
-        _output.Write(_buffer.WrittenSpan);
+        var json = _buffer.WrittenSpan;
+        _output.Write(Ascii.IsValid(json) ? json : Encoding.UTF8.GetBytes(UserText.EscapeDocument(Encoding.UTF8.GetString(json))));
         _buffer.ResetWrittenCount();
         if (!endsLine) return;
         _output.WriteByte((byte)'\n');

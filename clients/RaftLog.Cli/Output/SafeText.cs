@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using RaftLog.Server;
 
 namespace RaftLog.Cli;
 
@@ -21,7 +22,7 @@ internal static class SafeText
             {
                 foreach (var stray in bytes[..length]) text.Append(CultureInfo.InvariantCulture, $"\\x{stray:X2}");
             }
-            else if (!GivesOrders(rune) || (keepsLayout && rune.Value is '\n' or '\t'))
+            else if (!UserText.IsUnsafe(rune.Value) || (keepsLayout && rune.Value is '\n' or '\t'))
             {
                 text.Append(CultureInfo.InvariantCulture, $"{rune}");
             }
@@ -49,6 +50,4 @@ internal static class SafeText
 
         return width;
     }
-
-    private static bool GivesOrders(Rune rune) => Rune.IsControl(rune) || rune.Value is 0x061C or 0x200E or 0x200F or (>= 0x2028 and <= 0x202E) or (>= 0x2066 and <= 0x2069);
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using RaftLog.Server;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
@@ -40,7 +41,7 @@ internal sealed partial class YamlResult(Stream output) : IDocument
         Emit(emitter, part);
         emitter.Emit(new DocumentEnd(isImplicit: true));
         emitter.Emit(new StreamEnd());
-        output.Write(Encoding.UTF8.GetBytes(text.ToString()));
+        output.Write(Encoding.UTF8.GetBytes(UserText.EscapeDocument(text.ToString())));
     }
 
     private static void Emit(Emitter emitter, Cell cell)

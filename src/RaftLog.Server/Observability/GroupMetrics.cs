@@ -62,6 +62,7 @@ public sealed class GroupMetrics : IGroupObserver
     /// <inheritdoc/>
     public void RebalanceStarted(string groupId, GroupRebalanceReason reason)
     {
+        groupId = UserText.Escape(groupId);
         lock (_rebalanced)
         {
             if (!_rebalanced.Contains(groupId) && (_rebalanced.Count >= GroupsShownMax || !_rebalanced.Add(groupId))) groupId = Others;
@@ -102,7 +103,7 @@ public sealed class GroupMetrics : IGroupObserver
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             patience.CancelAfter(ScrapePatience);
-            var groups = await source.GroupsAsync(patience.Token);
+            List<GroupSample> groups = [.. (await source.GroupsAsync(patience.Token)).Select(static group => group with { GroupId = UserText.Escape(group.GroupId) })];
             var ends = await EndsAsync(source, groups, patience.Token);
             var shown = groups.OrderByDescending(group => DigitsOfLag(group, ends)).ThenBy(static group => group.GroupId, StringComparer.Ordinal).Take(GroupsShownMax);
             Show(groups, [.. shown], ends);
@@ -136,7 +137,7 @@ public sealed class GroupMetrics : IGroupObserver
     private static long? LagOf(OffsetSample offset, IReadOnlyDictionary<TopicPartition, long> ends) =>
         offset.Position >= 0 && ends.TryGetValue(new TopicPartition(offset.Topic, offset.Partition), out var end) ? Math.Max(0, end - offset.Position) : null;
 
-    private void Show(IReadOnlyList<GroupSample> groups, List<GroupSample> shown, IReadOnlyDictionary<TopicPartition, long> ends)
+    private void Show(List<GroupSample> groups, List<GroupSample> shown, IReadOnlyDictionary<TopicPartition, long> ends)
     {
         foreach (var state in StateNames) _groups.WithLabels(state).Set(groups.Count(group => group.StateName == state));
         _members.Begin();

@@ -40,7 +40,7 @@ internal sealed class JsonLogFormatter(string formatterName, int nodeId, TimePro
             json.WriteEndObject();
         }
 
-        textWriter.WriteLine(Encoding.UTF8.GetString(buffer.WrittenSpan));
+        textWriter.WriteLine(UserText.EscapeDocument(Encoding.UTF8.GetString(buffer.WrittenSpan)));
     }
 
     private static void WriteState<TState>(Utf8JsonWriter json, TState state)

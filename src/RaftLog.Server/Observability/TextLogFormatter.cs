@@ -21,34 +21,9 @@ internal sealed class TextLogFormatter(string formatterName, int nodeId, TimePro
         else line.Append(time.GetLocalNow().ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture)).Append(' ');
 
         line.Append(ShortNameOf(logEntry.LogLevel)).Append(' ')
-            .Append(LogArea.Of(logEntry.Category)).Append('[').Append(nodeId).Append("] ");
-        AppendOnOneLine(line, message);
+            .Append(LogArea.Of(logEntry.Category)).Append('[').Append(nodeId).Append("] ").Append(UserText.Escape(message));
         textWriter.WriteLine(line.ToString());
         if (logEntry.Exception is not null) WriteIndented(textWriter, logEntry.Exception, PrefixOf(logEntry.LogLevel));
-    }
-
-    /// <summary>Clients choose some of the words in a message; a line break among them must not start a line of its own.</summary>
-    private static void AppendOnOneLine(StringBuilder line, string message)
-    {
-        foreach (var c in message)
-        {
-            switch (c)
-            {
-                case '\n':
-                    line.Append("\\n");
-                    break;
-                case '\r':
-                    line.Append("\\r");
-                    break;
-                case '\t':
-                    line.Append('\t');
-                    break;
-                default:
-                    if (char.IsControl(c)) line.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}");
-                    else line.Append(c);
-                    break;
-            }
-        }
     }
 
     private static void WriteIndented(TextWriter writer, Exception exception, string prefix)
@@ -57,7 +32,7 @@ internal sealed class TextLogFormatter(string formatterName, int nodeId, TimePro
         {
             writer.Write(prefix);
             writer.Write("    ");
-            writer.WriteLine(line);
+            writer.WriteLine(UserText.Escape(line.ToString()));
         }
     }
 

@@ -30,6 +30,15 @@ public class LogFormatTests
     }
 
     [Fact]
+    public void No_format_lets_a_client_change_the_direction_of_writing()
+    {
+        ConsoleFormatter[] formatters = [new TextLogFormatter("x", 3, Noon, forSystemd: false), new JsonLogFormatter("x", 3, Noon)];
+
+        Assert.All(formatters, static formatter =>
+            Assert.DoesNotContain('\u202e', Write(formatter, LogLevel.Error, "client {Id} left", new IOException("\u202e"), "a\u202eb")));
+    }
+
+    [Fact]
     public void Exception_follows_its_line_indented()
     {
         var lines = Write(new TextLogFormatter("x", 3, Noon, forSystemd: true), LogLevel.Error, "failed", exception: new IOException("disk\ngone")).Split('\n');

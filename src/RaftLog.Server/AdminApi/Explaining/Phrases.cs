@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 
 namespace RaftLog.Server.AdminApi.Explaining;
@@ -8,8 +7,6 @@ internal static class Phrases
 {
     /// <summary>How many things of a kind are named. Who has mended those asks again.</summary>
     internal const int NamedMax = 5;
-
-    private static readonly SearchValues<char> Plain = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
 
     /// <summary><c>broker 1</c>, <c>brokers 1, 2 and 3</c></summary>
     internal static string Brokers(IEnumerable<int> brokers)
@@ -43,12 +40,7 @@ internal static class Phrases
         : $"about {Wording.Duration(TimeSpan.FromSeconds(Math.Ceiling(seconds)))}";
 
     /// <summary>A name that somebody else has chosen, as one word of a command. One that would be taken for an option is left to the reader.</summary>
-    internal static string Word(string name) => name switch
-    {
-        ['-', ..] => "NAME",
-        [_, ..] when !name.AsSpan().ContainsAnyExcept(Plain) => name,
-        _ => $"'{name.Replace("'", @"'\''", StringComparison.Ordinal)}'",
-    };
+    internal static string Word(string name) => name.StartsWith('-') ? "NAME" : UserText.ShellWord(name, "NAME");
 
     /// <summary>The same text as the beginning of a sentence.</summary>
     internal static string Capital(string text) => char.ToUpperInvariant(text[0]) + text[1..];
