@@ -18,6 +18,9 @@ public sealed class NetworkOptions
     /// <summary>Open client connections from one IP address; null for no limit but <see cref="ConnectionsMax"/>.</summary>
     public int? ConnectionsPerIpMax { get; set; }
 
+    /// <summary>Connections in a TLS handshake or a SASL exchange; one more closes the oldest.</summary>
+    public int UnauthenticatedConnectionsMax { get; set; } = 1024;
+
     /// <summary>How long a connection may be silent before it is closed.</summary>
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(10);
 }

@@ -177,6 +177,9 @@ internal static class BrokerKeys
         new ValueKey<NetworkOptions, int?>("connectionsPerIpMax", new OptionalNumber(new WholeNumber(1)),
             o => o.ConnectionsPerIpMax, (o, v) => o.ConnectionsPerIpMax = v,
             "Open client connections from one IP address; null for no limit but `network.connectionsMax`."),
+        new ValueKey<NetworkOptions, int>("unauthenticatedConnectionsMax", new WholeNumber(1),
+            o => o.UnauthenticatedConnectionsMax, (o, v) => o.UnauthenticatedConnectionsMax = v,
+            "Client connections in a TLS handshake or a SASL exchange. A further one closes the oldest."),
         new ValueKey<NetworkOptions, TimeSpan>("idleTimeout", new Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1)),
             o => o.IdleTimeout, (o, v) => o.IdleTimeout = v,
             "How long a connection may be silent before it is closed."));

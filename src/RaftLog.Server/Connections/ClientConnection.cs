@@ -212,7 +212,13 @@ internal sealed class ClientConnection
     private bool TakeFrame(ContiguousFrame received)
     {
         using var frame = received;
-        var charged = Math.Max(_frameChargedBytes, frame.Memory.Length);
+        if (IsBeforeLogin && Interlocked.Read(ref _requestsRead) >= _services.Options.LoginRequestsMax)
+        {
+            Refuse(Refusal.TooManyBeforeLogin(_services.Options.LoginRequestsMax));
+            return false;
+        }
+
+        var charged = IsBeforeLogin ? 0 : Math.Max(_frameChargedBytes, frame.Memory.Length);
         // A frame that has arrived as a whole is in memory already, so it is charged even beyond the budget. Then the next read waits.
         if (charged > _frameChargedBytes) _services.RequestMemory.Take(charged - _frameChargedBytes);
         _frameChargedBytes = 0;
@@ -234,6 +240,8 @@ internal sealed class ClientConnection
     /// <summary>Charges what an incomplete frame takes before more of it is read; a new one is not begun while the budget is exceeded.</summary>
     private Task PrepareAsync()
     {
+        // Unauthenticated clients must not use up the budget of the others. Their number and their requests are limited instead.
+        if (IsBeforeLogin) return Task.CompletedTask;
         var wanted = _frames.WantedBytes;
         var more = Math.Max(wanted - _frameChargedBytes, 0);
         var isCharged = more == 0 && (wanted > 0 || !_services.RequestMemory.IsExceeded);

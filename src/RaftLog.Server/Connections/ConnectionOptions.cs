@@ -59,6 +59,12 @@ internal sealed record ConnectionOptions
     /// <summary>The longest request, or token, before a login.</summary>
     public int LoginRequestBytesMax { get; init; } = 64 << 10;
 
+    /// <summary>Requests before authentication. A client needs at most five.</summary>
+    public int LoginRequestsMax { get; init; } = 16;
+
+    /// <summary>Connections in a TLS handshake or a SASL exchange. Their requests do not count against <see cref="RequestMemoryBytesMax"/>.</summary>
+    public int UnauthenticatedConnectionsMax { get; init; } = 1024;
+
     /// <summary>How often timeouts are looked at.</summary>
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromSeconds(1);
 }

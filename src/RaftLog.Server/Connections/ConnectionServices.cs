@@ -26,6 +26,7 @@ internal sealed class ConnectionServices
         Logger = logger;
         RequestMemory = new ByteBudget(options.RequestMemoryBytesMax);
         Limiter = new ConnectionLimiter(options.ConnectionsMax, options.ConnectionsPerIpMax);
+        Unauthenticated = new UnauthenticatedConnections(options.UnauthenticatedConnectionsMax);
         Connections = new ConnectionRegistry(options, time, logger);
     }
 
@@ -48,6 +49,8 @@ internal sealed class ConnectionServices
     internal bool IsUnsentTooMuch => Interlocked.Read(ref _unsentBytes) > Options.UnsentBytesTotalMax;
 
     internal ConnectionLimiter Limiter { get; }
+
+    internal UnauthenticatedConnections Unauthenticated { get; }
 
     /// <summary>What clients are held to.</summary>
     internal ClientQuotas Quotas { get; }

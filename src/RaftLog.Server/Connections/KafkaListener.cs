@@ -31,6 +31,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         services.Metrics.ConnectionOpened(name);
         Log.ConnectionOpened(services.Logger, address, name);
         var end = ConnectionEnd.OwnFault;
+        LinkedListNode<ConnectionContext>? pending = null;
         try
         {
             if (services.Quotas.AreSet && !await AdmitAsync(connection, address))
@@ -40,11 +41,13 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
             }
 
             var client = new ClientIdentity(name, address) { Security = Security };
-            end = tls is null ? await ServeAsync(connection, client) : await SecureAsync(connection, client, tls);
+            if (Security != ListenerSecurity.Plaintext) pending = AddUnauthenticated(connection);
+            end = tls is null ? await ServeAsync(connection, client, pending) : await SecureAsync(connection, client, tls, pending);
         }
         finally
         {
             // Room is made before anybody is told that there is some.
+            services.Unauthenticated.Remove(pending);
             services.Limiter.Leave(address.Address);
             services.Metrics.ConnectionClosed(name, end);
             Log.ConnectionClosed(services.Logger, address, end);
@@ -68,6 +71,16 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         }
     }
 
+    private LinkedListNode<ConnectionContext> AddUnauthenticated(ConnectionContext connection)
+    {
+        var entry = services.Unauthenticated.Add(connection, out var oldest);
+        if (oldest is null) return entry;
+        services.Metrics.ConnectionRefused(name, UnauthenticatedConnections.Limit);
+        Log.OldestUnauthenticatedClosed(services.Logger, oldest.RemoteEndPoint, services.Options.UnauthenticatedConnectionsMax);
+        oldest.Abort();
+        return entry;
+    }
+
     private ListenerSecurity Security => (tls, logins) switch
     {
         (null, null) => ListenerSecurity.Plaintext,
@@ -76,7 +89,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         _ => ListenerSecurity.SaslTls,
     };
 
-    private async Task<ConnectionEnd> SecureAsync(ConnectionContext connection, ClientIdentity client, IClientTls shown)
+    private async Task<ConnectionEnd> SecureAsync(ConnectionContext connection, ClientIdentity client, IClientTls shown, LinkedListNode<ConnectionContext>? pending)
     {
         var (secured, end) = await new TlsEntrance(shown, services).EnterAsync(connection, client);
         if (secured is null) return end;
@@ -85,16 +98,20 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
             connection.Transport = secured;
             var known = new ClientIdentity(name, client.Address) { Security = client.Security, Principal = shown.PrincipalOf(secured.ClientCertificate) };
             if (known.Principal != ClientIdentity.Anonymous) services.Audit?.LoggedIn(known, "certificate");
-            return await ServeAsync(connection, known);
+            return await ServeAsync(connection, known, pending);
         }
     }
 
-    private async Task<ConnectionEnd> ServeAsync(ConnectionContext transport, ClientIdentity client)
+    private async Task<ConnectionEnd> ServeAsync(ConnectionContext transport, ClientIdentity client, LinkedListNode<ConnectionContext>? pending)
     {
-        if (logins is not null)
+        if (logins is null)
+        {
+            services.Unauthenticated.Remove(pending);
+        }
+        else
         {
             var shared = services.Logins ?? throw new InvalidOperationException("Nobody could log in.");
-            client.Login = new Login(shared, logins, client, transport.ConnectionClosed);
+            client.Login = new Login(shared, logins, client, transport.ConnectionClosed) { Succeeded = () => services.Unauthenticated.Remove(pending) };
         }
 
         var connection = new ClientConnection(transport, client, services);

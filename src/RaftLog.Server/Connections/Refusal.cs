@@ -38,6 +38,9 @@ internal sealed record Refusal(string What, string Detail = "") : INamesRepeats
     /// <summary>A request from a client that has not said who it is, where it has to.</summary>
     internal static Refusal BeforeLogin(ApiKey api, ClientIdentity client) => new($"a {api} request before a login", "; this listener wants one" + Advice(client));
 
+    /// <summary>More requests than any authentication needs.</summary>
+    internal static Refusal TooManyBeforeLogin(int countMax) => new($"more than {countMax} requests without authenticating");
+
     /// <summary>A request that came after the login had failed.</summary>
     internal static Refusal AfterFailedLogin(ApiKey api) => new($"a {api} request after a login that failed");
 

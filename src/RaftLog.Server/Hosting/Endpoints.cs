@@ -236,6 +236,7 @@ internal sealed class Endpoints : IAsyncDisposable
         InFlightRequestsMax = network.InFlightRequestsPerConnectionMax,
         ConnectionsMax = network.ConnectionsMax,
         ConnectionsPerIpMax = network.ConnectionsPerIpMax,
+        UnauthenticatedConnectionsMax = network.UnauthenticatedConnectionsMax,
         IdleTimeout = network.IdleTimeout,
     };
 }

@@ -145,6 +145,55 @@ public sealed class LoginTests
     }
 
     [Fact]
+    public async Task An_unauthenticated_client_gets_few_requests()
+    {
+        await using var broker = await StartAsync();
+        using var client = await broker.ConnectAsync();
+        for (var i = 0; i < new ConnectionOptions().LoginRequestsMax; i++) await client.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+
+        await client.SendAsync(new ApiVersionsRequest(), 0);
+
+        await client.AssertClosedAsync();
+    }
+
+    [Fact]
+    public async Task The_oldest_unauthenticated_connection_makes_room_for_a_new_one()
+    {
+        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, Connections = new() { UnauthenticatedConnectionsMax = 2 } });
+        using var user = await broker.ConnectAsync();
+        await user.LogInAsync("admin", "first-secret");
+        using var oldest = await broker.ConnectAsync();
+        await ChooseAsync(oldest, "PLAIN");
+        using var older = await broker.ConnectAsync();
+        await older.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+
+        using var newest = await broker.ConnectAsync();
+        await newest.LogInAsync("admin", "first-secret");
+
+        await oldest.AssertClosedAsync();
+        await older.LogInAsync("admin", "first-secret");
+        Assert.Single((await user.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Brokers);
+    }
+
+    [Fact]
+    public async Task Unauthenticated_clients_neither_use_nor_wait_for_the_request_budget()
+    {
+        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, Connections = new() { RequestMemoryBytesMax = 1000 } });
+        using var client = await broker.ConnectAsync();
+        broker.Connections.RequestMemory.Take(2000);
+
+        // The response to the first request shows that the broker has read the beginning of the second.
+        byte[] incomplete = [0, 0, 0x10, 0, .. new byte[500]];
+        await client.SendRawAsync((byte[])[.. client.Encode(new ApiVersionsRequest(), 0).Span, .. incomplete]);
+        await client.ReadAsync<ApiVersionsResponse>();
+        using var other = await broker.ConnectAsync();
+        await other.LogInAsync("admin", "first-secret");
+
+        Assert.Equal(2000, broker.Connections.RequestMemory.HeldBytes);
+        broker.Connections.RequestMemory.Return(this, 2000);
+    }
+
+    [Fact]
     public async Task The_login_of_a_client_that_leaves_while_it_waits_ends_with_it()
     {
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, ConnectionTime = new FakeTimeProvider() });

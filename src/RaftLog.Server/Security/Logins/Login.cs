@@ -36,6 +36,9 @@ internal sealed class Login(LoginServices services, LoginRules rules, ClientIden
         Failed,
     }
 
+    /// <summary>Called after each successful authentication, before its response.</summary>
+    internal Action? Succeeded { get; init; }
+
     /// <summary>True once the client has proved who it is. Any thread.</summary>
     internal bool IsLoggedIn => _isLoggedIn;
 
@@ -128,6 +131,7 @@ internal sealed class Login(LoginServices services, LoginRules rules, ClientIden
         client.Principal = ClientIdentity.UserPrefix + user;
         _state = State.Done;
         _isLoggedIn = true;
+        Succeeded?.Invoke();
         Connections.Log.LoggedIn(services.Logger, client, client.Principal, client.Listener, _mechanism);
         services.Audit?.LoggedIn(client, _mechanism);
     }

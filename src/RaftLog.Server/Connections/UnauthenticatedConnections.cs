@@ -1,0 +1,38 @@
+using Microsoft.AspNetCore.Connections;
+
+namespace RaftLog.Server.Connections;
+
+/// <summary>
+/// The connections in a TLS handshake or a SASL exchange. Beyond the limit the oldest is closed: rejecting the newest would let idle connections lock out
+/// every client. Any thread.
+/// </summary>
+internal sealed class UnauthenticatedConnections(int countMax)
+{
+    internal const string Limit = "unauthenticatedConnectionsMax";
+
+    private readonly Lock _lock = new();
+    private readonly LinkedList<ConnectionContext> _connections = [];
+
+    /// <summary>Adds a connection.</summary>
+    /// <param name="connection">The new connection.</param>
+    /// <param name="oldest">The connection that the caller must close; null while there is room.</param>
+    /// <returns>The argument for <see cref="Remove"/>.</returns>
+    internal LinkedListNode<ConnectionContext> Add(ConnectionContext connection, out ConnectionContext? oldest)
+    {
+        lock (_lock)
+        {
+            oldest = _connections.Count >= countMax ? _connections.First?.Value : null;
+            if (oldest is not null) _connections.RemoveFirst();
+            return _connections.AddLast(connection);
+        }
+    }
+
+    /// <summary>The connection has authenticated or ended. May be called again, and with null.</summary>
+    internal void Remove(LinkedListNode<ConnectionContext>? entry)
+    {
+        lock (_lock)
+        {
+            if (entry?.List is not null) _connections.Remove(entry);
+        }
+    }
+}
