@@ -38,6 +38,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private readonly List<LoginRules?> _logins;
     private readonly ListenerTls? _adminTls;
     private readonly ConnectionLimiter _adminConnections;
+    private readonly ConnectionLimiter _waitingConnections;
     private readonly ListenAddress? _peerAddress;
     private IPeerNetwork? _network;
     private readonly AdminAccess _access;
@@ -58,6 +59,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     {
         (_options, _loggers) = (options, loggers);
         _adminConnections = new ConnectionLimiter(options.Network.ConnectionsMax, options.Network.ConnectionsPerIpMax);
+        _waitingConnections = new ConnectionLimiter(options.Network.ConnectionsMax, options.Network.ConnectionsPerIpMax);
         _addresses = ListenAddress.ForClients(options);
         if (listensToPeers) _addresses.Add(_peerAddress = ListenAddress.ForPeers(options));
         var logger = loggers.CreateLogger("RaftLog.Server");
@@ -139,7 +141,8 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             {
                 listen.Run(async connection =>
                 {
-                    if (await OpenedAsync(connection) is { } services) await new KafkaListener(listener.Name, services, tls, logins).OnConnectedAsync(connection);
+                    if (await OpenedAsync(connection, listener.Name) is { } services)
+                        await new KafkaListener(listener.Name, services, tls, logins).OnConnectedAsync(connection);
                 });
                 _kafka.Add(listen);
             });
@@ -192,8 +195,17 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             connection));
 
     /// <summary>Completes when clients are served; null when this one has left before, as many do again and again while a broker waits for its cluster.</summary>
-    private async Task<ConnectionServices?> OpenedAsync(ConnectionContext connection)
+    private async Task<ConnectionServices?> OpenedAsync(ConnectionContext connection, string listener)
     {
+        if (_isOpen.Task.IsCompletedSuccessfully) return await _isOpen.Task;
+        var address = connection.RemoteEndPoint as IPEndPoint ?? new(IPAddress.None, 0);
+        if (_waitingConnections.Enter(address.Address) is var (limit, allowed))
+        {
+            Connections.Log.ConnectionRefused(_loggers.CreateLogger("RaftLog.Server.Connections"), address, listener, limit, allowed);
+            connection.Abort();
+            return null;
+        }
+
         try
         {
             return await _isOpen.Task.WaitAsync(connection.ConnectionClosed);
@@ -201,6 +213,10 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         catch (OperationCanceledException)
         {
             return null;
+        }
+        finally
+        {
+            _waitingConnections.Leave(address.Address);
         }
     }
 
