@@ -6,6 +6,7 @@ using RaftLog.Server;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Observability;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Broker;
 
@@ -23,6 +24,9 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
 
     /// <summary>The drain before a restart that follows a metadata recovery. It is short, because the broker serves outdated metadata meanwhile.</summary>
     private static readonly TimeSpan RejoinDrain = TimeSpan.FromSeconds(2);
+
+    /// <summary>Read before the broker opens its files: on Linux it needs a file descriptor, and none may be left afterwards.</summary>
+    private readonly DateTime _processStart = Process.GetCurrentProcess().StartTime.ToUniversalTime();
 
     /// <summary>Where the logs end up; null when nobody knows. The log says when it has lost lines there.</summary>
     internal UnfailingStream? LogOutput { get; init; }
@@ -61,6 +65,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         var logger = loggers.CreateLogger("RaftLog.Broker");
         if (LogOutput is not null) LogOutput.Restored = (failures, reason) => Log.LinesLost(logger, failures, reason);
         Log.Starting(logger, BuildIdentity.Version, options.Cluster.Name, options.Node.DataDir, Environment.ProcessId);
+        if (OpenFileLimit.Raise() is { } openFilesMax) Log.OpenFileLimit(logger, openFilesMax);
         foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(options))) Log.ConfigurationWarning(logger, warning);
 
         var manager = new ServiceManager(Notifier, time, logger);
@@ -95,7 +100,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
 
     private async Task AnnounceAsync(ILogger logger, BrokerOptions options, IRunningBroker broker)
     {
-        var startup = time.GetUtcNow().UtcDateTime - Process.GetCurrentProcess().StartTime.ToUniversalTime();
+        var startup = time.GetUtcNow().UtcDateTime - _processStart;
         var kafka = ReadyLine.Reachable(broker.KafkaEndpoints.First());
         Log.Ready(logger, kafka, (int)startup.TotalMilliseconds);
         await stdout.WriteLineAsync(ReadyLine.Format(broker.KafkaEndpoints, broker.AdminEndpoint, options.Node.Id, startup, options.Admin.Tls.Certificate is not null));

@@ -5,6 +5,7 @@ using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Observability;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server;
 
@@ -64,6 +65,7 @@ public sealed class BrokerServer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         var errors = BrokerOptionsChecks.Of(options, new KafkaConfigRules());
         if (errors.Count > 0) throw new BrokerStartException(string.Join('\n', errors));
+        OpenFileLimit.Raise();
         while (true)
         {
             try
