@@ -343,17 +343,17 @@ public class LogBehaviourTests
         }
 
         await stop.CancelAsync();
-        Assert.All(await Task.WhenAll(readers), reads => Assert.True(reads > 0));
+        await Task.WhenAll(readers).WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
         Assert.Empty(log.Failures);
     }
 
-    private static int ReadUntil(PartitionLog log, ulong seed, CancellationToken stop)
+    private static void ReadUntil(PartitionLog log, ulong seed, CancellationToken stop)
     {
         var random = new DeterministicRandom(seed);
         var reads = 0;
 
-        // Once at least: on a busy machine a reader may begin when all is written.
-        do
+        // On a busy machine a reader may get its first batch only after everything is written.
+        while (reads == 0 || !stop.IsCancellationRequested)
         {
             var (first, end) = (log.FirstOffset, log.EndOffset);
             var from = first + random.NextInt64(Math.Max(1, end - first));
@@ -367,8 +367,5 @@ public class LogBehaviourTests
                 reads++;
             }
         }
-        while (!stop.IsCancellationRequested);
-
-        return reads;
     }
 }
