@@ -21,4 +21,17 @@ internal static class ClockSteps
                 return false;
             },
             claim);
+
+    /// <summary>Disposes a consumer while the clock moves. Leaving its group may wait for a backoff, which never ends on a stopped clock.</summary>
+    internal static IAsyncDisposable AdvanceWhileDisposing(this FakeTimeProvider clock, IAsyncDisposable consumer) => new AdvancingDisposal(clock, consumer);
+
+    private sealed class AdvancingDisposal(FakeTimeProvider clock, IAsyncDisposable consumer) : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync()
+        {
+            var disposing = consumer.DisposeAsync().AsTask();
+            await clock.AdvanceUntilAsync(Small * 50, () => disposing.IsCompleted);
+            await disposing;
+        }
+    }
 }

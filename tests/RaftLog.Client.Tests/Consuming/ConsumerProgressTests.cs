@@ -60,6 +60,7 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
                 return ValueTask.CompletedTask;
             },
         });
+        await using var ending = clock.AdvanceWhileDisposing(consumer);
         await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
         var reading = records.MoveNextAsync().AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small * 10, () => reading.IsCompleted);
@@ -86,6 +87,7 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         await using var client = broker.Connect(o => (o.TimeProvider, o.CallTimeout) = (clock, TimeSpan.FromDays(1)));
         await using var consumer = client.CreateConsumer(
             Options(topic) with { AckMode = AckMode.Manual, SessionTimeout = TimeSpan.FromMinutes(10), AlterGroup = g => g with { IsClassic = isClassic } });
+        await using var ending = clock.AdvanceWhileDisposing(consumer);
         await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
         broker.Door.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.HideLastLeader, 10_000)]);
 
