@@ -1,5 +1,6 @@
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Primitives;
+using RaftLog.Protocol;
 using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Consuming;
@@ -131,13 +132,18 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
         var topic = await client.CreateFilledAsync(1, [0]);
         var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
         await consumer.ReadAsync(Ct).FirstAsync(Ct);
-        await client.Admin.DeleteTopicAsync(topic, Ct);
-        await Waiting.UntilAsync(async () => await client.Admin.ListTopicsAsync(Ct).AllAsync(listed => listed.Name != topic, Ct));
+        broker.Door.Plan(ApiKey.ListOffsets, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
+        try
+        {
+            var lag = consumer.GetLagAsync(Ct);
+            await consumer.DisposeAsync();
 
-        var lag = consumer.GetLagAsync(Ct);
-        await consumer.DisposeAsync();
-
-        Assert.Empty(await lag);
+            Assert.Empty(await lag);
+        }
+        finally
+        {
+            broker.Door.Forget(ApiKey.ListOffsets);
+        }
     }
 
     [Fact]
