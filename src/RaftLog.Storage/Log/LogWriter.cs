@@ -171,7 +171,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
     private bool WriteAppendsOrThrow()
     {
-        if (!store.HasActive || _isDiskFull) return true;
+        if (!store.HasActive || store.IsActiveEvicted || _isDiskFull) return true;
         while (TakeAppend() is { } append) CarryOut(append);
         if (_syncComesFirst) return true;
         Report();

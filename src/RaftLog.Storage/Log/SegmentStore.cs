@@ -41,6 +41,9 @@ internal sealed class SegmentStore(
 
     public bool HasActive => _file is not null;
 
+    /// <summary>True when the next write has to reopen the active segment, which a pump must not wait for.</summary>
+    public bool IsActiveEvicted => _file?.File is CachedSegmentFile { IsEvicted: true };
+
     /// <summary>Appends and their syncs go through it.</summary>
     public DiskShare Share => field ??= new(services.Scheduler.Turns, options, () => SyncFile(File.File, files.LogPath(Active)));
 

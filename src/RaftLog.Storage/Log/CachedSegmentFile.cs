@@ -1,0 +1,189 @@
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Storage.Log;
+
+/// <summary>A segment file whose descriptor the <see cref="SegmentHandleCache"/> may close between two calls.</summary>
+/// <remarks>
+/// The kernel can forget a writeback error once no descriptor is open. So a dirty file is synced before it is closed, and a failure of that fsync is thrown
+/// by every later <see cref="SyncData"/>.
+/// </remarks>
+internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, string path, bool isWritable) : IDiskFile
+{
+    // Held while the descriptor is opened or closed, and not while it is used.
+    private readonly Lock _gate = new();
+    private volatile IDiskFile? _file;
+    private DiskException? _syncFailure;
+    private int _users;
+    private bool _isDisposed;
+
+    // A writable file starts dirty: a killed process may have left unsynced pages.
+    private long _writes = isWritable ? 1 : 0;
+    private long _syncedWrites;
+
+    public string Path => path;
+
+    /// <summary>The place in the cache's list, guarded by the cache's lock.</summary>
+    public LinkedListNode<CachedSegmentFile> Node => field ??= new(this);
+
+    public bool IsInUse => Volatile.Read(ref _users) > 0;
+
+    public bool IsDirty => Volatile.Read(ref _writes) != Volatile.Read(ref _syncedWrites);
+
+    /// <summary>True when the next call has to reopen the file, and may wait for an fsync.</summary>
+    public bool IsEvicted => _file is null;
+
+    public long Length
+    {
+        get
+        {
+            using var lease = Acquire();
+            return lease.File.Length;
+        }
+    }
+
+    public void Open(DiskOpenMode mode)
+    {
+        lock (_gate)
+        {
+            if (cache.Register(this)) _users++;
+            try
+            {
+                _file = disk.Open(path, mode);
+            }
+            catch
+            {
+                Dispose();
+                throw;
+            }
+
+            cache.MarkUsed(this);
+        }
+
+        using var lease = Acquire();
+        cache.EvictExcess();
+    }
+
+    public int Read(Span<byte> buffer, long position)
+    {
+        using var lease = Acquire();
+        return lease.File.Read(buffer, position);
+    }
+
+    public void Write(ReadOnlySpan<byte> bytes, long position)
+    {
+        using var lease = Acquire(writes: true);
+        lease.File.Write(bytes, position);
+    }
+
+    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
+    {
+        using var lease = Acquire(writes: true);
+        lease.File.Write(pieces, position);
+    }
+
+    public void SetLength(long length)
+    {
+        using var lease = Acquire(writes: true);
+        lease.File.SetLength(length);
+    }
+
+    public void SyncData()
+    {
+        IDiskFile file;
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            if (_syncFailure is { } failure) throw new DiskException(DiskFailure.Io, path, $"fsync before closing the file failed: {failure.Message}", failure);
+
+            // The eviction has synced it. Reopening could fail with EMFILE, which the caller would take for a failed fsync.
+            if (_file is null && isWritable) return;
+            file = AddUser();
+        }
+
+        using var lease = new Lease(this, file, writes: false);
+        var writes = Volatile.Read(ref _writes);
+        file.SyncData();
+        Volatile.Write(ref _syncedWrites, writes);
+    }
+
+    /// <summary>Keeps the file open until it is disposed.</summary>
+    public void Pin()
+    {
+        lock (_gate)
+        {
+            if (!_isDisposed) AddUser();
+        }
+    }
+
+    /// <summary>Closes the descriptor unless a call has begun to use it.</summary>
+    public bool TryEvict()
+    {
+        lock (_gate)
+        {
+            if (IsInUse || _file is not { } file) return false;
+            _file = null;
+            try
+            {
+                if (IsDirty) FailedSync.Sync(disk, path, file);
+            }
+            catch (DiskException failure)
+            {
+                _syncFailure = failure;
+            }
+
+            _syncedWrites = _writes;
+            file.Dispose();
+            cache.MarkClosed(this);
+            return true;
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            if (_isDisposed) return;
+            _isDisposed = true;
+            _file?.Dispose();
+            _file = null;
+            cache.MarkClosed(this);
+            cache.Unregister(this);
+        }
+    }
+
+    private Lease Acquire(bool writes = false)
+    {
+        IDiskFile file;
+        bool wasEvicted;
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            wasEvicted = IsEvicted;
+            file = AddUser();
+        }
+
+        if (wasEvicted) cache.EvictExcess();
+        return new Lease(this, file, writes);
+    }
+
+    private IDiskFile AddUser()
+    {
+        var file = _file ??= disk.Open(path, isWritable ? DiskOpenMode.ReadWrite : DiskOpenMode.Read);
+        Interlocked.Increment(ref _users);
+        cache.MarkUsed(this);
+        return file;
+    }
+
+    private readonly struct Lease(CachedSegmentFile owner, IDiskFile file, bool writes) : IDisposable
+    {
+        public IDiskFile File => file;
+
+        public void Dispose()
+        {
+            // Counted at the end, so that an fsync that overlaps the write does not cover it.
+            if (writes) Interlocked.Increment(ref owner._writes);
+            Interlocked.Decrement(ref owner._users);
+        }
+    }
+}
