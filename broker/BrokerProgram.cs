@@ -6,7 +6,6 @@ using RaftLog.Server;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Observability;
-using RaftLog.Storage.Disks;
 
 namespace RaftLog.Broker;
 
@@ -65,7 +64,6 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         var logger = loggers.CreateLogger("RaftLog.Broker");
         if (LogOutput is not null) LogOutput.Restored = (failures, reason) => Log.LinesLost(logger, failures, reason);
         Log.Starting(logger, BuildIdentity.Version, options.Cluster.Name, options.Node.DataDir, Environment.ProcessId);
-        if (OpenFileLimit.Raise() is { } openFilesMax) Log.OpenFileLimit(logger, openFilesMax);
         foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(options))) Log.ConfigurationWarning(logger, warning);
 
         var manager = new ServiceManager(Notifier, time, logger);

@@ -8,9 +8,6 @@ internal static partial class Log
     [LoggerMessage(1, LogLevel.Information, "starting version={Version} cluster={Cluster} dataDir={DataDir} pid={ProcessId}")]
     public static partial void Starting(ILogger logger, string version, string cluster, string dataDir, int processId);
 
-    [LoggerMessage(13, LogLevel.Information, "open file limit={Limit}; each segment and each connection needs one")]
-    public static partial void OpenFileLimit(ILogger logger, ulong limit);
-
     [LoggerMessage(2, LogLevel.Warning, "{Warning}")]
     public static partial void ConfigurationWarning(ILogger logger, string warning);
 

@@ -31,6 +31,9 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
     /// <param name="port">The port; 0 for one that is free on both.</param>
     public static ListenEndPoint Localhost(int port) => new([IPAddress.Loopback, IPAddress.IPv6Loopback], port);
 
+    /// <summary>The bound on accepted connections; null for none. Set before the server starts.</summary>
+    public ConnectionSlots? Slots { get; set; }
+
     /// <summary>True for <see cref="Localhost"/>.</summary>
     public bool IsLocalhost => _addresses.Length > 1;
 

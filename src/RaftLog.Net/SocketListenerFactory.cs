@@ -22,19 +22,19 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
     /// <inheritdoc/>
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
-        if (endpoint is not ListenEndPoint own) return await ListenAsync(endpoint, null, cancellationToken);
+        if (endpoint is not ListenEndPoint own) return await ListenAsync(endpoint, null, null, cancellationToken);
         var listeners = new List<IConnectionListener>();
-        foreach (var socket in own.Take()) listeners.Add(await ListenAsync(socket.LocalEndPoint!, socket, cancellationToken)); // bound
+        foreach (var socket in own.Take()) listeners.Add(await ListenAsync(socket.LocalEndPoint!, socket, own.Slots, cancellationToken)); // bound
         return listeners.Count == 1 ? listeners[0] : new JoinedListener(listeners);
     }
 
-    private async Task<IConnectionListener> ListenAsync(EndPoint endpoint, Socket? socket, CancellationToken cancellationToken)
+    private async Task<IConnectionListener> ListenAsync(EndPoint endpoint, Socket? socket, ConnectionSlots? slots, CancellationToken cancellationToken)
     {
         // Both take connections from the same queue.
         Socket Shared(EndPoint address) => socket ??= SocketTransportOptions.CreateDefaultBoundListenSocket(address);
         var eager = await Factory(Shared, waits: false).BindAsync(endpoint, cancellationToken);
         var patient = await Factory(Shared, waits: true).BindAsync(endpoint, cancellationToken);
-        return new Listener(eager, patient);
+        return new Listener(eager, patient, slots);
     }
 
     private SocketTransportFactory Factory(Func<EndPoint, Socket> bind, bool waits)
@@ -45,7 +45,7 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
         return new SocketTransportFactory(Options.Create(own), loggers);
     }
 
-    private sealed class Listener(IConnectionListener eager, IConnectionListener patient) : IConnectionListener
+    private sealed class Listener(IConnectionListener eager, IConnectionListener patient, ConnectionSlots? slots) : IConnectionListener
     {
         private int _eagerCount;
 
@@ -53,9 +53,11 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
         {
-            if (Volatile.Read(ref _eagerCount) >= EagerMax) return await patient.AcceptAsync(cancellationToken);
-            var connection = await eager.AcceptAsync(cancellationToken);
+            var isEager = Volatile.Read(ref _eagerCount) < EagerMax;
+            var connection = await (isEager ? eager : patient).AcceptAsync(cancellationToken);
             if (connection is null) return null;
+            slots?.Take(connection);
+            if (!isEager) return connection;
             Interlocked.Increment(ref _eagerCount);
             connection.ConnectionClosed.UnsafeRegister(static state => Interlocked.Decrement(ref ((Listener)state!)._eagerCount), this);
             return connection;

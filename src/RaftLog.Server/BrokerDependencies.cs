@@ -38,6 +38,9 @@ public sealed class BrokerDependencies
     /// <summary>Tells one boot of the machine from the next, for a disk that loses power by itself; the machine's when null.</summary>
     internal string? BootId { get; init; }
 
+    /// <summary>The number of brokers that share the limits of this process.</summary>
+    internal int BrokersInProcess { get; init; } = 1;
+
     /// <summary>Threads that write to the disk, and as many that read from it; chosen by the processors when null.</summary>
     internal int? DiskThreads { get; init; }
 

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
+using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
-using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server;
 
@@ -65,7 +65,6 @@ public sealed class BrokerServer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         var errors = BrokerOptionsChecks.Of(options, new KafkaConfigRules());
         if (errors.Count > 0) throw new BrokerStartException(string.Join('\n', errors));
-        OpenFileLimit.Raise();
         while (true)
         {
             try
@@ -146,11 +145,13 @@ public sealed class BrokerServer : IAsyncDisposable
         var metrics = new BrokerMetrics(options.Metrics, Names.ForMetrics(), time);
         var loggers = new RepeatedLines(new RememberedLines(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History), time);
         var health = new BrokerHealth();
+        var limits = ResourceLimits.Detect(dependencies?.BrokersInProcess ?? 1);
+        limits.Report(loggers.CreateLogger("RaftLog.Server"));
         var listensToPeers = !PeerListener.IsAlone(options) && dependencies?.OpenPeerNetwork is null;
-        var assembling = Task.Run(() => new UnboundEndpoints(options, listensToPeers, metrics, health, time, loggers), CancellationToken.None);
+        var assembling = Task.Run(() => new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers), CancellationToken.None);
         try
         {
-            var node = StartError.Explain(() => BrokerNode.Open(options, dependencies ?? new BrokerDependencies(), metrics, time, loggers));
+            var node = StartError.Explain(() => BrokerNode.Open(options, limits, dependencies ?? new BrokerDependencies(), metrics, time, loggers));
             return await StartAsync(node, assembling, metrics, health, loggers, cancellationToken);
         }
         catch

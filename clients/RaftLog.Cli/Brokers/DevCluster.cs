@@ -39,6 +39,7 @@ internal sealed class DevCluster : IAsyncDisposable
             var dependencies = new BrokerDependencies
             {
                 LoggerFactory = new TerminalLog(terminal, level, $"broker {broker.Node.Id}: "),
+                BrokersInProcess = options.Count,
                 OpenPeerNetwork = self => peers.Open(self),
             };
             try

@@ -7,6 +7,7 @@ using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting.Control;
 using RaftLog.Server.Hosting.Forming;
 using RaftLog.Server.Hosting.Recovery;
+using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Requests;
 using RaftLog.Storage.Disks;
@@ -29,9 +30,9 @@ internal sealed class BrokerNode
     private readonly SessionOptions _sessions;
 
     private BrokerNode(
-        BrokerOptions options, BrokerStorage storage, BrokerDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
+        BrokerOptions options, ResourceLimits limits, BrokerStorage storage, BrokerDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
     {
-        (Options, _storage, Time, Calendar) = (options, storage, time, dependencies.Calendar ?? time);
+        (Options, Limits, _storage, Time, Calendar) = (options, limits, storage, time, dependencies.Calendar ?? time);
         Logger = loggers.CreateLogger("RaftLog.Server");
         _sessions = dependencies.Sessions ?? new SessionOptions();
         FormatLevelMax = dependencies.FormatLevelMax;
@@ -79,6 +80,8 @@ internal sealed class BrokerNode
     }
 
     internal BrokerOptions Options { get; }
+
+    internal ResourceLimits Limits { get; }
 
     /// <summary>Who this broker is. The cluster is the one it knew when it started.</summary>
     internal PeerIdentity Identity { get; }
@@ -136,14 +139,15 @@ internal sealed class BrokerNode
     internal IPeerNetwork? Network => _network;
 
     /// <summary>Opens the data directory. Blocks.</summary>
-    internal static BrokerNode Open(BrokerOptions options, BrokerDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
+    internal static BrokerNode Open(
+        BrokerOptions options, ResourceLimits limits, BrokerDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
     {
         var logger = loggers.CreateLogger("RaftLog.Server");
         var administrator = LoginChecks.ReadAdministrator(options);
-        var storage = BrokerStorage.Open(options, BuildIdentity.Version, metrics, time, logger, dependencies);
+        var storage = BrokerStorage.Open(options, limits.Files, BuildIdentity.Version, metrics, time, logger, dependencies);
         try
         {
-            return new BrokerNode(options, storage, dependencies, metrics, time, loggers) { Administrator = administrator };
+            return new BrokerNode(options, limits, storage, dependencies, metrics, time, loggers) { Administrator = administrator };
         }
         catch
         {

@@ -1,8 +1,10 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Hosting;
@@ -43,12 +45,12 @@ internal sealed class BrokerStorage : IDisposable
     /// <exception cref="DataDirectoryException">The directory cannot be used; the message says why and what to do.</exception>
     /// <exception cref="StateJournalCorruptException">The journal is damaged; the message says what to do.</exception>
     internal static BrokerStorage Open(
-        BrokerOptions options, string version, BrokerMetrics metrics, TimeProvider time, ILogger logger, BrokerDependencies dependencies)
+        BrokerOptions options, FileBudget files, string version, BrokerMetrics metrics, TimeProvider time, ILogger logger, BrokerDependencies dependencies)
     {
         var location = PathOf(options.Node);
         IDisk disk = options.Node.IsInMemory
             ? new MemoryDisk()
-            : new MeasuredDisk(OpenDisk(location, dependencies.OpenDisk), new DiskObserver(metrics), time);
+            : WithHandleCache(new MeasuredDisk(OpenDisk(location, dependencies.OpenDisk), new DiskObserver(metrics), time), files, metrics.Resources);
         var directory = DataDirectory.Open(disk, new DataDirectoryOptions
         {
             Location = location,
@@ -75,6 +77,13 @@ internal sealed class BrokerStorage : IDisposable
             directory.Dispose();
             throw;
         }
+    }
+
+    private static SegmentHandleCache WithHandleCache(IDisk disk, FileBudget files, ResourceMetrics metrics)
+    {
+        var cache = new SegmentHandleCache(disk, files.SegmentFiles);
+        metrics.WatchDescriptors("segments", files.SegmentFiles, () => cache.OpenCount, () => cache.Evictions);
+        return cache;
     }
 
     private static IDisk OpenDisk(string location, Func<string, IDisk>? openDisk)

@@ -15,6 +15,7 @@ using RaftLog.Server.Coordinators;
 using RaftLog.Server.Fetching;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Handlers;
+using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Quotas;
 using RaftLog.Server.Security;
@@ -206,7 +207,7 @@ internal sealed class Endpoints : IAsyncDisposable
         node.Calls.Register(PeerCallKind.DescribeReplicas, elections.AnswerAsync);
         node.Calls.Register(PeerCallKind.AppendOwnRecords, own.AnswerAsync);
         var logger = loggers.CreateLogger("RaftLog.Server.Connections");
-        var connections = new ConnectionServices(OptionsOf(node.Options.Network), apis, requests, node.Payloads, quotas, time, logger)
+        var connections = new ConnectionServices(OptionsOf(node.Options.Network, node.Limits), apis, requests, node.Payloads, quotas, time, logger)
         {
             Faults = node.RequestFaults,
             Logins = new LoginServices(new UserDirectory(() => member.Metadata.Image, node.Administrator), time, logger) { Audit = audit },
@@ -229,14 +230,14 @@ internal sealed class Endpoints : IAsyncDisposable
                 rules, (operation, resource) => metrics.Access.Missing(operation.ToString(), resource.ToString()), node.Time, loggers.CreateLogger("RaftLog.Server.Security"));
     }
 
-    private static ConnectionOptions OptionsOf(NetworkOptions network) => new()
+    private static ConnectionOptions OptionsOf(NetworkOptions network, ResourceLimits limits) => new()
     {
         RequestBytesMax = network.RequestBytesMax,
         RequestMemoryBytesMax = network.RequestMemoryMax,
         InFlightRequestsMax = network.InFlightRequestsPerConnectionMax,
         ConnectionsMax = network.ConnectionsMax,
         ConnectionsPerIpMax = network.ConnectionsPerIpMax,
-        UnauthenticatedConnectionsMax = network.UnauthenticatedConnectionsMax,
+        UnauthenticatedConnectionsMax = Math.Min(network.UnauthenticatedConnectionsMax, limits.ClientConnections.Count / 2),
         IdleTimeout = network.IdleTimeout,
     };
 }

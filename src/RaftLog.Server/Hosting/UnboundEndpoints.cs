@@ -16,6 +16,7 @@ using RaftLog.Server.AdminApi;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Connections;
+using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Logins;
@@ -48,6 +49,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private bool _isBound;
 
     /// <param name="options">Checked options.</param>
+    /// <param name="limits">The bounds on connections.</param>
     /// <param name="listensToPeers">Whether other brokers will connect to this one.</param>
     /// <param name="metrics">What the admin endpoint shows.</param>
     /// <param name="health">Likewise.</param>
@@ -55,7 +57,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     /// <param name="loggers">Also the web server's.</param>
     /// <exception cref="BrokerStartException">The certificate of a listener cannot be used.</exception>
     internal UnboundEndpoints(
-        BrokerOptions options, bool listensToPeers, BrokerMetrics metrics, IBrokerHealth health, TimeProvider time, ILoggerFactory loggers)
+        BrokerOptions options, ResourceLimits limits, bool listensToPeers, BrokerMetrics metrics, IBrokerHealth health, TimeProvider time, ILoggerFactory loggers)
     {
         (_options, _loggers) = (options, loggers);
         _adminConnections = new ConnectionLimiter(options.Network.ConnectionsMax, options.Network.ConnectionsPerIpMax);
@@ -63,6 +65,10 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         _addresses = ListenAddress.ForClients(options);
         if (listensToPeers) _addresses.Add(_peerAddress = ListenAddress.ForPeers(options));
         var logger = loggers.CreateLogger("RaftLog.Server");
+        var clients = limits.ClientConnections.CreateSlots("clients", metrics.Resources, logger);
+        foreach (var address in _addresses.Take(options.Listeners.Count)) address.EndPoint.Slots = clients;
+        _addresses[options.Listeners.Count].EndPoint.Slots = limits.AdminConnections.CreateSlots("admin", metrics.Resources, logger);
+        _peerAddress?.EndPoint.Slots = limits.PeerConnections.CreateSlots("peers", metrics.Resources, logger);
         _logins = [.. options.Listeners.Select((listener, i) => LoginRules.Of(listener, i, time, logger))];
         foreach (var listener in options.Listeners) _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
         if (options.Admin.Tls.Certificate is not null) _tls.Add(_adminTls = ListenerTls.Open(options.Admin.Tls, AdminChecks.Tls, metrics.Certificates.Expire, time, logger));
@@ -134,6 +140,10 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private void Listen(KestrelServerOptions kestrel)
     {
         kestrel.AddServerHeader = false;
+        kestrel.ConfigureEndpointDefaults(static listen =>
+        {
+            if (listen.EndPoint is ListenEndPoint { Slots: { } slots }) listen.Use(slots.ReleaseAfter);
+        });
         foreach (var (listener, address, tls) in _options.Listeners.Zip(_addresses, _tls))
         {
             var logins = _logins[_options.Listeners.IndexOf(listener)];

@@ -38,6 +38,7 @@ public sealed class BrokerMetrics
         Topics = new TopicMetrics(factory);
         Storage = new StorageMetrics(factory);
         Compaction = new CompactionMetrics(factory, Registry);
+        Resources = new ResourceMetrics(factory, Registry);
         Raft = new RaftMetrics(factory);
         KafkaNames = options.KafkaNames ? new KafkaNamedMetrics(factory, Topics, Connections, options.PerPartition) : null;
         Groups = new GroupMetrics(factory, Registry, options.PerPartition, KafkaNames);
@@ -89,6 +90,9 @@ public sealed class BrokerMetrics
 
     /// <summary>Consumer groups.</summary>
     public GroupMetrics Groups { get; }
+
+    /// <summary>File descriptors, memory and the disk reserve.</summary>
+    internal ResourceMetrics Resources { get; }
 
     /// <summary>Transactions.</summary>
     internal TransactionMetrics Transactions { get; }

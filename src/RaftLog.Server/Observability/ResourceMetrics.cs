@@ -1,0 +1,22 @@
+using Prometheus;
+
+namespace RaftLog.Server.Observability;
+
+/// <summary>Usage and limits of the broker's resource pools, read at each scrape.</summary>
+internal sealed class ResourceMetrics(MetricFactory factory, CollectorRegistry registry)
+{
+    private readonly Gauge _descriptors = factory.CreateGauge("raftlog_file_descriptors", "File descriptors in use, by pool: segments, clients, admin or peers.", "pool");
+    private readonly Gauge _descriptorsMax = factory.CreateGauge("raftlog_file_descriptors_max", "File descriptors that a pool may use.", "pool");
+    private readonly Counter _evictions = factory.CreateCounter(
+        "raftlog_file_descriptor_evictions_total", "Segment files or connections closed because their pool was full. Segment files are reopened on demand.", "pool");
+
+    internal void WatchDescriptors(string pool, int limit, Func<int> used, Func<long> evictions)
+    {
+        _descriptorsMax.WithLabels(pool).Set(limit);
+        registry.AddBeforeCollectCallback(() =>
+        {
+            _descriptors.WithLabels(pool).Set(used());
+            _evictions.WithLabels(pool).IncTo(evictions());
+        });
+    }
+}
