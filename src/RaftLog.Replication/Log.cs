@@ -19,8 +19,11 @@ internal static partial class Log
     [LoggerMessage(2003, LogLevel.Warning, "{Replica} takes no writes, because the disk is full; reads go on. Writes go on by themselves once there is room")]
     internal static partial void DiskFull(ILogger logger, string replica);
 
-    [LoggerMessage(2004, LogLevel.Information, "{Replica} takes writes again: the disk has room")]
-    internal static partial void DiskHasRoom(ILogger logger, string replica);
+    [LoggerMessage(2025, LogLevel.Warning, "Writes to {Replica} are stalled and will be retried: {Cause}. Check the limits on open files (ulimit -n, fs.file-max) and the free memory")]
+    internal static partial void OutOfResources(ILogger logger, string replica, string cause);
+
+    [LoggerMessage(2004, LogLevel.Information, "Writes to {Replica} have resumed")]
+    internal static partial void WritesResumed(ILogger logger, string replica);
 
     [LoggerMessage(2005, LogLevel.Error, "{Replica} is damaged on this broker, which keeps the data as they are and does not serve them: {Reason}")]
     internal static partial void ReplicaDamaged(ILogger logger, string replica, string reason);

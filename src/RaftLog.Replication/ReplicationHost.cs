@@ -369,8 +369,8 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     internal void RetryAfterDiskFull()
     {
         _environment.Journal.RetryIfStalled();
-        foreach (var partition in Partitions) partition.Replica.RetryAfterDiskFull();
-        foreach (var replica in StateMachineReplicas.Concat(_witnesses.All)) replica.Replica.RetryAfterDiskFull();
+        foreach (var partition in Partitions) partition.Replica.Backlog.Retry();
+        foreach (var replica in StateMachineReplicas.Concat(_witnesses.All)) replica.Replica.Backlog.Retry();
     }
 
     private void ThrowOut(RaftGroupId id, Term reportedIn)

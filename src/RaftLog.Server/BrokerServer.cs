@@ -233,6 +233,7 @@ public sealed class BrokerServer : IAsyncDisposable
         {
             metrics.Identity.Joined(member.Metadata.SelfId.Value, member.Metadata.ClusterId, node.Options.Node.Rack);
             metrics.State.ReadFrom(new MetricsSource(node, member));
+            metrics.Resources.WatchOutOfFiles(() => new ReplicaCensus(node, member).OutOfFiles().Count);
             health.Watch(node, member);
             endpoints.Serve(node, member, metrics, loggers);
             await member.JoinAsync(endpoints.Advertised, endpoints.Peer, cancellationToken);

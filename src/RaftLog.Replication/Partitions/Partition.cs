@@ -4,6 +4,7 @@ using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Replicas;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
@@ -125,6 +126,12 @@ public sealed class Partition : IReplicaListener
 
     /// <summary>True while this replica leads, and refuses acks=all because too few are in sync.</summary>
     public bool LacksInSyncReplicas => Status.CanServe && InSyncCount < InSyncReplicasMin;
+
+    /// <summary>
+    /// The reason that this replica rejects produces: <see cref="DiskFailure.Full"/>, or <see cref="DiskFailure.Resources"/> for a lack of file descriptors
+    /// or kernel memory. Null while the storage accepts them.
+    /// </summary>
+    public DiskFailure? StorageShortage => Replica.Backlog.StallCause?.Failure ?? (_services.RefusesWrites ? DiskFailure.Full : null);
 
     /// <summary>How far this replica has compacted its log.</summary>
     public CompactionProgress CompactionProgress => Compaction.Progress;

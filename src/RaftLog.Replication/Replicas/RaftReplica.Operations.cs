@@ -87,20 +87,14 @@ internal sealed partial class RaftReplica
         }
     }
 
-    private sealed class DiskFullOperation(bool isFull) : ReplicaOperation
+    private sealed class StallOperation(DiskException? cause) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
             if (replica.Health > PartitionHealth.DiskFull) return;
-            replica._isDiskFull = isFull;
-            replica.Health = isFull ? PartitionHealth.DiskFull : PartitionHealth.Healthy;
-            if (!isFull)
-            {
-                Log.DiskHasRoom(replica._services.Logger, replica.Name);
-                return;
-            }
-
-            Log.DiskFull(replica._services.Logger, replica.Name);
+            replica.Backlog.SetStallCause(cause);
+            replica.Health = cause is null ? PartitionHealth.Healthy : PartitionHealth.DiskFull;
+            if (cause is null) return;
             if (replica.Node.IsLoneVoter()) replica.Decisions.Fail(CommandOutcome.StorageError);
             replica._listener.DiskFilled();
         }

@@ -3,6 +3,7 @@ using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Repair;
 using RaftLog.Replication.Time;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 
@@ -34,7 +35,6 @@ internal sealed partial class RaftReplica : ILogObserver
     private bool _hasTicked;
     private bool _needsTicks;
     private volatile bool _isLedWithOthers;
-    private volatile bool _isDiskFull;
 
     internal RaftReplica(
         RaftGroupId id,
@@ -68,6 +68,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Care = new DamageCare(this, services, recovered);
         OtherHistory = new OtherHistory(this, services.Logger);
         Cleaned = new CleanedCopies(this);
+        Backlog = new WriteBacklog(this, services);
         Store.Attach(this);
     }
 
@@ -122,6 +123,9 @@ internal sealed partial class RaftReplica : ILogObserver
 
     /// <summary>Whether the others were compacted without it.</summary>
     internal CopyOrigin Origin { get; }
+
+    /// <summary>The entries that wait for the disk.</summary>
+    internal WriteBacklog Backlog { get; }
 
     /// <summary>Its place among the groups that get ticks, -1 when it gets none; theirs to write.</summary>
     internal int AwakeSlot { get; set; } = -1;
@@ -186,12 +190,6 @@ internal sealed partial class RaftReplica : ILogObserver
     /// <summary>Messages to this peer were dropped; any thread.</summary>
     internal void PeerUnreachable(NodeId peer) => Post(new PeerUnreachableOperation(peer));
 
-    /// <summary>There may be room on the disk again; any thread.</summary>
-    internal void RetryAfterDiskFull()
-    {
-        if (_isDiskFull) Store.RetryAfterDiskFull();
-    }
-
     /// <summary>A read found bytes that are not as they were written; any thread.</summary>
     internal void DamageFound(LogDamage damage) => Post(new DamagedOperation(damage));
 
@@ -203,7 +201,9 @@ internal sealed partial class RaftReplica : ILogObserver
 
     void ILogObserver.Ackable(LogIndex lastIndex, Term term, long generation) => Post(new AckableOperation(lastIndex, term, generation));
 
-    void ILogObserver.DiskFull(bool isFull) => Post(new DiskFullOperation(isFull));
+    void ILogObserver.DiskFull(bool isFull) => Post(new StallOperation(isFull ? new DiskException(DiskFailure.Full, Store.Directory, "disk full") : null));
+
+    void ILogObserver.WritesStalled(DiskException cause) => Post(new StallOperation(cause));
 
     void ILogObserver.Failed(StorageFailedException failure) => StorageFailed(failure);
 

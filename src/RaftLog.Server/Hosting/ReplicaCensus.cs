@@ -2,6 +2,7 @@ using System.Globalization;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server.Hosting;
 
@@ -22,6 +23,7 @@ internal sealed class ReplicaCensus(BrokerNode node, ClusterMember member)
         Decayed,
         Refilling,
         DiskFull,
+        OutOfFiles,
         Leaderless,
         UnderMinInSync,
     }
@@ -49,6 +51,7 @@ internal sealed class ReplicaCensus(BrokerNode node, ClusterMember member)
         .. Clause("damaged", Names(Trouble.Damaged)),
         .. Clause("in use, though some records cannot be read", Names(Trouble.Decayed)),
         .. Clause("stopped by a failure", Names(Trouble.Failed)),
+        .. Clause("stalled by too many open files (EMFILE) or a lack of kernel memory", OutOfFiles()),
         .. Clause("cannot be opened", [.. member.Unopened.Select(static each => $"{each.Name} ({each.Reason})")]),
         .. Clause("may lack records until a leader has filled them again", Names(Trouble.Refilling)),
     ];
@@ -62,6 +65,9 @@ internal sealed class ReplicaCensus(BrokerNode node, ClusterMember member)
 
     /// <summary>True when produces are refused, to this broker or to one of its partitions, because the disk is full.</summary>
     internal bool IsDiskFull() => !node.Host.AcceptsProduces || Troubled.Exists(static each => each.Trouble == Trouble.DiskFull);
+
+    /// <summary>Partitions whose writes wait for a file descriptor or for kernel memory.</summary>
+    internal List<string> OutOfFiles() => Names(Trouble.OutOfFiles);
 
     /// <summary>Some names, and how many more there are.</summary>
     internal static string Some(IReadOnlyCollection<string> names) => names.Count <= NamesMax
@@ -84,7 +90,7 @@ internal sealed class ReplicaCensus(BrokerNode node, ClusterMember member)
             var isInUse = status.Health is PartitionHealth.Healthy or PartitionHealth.DiskFull;
             if (status.Health == PartitionHealth.Damaged) found.Add((partition.Name, Trouble.Damaged));
             if (status.Health == PartitionHealth.Failed) found.Add((partition.Name, Trouble.Failed));
-            if (status.Health == PartitionHealth.DiskFull) found.Add((partition.Name, Trouble.DiskFull));
+            if (status.Health == PartitionHealth.DiskFull) found.Add((partition.Name, partition.StorageShortage == DiskFailure.Resources ? Trouble.OutOfFiles : Trouble.DiskFull));
             if (isInUse && partition.Damage is not null) found.Add((partition.Name, Trouble.Decayed));
             if (isInUse && partition.IsRefilling) found.Add((partition.Name, Trouble.Refilling));
             if (LeaderOf(partition, status).IsNone) found.Add((partition.Name, Trouble.Leaderless));

@@ -19,4 +19,9 @@ internal sealed class ResourceMetrics(MetricFactory factory, CollectorRegistry r
             _evictions.WithLabels(pool).IncTo(evictions());
         });
     }
+
+    internal void WatchOutOfFiles(Func<long> partitions) =>
+        Watch(factory.CreateGauge("raftlog_partitions_out_of_files", "Replicas whose writes are stalled by EMFILE, ENFILE or ENOMEM. Normally 0."), partitions);
+
+    private void Watch(IGauge gauge, Func<long> read) => registry.AddBeforeCollectCallback(() => gauge.Set(read()));
 }

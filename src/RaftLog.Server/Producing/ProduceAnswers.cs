@@ -4,6 +4,7 @@ using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Requests;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server.Producing;
 
@@ -146,6 +147,12 @@ internal sealed class ProduceAnswers
     {
         ProduceStatus.NotEnoughReplicas when _groups[slot] is { } group && _services.Partitions.TryGet(group, out var partition) =>
             $"{partition.InSyncCount} replicas are in sync, and acks=all needs {partition.InSyncReplicasMin} (min.insync.replicas).",
+        ProduceStatus.StorageError when _groups[slot] is { } group && _services.Partitions.TryGet(group, out var partition) => partition.StorageShortage switch
+        {
+            DiskFailure.Full => $"The disk of broker {_services.Cluster.SelfId} is full. Trim or delete a topic, or enlarge the volume.",
+            DiskFailure.Resources => $"Broker {_services.Cluster.SelfId} has too many open files, or no kernel memory. Its log has the details.",
+            _ => null,
+        },
         ProduceStatus.Overloaded => "More of the partition waits for its commit than a leader holds; try again.",
         _ => null,
     };

@@ -24,6 +24,9 @@ internal static class DiskErrors
         FileNotFoundException or DirectoryNotFoundException => new(DiskFailure.Access, path, "no such file or folder", exception),
         UnauthorizedAccessException => new(DiskFailure.Access, path, "permission denied", exception),
         PathTooLongException or NotSupportedException => new(DiskFailure.Access, path, exception.Message, exception),
+
+        // .NET words EMFILE like ENFILE, the limit of the whole system.
+        { HResult: Emfile } => new(DiskFailure.Resources, path, "Too many open files (EMFILE)", exception),
         _ => new(Classify(exception.HResult), path, exception.Message, exception),
     };
 

@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
@@ -26,6 +27,9 @@ public interface ILogObserver
     /// in memory until <see cref="PartitionLog.RetryAfterDiskFull"/> succeeds.
     /// </summary>
     void DiskFull(bool isFull);
+
+    /// <summary>Writes are stalled for lack of disk space, file descriptors or kernel memory, until <see cref="DiskFull"/> reports false.</summary>
+    void WritesStalled(DiskException cause) => DiskFull(true);
 
     /// <summary>The log failed for good: nothing more may be acknowledged.</summary>
     void Failed(StorageFailedException exception);

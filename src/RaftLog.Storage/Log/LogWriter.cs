@@ -71,7 +71,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
         catch (DiskException full) when (full.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
-            return appendsOnly ? LeaveToFlusher() : StayPending();
+            return appendsOnly ? LeaveToFlusher() : StayPending(full);
         }
         catch (Exception exception)
         {
@@ -306,7 +306,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     }
 
     /// <summary>The disk is full: what was written is synced and reported, the rest stays pending until asked again.</summary>
-    private bool StayPending()
+    private bool StayPending(DiskException cause)
     {
         lock (state.Gate) state.Queue.PutBack();
         try
@@ -328,7 +328,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
         if (_isDiskFull) return false;
         _isDiskFull = true;
-        _observer?.DiskFull(true);
+        _observer?.WritesStalled(cause);
         return false;
     }
 
