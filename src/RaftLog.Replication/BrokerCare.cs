@@ -11,6 +11,9 @@ namespace RaftLog.Replication;
 /// </summary>
 internal sealed class BrokerCare : IIoJob, IDisposable
 {
+    /// <summary>An operator who shortens a retention to free a full disk should not wait for the usual interval.</summary>
+    private static readonly TimeSpan FullDiskRetentionInterval = TimeSpan.FromSeconds(5);
+
     private readonly ReplicationHost _host;
     private readonly ReplicationEnvironment _environment;
     private readonly ReplicationServices _services;
@@ -83,7 +86,8 @@ internal sealed class BrokerCare : IIoJob, IDisposable
             _host.ReopenWhatIsDue();
             _host.RetryDeletions();
             _services.Cleaner.Care();
-            if (_services.Calendar.GetElapsedTime(_lastRetention) < _host.RetentionInterval) return Task.CompletedTask;
+            var sinceRetention = _services.Calendar.GetElapsedTime(_lastRetention);
+            if (sinceRetention < _host.RetentionInterval && (_space.AcceptsProduces || sinceRetention < FullDiskRetentionInterval)) return Task.CompletedTask;
             _lastRetention = _services.Calendar.GetTimestamp();
             return EnforceRetentionAsync();
         }
@@ -125,13 +129,17 @@ internal sealed class BrokerCare : IIoJob, IDisposable
             return;
         }
 
+        // The reserve is refilled before produces resume, but leaves some space for committed offsets.
+        var freeMin = _space.RefuseBelow(space.Total);
+        space = space with { Free = space.Free - _environment.Directory.Reserve.Refill(space.Free - (freeMin / 2)) };
+        _services.SetDiskHeadroom(space.Free - freeMin);
         _host.Space = space;
         if (_space.Observe(space))
         {
             _services.RefusesWrites = !_space.AcceptsProduces;
             if (_services.RefusesWrites) _host.ReconsiderLeading();
             if (_space.AcceptsProduces) Log.DiskReserveRestored(_logger, space.Free);
-            else Log.DiskReserveReached(_logger, space.Free, _space.RefuseBelow(space.Total));
+            else Log.DiskReserveReached(_logger, space.Free, freeMin);
         }
 
         if (_space.AcceptsProduces) _host.RetryAfterDiskFull();

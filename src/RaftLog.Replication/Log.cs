@@ -31,10 +31,10 @@ internal static partial class Log
     [LoggerMessage(2006, LogLevel.Warning, "{Replica} was being written to when the broker last ended: {Bytes} bytes of an unfinished write, which nobody was told is stored, are cut off")]
     internal static partial void TornTail(ILogger logger, string replica, long bytes);
 
-    [LoggerMessage(2007, LogLevel.Warning, "Free disk space {Free} bytes is below the reserve of {Reserve} bytes: produces are refused until there is room")]
+    [LoggerMessage(2007, LogLevel.Warning, "Disk full: {Free} bytes are free, and produces are rejected below {Reserve} (storage.minFreeDisk). Trim or delete a topic, or enlarge the volume")]
     internal static partial void DiskReserveReached(ILogger logger, long free, long reserve);
 
-    [LoggerMessage(2008, LogLevel.Information, "Free disk space {Free} bytes is above the reserve again: produces are accepted")]
+    [LoggerMessage(2008, LogLevel.Information, "Disk space recovered: {Free} bytes are free, and produces are accepted")]
     internal static partial void DiskReserveRestored(ILogger logger, long free);
 
     [LoggerMessage(2009, LogLevel.Warning, "The wall clock jumped by {Deviation}, or the machine slept: nothing is deleted by age until the clock is back, or has gone on evenly for {SettlingTime}")]

@@ -170,7 +170,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public bool IsStoppedDurably => _isStopped && !_hasLeftUnsynced;
 
     /// <summary>False while produces are refused because the disk has less room than the reserve.</summary>
-    public bool AcceptsProduces => !_services.RefusesWrites;
+    public bool AcceptsProduces => !_services.IsOutOfDiskSpace;
 
     /// <summary>Finds an open partition by name.</summary>
     public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) => _byName.TryGetValue(name, out partition);

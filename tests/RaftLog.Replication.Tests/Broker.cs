@@ -70,6 +70,8 @@ internal sealed class Broker : IDisposable
 
     internal IDisk Disk => _directory.Disk;
 
+    internal DiskReserve Reserve => _directory.Reserve;
+
     internal bool IsOnRecordAsMemory => _journal.TryGet(Group, out var replica) && (replica.Flags & ReplicaFlags.MemoryDurability) != 0;
 
     /// <summary>Opens a partition of another name and lets it elect itself.</summary>

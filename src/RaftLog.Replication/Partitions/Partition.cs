@@ -131,7 +131,7 @@ public sealed class Partition : IReplicaListener
     /// The reason that this replica rejects produces: <see cref="DiskFailure.Full"/>, or <see cref="DiskFailure.Resources"/> for a lack of file descriptors
     /// or kernel memory. Null while the storage accepts them.
     /// </summary>
-    public DiskFailure? StorageShortage => Replica.Backlog.StallCause?.Failure ?? (_services.RefusesWrites ? DiskFailure.Full : null);
+    public DiskFailure? StorageShortage => Replica.Backlog.StallCause?.Failure ?? (_services.IsOutOfDiskSpace ? DiskFailure.Full : null);
 
     /// <summary>How far this replica has compacted its log.</summary>
     public CompactionProgress CompactionProgress => Compaction.Progress;

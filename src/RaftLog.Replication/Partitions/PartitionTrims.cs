@@ -142,6 +142,9 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
                 var segment = segments[i];
                 var isActive = i + 1 == segments.Length;
                 var end = isActive ? log.EndOffset : segments[i + 1].BaseOffset;
+
+                // On a full disk the last records may commit only together with a trim.
+                if (partition.Replica.Health == PartitionHealth.DiskFull) end = Offset.Min(end, highWatermark);
                 if (end > highWatermark) break;
                 var isTooOld = judgesAge && segment.NewestTimeMs >= 0 && nowMs - segment.NewestTimeMs > settings.RetentionMs;
                 var isTooMuch = !isActive && excess >= segment.Bytes && segment.Bytes > 0;

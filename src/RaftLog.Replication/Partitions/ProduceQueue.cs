@@ -241,6 +241,7 @@ internal sealed class ProduceQueue
         }
 
         produce.Appended(entry);
+        _services.UseDiskSpace(entry.PayloadLength);
         if (batch.Marker is { } request) _guard.MarkerAppended(request.Marker, request.Kind);
         if (_services.Observer is not null) TimeAppend(produce);
         if (produce.Acks == AckLevel.Quorum) Park(produce);
@@ -275,7 +276,7 @@ internal sealed class ProduceQueue
 
         // The reserve is there for what the cluster lives on, and that includes coordinators' records: consumers that cannot commit cannot read
         // either, and reading is what a full disk still offers. For the same reason it includes markers.
-        if (_services.RefusesWrites && produce.Batch is { OnlyInTerm: null, Marker: null }) return ProduceStatus.StorageError;
+        if (_services.IsOutOfDiskSpace && produce.Batch is { OnlyInTerm: null, Marker: null }) return ProduceStatus.StorageError;
         var asked = ReplicasAsked();
         return produce.Acks == AckLevel.Quorum && asked > 1 && _partition.InSyncCount < asked ? ProduceStatus.NotEnoughReplicas : ProduceStatus.Ok;
     }

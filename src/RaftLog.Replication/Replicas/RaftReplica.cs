@@ -293,6 +293,7 @@ internal sealed partial class RaftReplica : ILogObserver
         while (operation is not null);
 
         _borrowed.Release();
+        Backlog.RoundEnded();
         if (Health >= PartitionHealth.Failed) Sleep.RoundEnded();
         FollowNeedForTicks();
         _listener.RoundEnded();

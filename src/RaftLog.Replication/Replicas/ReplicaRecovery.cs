@@ -163,6 +163,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         new(environment.Flusher, environment.Payloads, environment.TailBudget, environment.Checkpoint, environment.Directory.Folders)
         {
             FreeDiskBytesMin = environment.Options.FreeDiskBytesMin,
+            Reserve = environment.Directory.Reserve,
         };
 
     /// <summary>

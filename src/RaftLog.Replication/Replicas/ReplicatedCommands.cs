@@ -42,7 +42,7 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
             return;
         }
 
-        if (replica.Health == PartitionHealth.DiskFull)
+        if (!replica.Backlog.AcceptsCommands)
         {
             Answer(decision, CommandOutcome.StorageError);
             return;

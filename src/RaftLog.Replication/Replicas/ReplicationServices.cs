@@ -20,6 +20,8 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     private int _handovers;
     private int _moves;
     private long _uncommittedBytes;
+    private long _unwrittenBytes;
+    private long _diskHeadroom = long.MaxValue;
 
     internal required StateJournal Journal { get; init; }
 
@@ -52,6 +54,19 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     internal long UncommittedBytes => Volatile.Read(ref _uncommittedBytes);
 
     internal void CountUncommitted(long change) => Interlocked.Add(ref _uncommittedBytes, change);
+
+    /// <summary>Bytes that all replicas have appended and not yet written.</summary>
+    internal long UnwrittenBytes => Volatile.Read(ref _unwrittenBytes);
+
+    internal void CountUnwritten(long change) => Interlocked.Add(ref _unwrittenBytes, change);
+
+    /// <summary>True when the disk was too full for records at the last poll, or has filled up since.</summary>
+    internal bool IsOutOfDiskSpace => RefusesWrites || Volatile.Read(ref _diskHeadroom) < 0 || Directory.Reserve.IsInUse;
+
+    /// <summary>Sets the free space that records may use until the next poll.</summary>
+    internal void SetDiskHeadroom(long bytes) => Volatile.Write(ref _diskHeadroom, bytes - UnwrittenBytes);
+
+    internal void UseDiskSpace(long bytes) => Interlocked.Add(ref _diskHeadroom, -bytes);
 
     /// <summary>What the leaders here may send per tick to learners that are behind, all together, in bytes.</summary>
     internal long CatchUpBytesPerTick

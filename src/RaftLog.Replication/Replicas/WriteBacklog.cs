@@ -1,4 +1,7 @@
+using RaftLog.Primitives;
+using RaftLog.Replication.Partitions;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas;
 
@@ -6,9 +9,30 @@ namespace RaftLog.Replication.Replicas;
 internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices services)
 {
     private volatile DiskException? _stallCause;
+    private long _countedBytes;
 
     /// <summary>The error that stalls the log; null while it accepts writes. Any thread.</summary>
     internal DiskException? StallCause => _stallCause;
+
+    /// <summary>True unless the log is stalled, and the disk reserve cannot cover a command and the entries before it.</summary>
+    internal bool AcceptsCommands => _stallCause is not { } cause
+        || (cause.Failure == DiskFailure.Full && services.Directory.Reserve.CanRelease(replica.Store.PendingBytes, ReservePriority.Command));
+
+    /// <summary>Counts entries from the leader.</summary>
+    internal void Received(ReadOnlySpan<LogEntry> entries)
+    {
+        var bytes = 0L;
+        foreach (ref readonly var entry in entries) bytes += entry.Kind == EntryKind.Data ? entry.PayloadLength : 0;
+        if (bytes > 0) services.UseDiskSpace(bytes);
+    }
+
+    /// <summary>Updates the broker's total of unwritten bytes.</summary>
+    internal void RoundEnded()
+    {
+        var bytes = replica.Health < PartitionHealth.Failed ? replica.Store.PendingBytes : 0;
+        if (bytes != _countedBytes) services.CountUnwritten(bytes - _countedBytes);
+        _countedBytes = bytes;
+    }
 
     /// <summary>Records and logs the start of a stall, or with null its end.</summary>
     internal void SetStallCause(DiskException? cause)

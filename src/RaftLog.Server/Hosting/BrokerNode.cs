@@ -69,6 +69,7 @@ internal sealed class BrokerNode
                 Heartbeat = options.Cluster.Heartbeat,
                 PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
                 FreeDiskBytesMin = options.Storage.MinFreeDisk,
+                UncommittedBytesTotalMax = Math.Min(new ReplicationOptions().UncommittedBytesTotalMax, storage.Budget.UncommittedBytes),
             },
         });
         metrics.Compaction.Watch(Host.Cleaner);
@@ -197,6 +198,9 @@ internal sealed class BrokerNode
         _storage.StartWriting();
         _isWriting = true;
         Host.PurgeTrashSoon();
+
+        // Allocates the reserve and measures the free space before the first produce.
+        if (_storage.Budget.ReserveBytes > 0) _ = Host.CareNowAsync();
     }
 
     /// <summary>Tells Kafka's tools, on this machine, who this broker is. Blocks; a disk that refuses costs nobody but them.</summary>

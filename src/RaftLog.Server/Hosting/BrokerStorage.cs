@@ -27,6 +27,8 @@ internal sealed class BrokerStorage : IDisposable
 
     internal StateJournal Journal { get; }
 
+    internal DiskBudget Budget { get; private init; }
+
     /// <summary>Tells whether the directory went back in time.</summary>
     internal DirectoryAge Age { get; }
 
@@ -69,7 +71,11 @@ internal sealed class BrokerStorage : IDisposable
             var journal = StateJournal.Open(directory, flusher);
             var checkpoint = RecoveryCheckpoint.Load(disk);
             var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.UsualThreads, onEscapedException: (job, e) => Log.EscapedException(logger, job.GetType().Name, e));
-            return new BrokerStorage(directory, journal, checkpoint, flusher, io);
+            metrics.Resources.WatchDiskReserve(() => directory.Reserve.Bytes);
+
+            // A disk that the host supplies may live in memory, where a reserve would only waste it.
+            var isOwnDisk = !options.Node.IsInMemory && dependencies.OpenDisk is null;
+            return new BrokerStorage(directory, journal, checkpoint, flusher, io) { Budget = isOwnDisk ? DiskBudget.Of(disk, options.Storage.MinFreeDisk) : DiskBudget.None };
         }
         catch
         {
@@ -107,6 +113,7 @@ internal sealed class BrokerStorage : IDisposable
         if (Directory.MayHaveLostUnsynced) DistrustMemoryReplicas();
         Directory.RecordBoot();
         _checkpoint.BeginRun();
+        Directory.Reserve.TargetBytes = Budget.ReserveBytes;
     }
 
     /// <summary>

@@ -23,5 +23,8 @@ internal sealed class ResourceMetrics(MetricFactory factory, CollectorRegistry r
     internal void WatchOutOfFiles(Func<long> partitions) =>
         Watch(factory.CreateGauge("raftlog_partitions_out_of_files", "Replicas whose writes are stalled by EMFILE, ENFILE or ENOMEM. Normally 0."), partitions);
 
+    internal void WatchDiskReserve(Func<long> bytes) =>
+        Watch(factory.CreateGauge("raftlog_disk_reserve_bytes", "Space that is preallocated for freeing a full disk. It shrinks only while the disk is full."), bytes);
+
     private void Watch(IGauge gauge, Func<long> read) => registry.AddBeforeCollectCallback(() => gauge.Set(read()));
 }

@@ -31,11 +31,11 @@ internal static class DiskErrors
     };
 
     /// <summary>The <see cref="DiskException"/> for the error number a system call left behind.</summary>
-    public static DiskException FromLastError(string path, string call)
-    {
-        var error = Marshal.GetLastPInvokeError();
-        return new(ClassifyErrno(error), path, $"{call} failed: {Marshal.GetPInvokeErrorMessage(error)} (error {error})");
-    }
+    public static DiskException FromLastError(string path, string call) => FromError(Marshal.GetLastPInvokeError(), path, call);
+
+    /// <summary>The <see cref="DiskException"/> for an error number.</summary>
+    public static DiskException FromError(int error, string path, string call) =>
+        new(ClassifyErrno(error), path, $"{call} failed: {Marshal.GetPInvokeErrorMessage(error)} (error {error})");
 
     /// <summary>True when a lock is held by somebody else, as .NET reports it.</summary>
     public static bool IsSharingViolation(int hresult) =>

@@ -22,6 +22,9 @@ public interface IDiskFile : IDisposable
     /// <summary>Cuts or extends (with zeros) the file.</summary>
     void SetLength(long length);
 
+    /// <summary>Extends the file to <paramref name="length"/>, and allocates disk blocks for all of it where the system can.</summary>
+    void Allocate(long length) => SetLength(length);
+
     /// <summary>
     /// Makes data and length durable (fdatasync). A failure is final for what was written before it: the pages may be marked clean, so a
     /// second call that succeeds proves nothing, and the caller fails the replica.

@@ -69,6 +69,8 @@ public sealed class MeasuredDisk(IDisk disk, IDiskObserver observer, TimeProvide
 
         public void SetLength(long length) => file.SetLength(length);
 
+        public void Allocate(long length) => file.Allocate(length);
+
         public void SyncData()
         {
             var start = time.GetTimestamp();

@@ -41,6 +41,10 @@ internal static partial class PosixCalls
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Statx(int directory, string path, int flags, uint mask, Span<byte> status);
 
+    /// <summary>posix_fallocate, which returns its error number.</summary>
+    [LibraryImport("libc", EntryPoint = "posix_fallocate")]
+    public static partial int FAllocate(SafeFileHandle file, long offset, long length);
+
     /// <summary>rename, which POSIX lets no signal interrupt.</summary>
     [LibraryImport("libc", EntryPoint = "rename", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Rename(string from, string to);

@@ -79,6 +79,13 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
         }
     }
 
+    public void Allocate(long length)
+    {
+        // NTFS allocates the blocks of an extended file.
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess) SetLength(length);
+        else if (PosixCalls.FAllocate(handle, 0, length) is not 0 and var error) throw DiskErrors.FromError(error, path, "posix_fallocate");
+    }
+
     public void SyncData()
     {
         if (OperatingSystem.IsLinux())

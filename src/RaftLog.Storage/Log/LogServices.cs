@@ -13,6 +13,9 @@ namespace RaftLog.Storage.Log;
 public sealed record LogServices(
     IFlushScheduler Scheduler, PayloadPool Pool, TailCacheBudget TailBudget, RecoveryCheckpoint? Checkpoint = null, FolderNames? Folders = null)
 {
-    /// <summary>The disk's reserve, as <see cref="DiskSpaceMonitor"/> takes it. A rewrite gives up before it gets there.</summary>
+    /// <summary>The free space that produces leave, as <see cref="DiskSpaceMonitor"/> takes it. A rewrite gives up before it gets there.</summary>
     public long FreeDiskBytesMin { get; init; }
+
+    /// <summary>The space for commands and elections on a full disk; null for none.</summary>
+    public DiskReserve? Reserve { get; init; }
 }

@@ -9,7 +9,7 @@ namespace RaftLog.Storage.Log;
 /// The physical side of a log: makes on disk what the pump has decided, in order, and reports what may be acknowledged. Called by one
 /// thread at a time; the only one that writes the log's files.
 /// </summary>
-internal sealed partial class LogWriter(LogState state, SegmentFiles files, SegmentStore store, LiveOptions options)
+internal sealed partial class LogWriter(LogState state, SegmentFiles files, SegmentStore store, LiveOptions options, DiskReserve? reserve)
 {
     private const long FlushBytesMax = 8 << 20;
 
@@ -316,6 +316,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
             // Deleting trimmed segments may free enough room.
             if (TryTrim() > 0) return true;
+            if (cause.Failure == DiskFailure.Full && TryUseReserve()) return true;
             if (SyncIsDue()) SyncWritten();
             Report();
         }
@@ -330,6 +331,15 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         _isDiskFull = true;
         _observer?.WritesStalled(cause);
         return false;
+    }
+
+    private bool TryUseReserve()
+    {
+        if (reserve is not { Bytes: > 0 }) return false;
+        long bytes;
+        ReservePriority priority;
+        lock (state.Gate) (bytes, priority) = (state.Queue.PendingBytes, state.Queue.FindReservePriority());
+        return reserve.TryRelease(bytes, priority);
     }
 
     /// <summary>That takes a file descriptor, and perhaps there was none left.</summary>

@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
@@ -38,6 +39,15 @@ internal sealed class OperationQueue
 
             return floor;
         }
+    }
+
+    /// <summary>The claim of the queued operations on the disk reserve. They are written in order, so a command needs space for the records before it.</summary>
+    public ReservePriority FindReservePriority()
+    {
+        var kinds = _operations.OfType<AppendOperation>().SelectMany(static append => append.Entries).Select(static entry => entry.Kind).ToHashSet();
+        var mayFreeSpace = kinds.Contains(EntryKind.Command) || _operations.First?.Value is ResetOperation;
+        if (mayFreeSpace && !kinds.Contains(EntryKind.Data)) return ReservePriority.Essential;
+        return mayFreeSpace || kinds.Contains(EntryKind.NoOp) || kinds.Contains(EntryKind.Configuration) ? ReservePriority.Command : ReservePriority.Records;
     }
 
     public void Append(ReadOnlySpan<LogEntry> entries)

@@ -41,7 +41,7 @@ public sealed partial class PartitionLog : IFlushable
         Segment[] segments = found.Damage is null && found.Segments.Count > 0 ? [.. found.Segments] : [FirstSegment()];
         _state = new LogState { Segments = segments, Damage = found.Damage };
         var store = new SegmentStore(_state, files, group, _options, services, segments[0]);
-        _writer = new LogWriter(_state, files, store, _options);
+        _writer = new LogWriter(_state, files, store, _options, services.Reserve);
         _reader = new LogReader(_state, files, _options, services.Pool);
         _backgroundSync = new BackgroundSync(_writer, _flushGate);
         _tailOwner = new TailCacheBudget.Owner(this);

@@ -40,6 +40,7 @@ public sealed class DataDirectory : IDisposable
     {
         Disk = disk;
         Folders = new FolderNames(disk);
+        Reserve = new DiskReserve(disk);
         (_location, _bootId, _lock, _meta) = (options.Location, options.BootId, heldLock, meta);
     }
 
@@ -48,6 +49,9 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>Makes the folders of replicas; any thread.</summary>
     public FolderNames Folders { get; }
+
+    /// <summary>The space that is held back for freeing a full disk.</summary>
+    public DiskReserve Reserve { get; }
 
     /// <summary>True when this call of <see cref="Open"/> made it.</summary>
     public bool IsNew { get; private init; }
@@ -193,7 +197,7 @@ public sealed class DataDirectory : IDisposable
     {
         ArgumentNullException.ThrowIfNull(directories);
         foreach (var directory in directories) DiskPath.Check(directory);
-        lock (_trashGate) MoveInto(TrashDirectory, directories);
+        lock (_trashGate) Reserve.Cover(() => MoveInto(TrashDirectory, directories));
     }
 
     /// <summary>
@@ -366,13 +370,13 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Without <c>meta.json</c> only an empty folder is new. The lock, an unfinished <c>meta.json</c> and what a fresh file system
+    /// Without <c>meta.json</c> only an empty folder is new. The lock, the reserve, an unfinished <c>meta.json</c> and what a fresh file system
     /// brings along do not count.
     /// </summary>
     private static void RefuseDataWithoutIdentity(IDisk disk, string location)
     {
         var found = disk.ListDirectories("").FirstOrDefault(name => name != "lost+found")
-            ?? disk.ListFiles("").FirstOrDefault(name => name is not (LockPath or MetaPath + AtomicFile.TemporarySuffix) && !AtomicFile.IsLeftover(disk, name));
+            ?? disk.ListFiles("").FirstOrDefault(name => name is not (LockPath or DiskReserve.Path or MetaPath + AtomicFile.TemporarySuffix) && !AtomicFile.IsLeftover(disk, name));
         if (found is not null) throw DataDirectoryErrors.IdentityMissing(location, found);
     }
 
@@ -393,7 +397,7 @@ public sealed class DataDirectory : IDisposable
 
     private void Rewrite(NodeMeta meta)
     {
-        AtomicFile.Write(Disk, MetaPath, meta.Encode());
+        Reserve.Cover(() => AtomicFile.Write(Disk, MetaPath, meta.Encode()));
         _meta = meta;
     }
 }

@@ -34,6 +34,7 @@ public sealed class StateJournal : IFlushable, IDisposable
     private List<PendingSave> _batch = [];
 
     private JournalWriter _writer;
+    private DiskReserve? _reserve;
     private long _lastTicket;
     private long _syncedTicket;
     private readonly TaskCompletionSource<StateJournalFailedException> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -82,7 +83,9 @@ public sealed class StateJournal : IFlushable, IDisposable
     public static StateJournal Open(DataDirectory directory, IFlushScheduler scheduler, StateJournalOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(directory);
-        return Open(directory.Disk, directory.NodeUuid, scheduler, options);
+        var journal = Open(directory.Disk, directory.NodeUuid, scheduler, options);
+        journal._reserve = directory.Reserve;
+        return journal;
     }
 
     internal static StateJournal Open(IDisk disk, Guid nodeUuid, IFlushScheduler scheduler, StateJournalOptions? options = null)
@@ -221,7 +224,7 @@ public sealed class StateJournal : IFlushable, IDisposable
         {
             // Nothing of the batch was synced, so nothing was promised: it stays, and is written again at the same place.
             Volatile.Write(ref _isStalled, true);
-            return false;
+            return e.Failure == DiskFailure.Full && _reserve?.TryRelease() == true;
         }
         catch (DiskException e)
         {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using RaftLog.Chaos.Replicas;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Chaos.Clusters;
 
@@ -128,6 +129,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         }
 
         cluster.Kill(Victim);
+        File.Delete(Path.Combine(cluster.DataDir(Victim), DiskReserve.Path)); // it is sized for the large disk
         FolderPicture.Copy(cluster.DataDir(Victim), Path.Combine(disk.FromOutside, "data"));
         cluster.SetDataDir(Victim, Path.Combine(disk.MountPoint, "data"), Path.Combine(disk.FromOutside, "data"));
         cluster.SetCommand(Victim, disk.Enter([broker]));

@@ -1,0 +1,14 @@
+namespace RaftLog.Storage.Node;
+
+/// <summary>The claim of a write on the <see cref="DiskReserve"/>. Each priority leaves a part of the reserve to the higher ones.</summary>
+public enum ReservePriority
+{
+    /// <summary>Records that were already appended when the disk became full. A trim can delete only committed records.</summary>
+    Records,
+
+    /// <summary>An election, or a command such as a trim, with the unwritten records before it.</summary>
+    Command,
+
+    /// <summary>A write without records: a command, a snapshot, a vote, or a step of a start or a topic deletion.</summary>
+    Essential,
+}

@@ -1,0 +1,114 @@
+using RaftLog.Replication.Partitions;
+using RaftLog.Simulation;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Replication.Tests;
+
+public sealed class FullDiskTests
+{
+    private const int ReserveBytes = 512 << 10;
+    private const int BatchBytes = 100_000;
+
+    private readonly SimulatedDisk _disk = new(1) { CapacityBytes = 4 << 20 };
+
+    [Fact]
+    public async Task Records_in_flight_and_a_trim_commit_on_a_full_disk()
+    {
+        using var broker = new Broker(_disk);
+        var partition = await FillAsync(broker);
+        Assert.Equal((PartitionHealth.Healthy, DiskFailure.Full), (partition.Status.Health, partition.StorageShortage));
+
+        await AssertTrimFreesTheDiskAsync(broker, partition);
+
+        Assert.Equal(ReserveBytes, broker.Reserve.Bytes);
+    }
+
+    [Fact]
+    public async Task Retention_frees_a_log_whose_unwritten_records_exceed_their_half_of_the_reserve()
+    {
+        using var broker = new Broker(_disk);
+        var partition = await FillAsync(broker, lastBatchBytes: 3 * BatchBytes);
+        Assert.Equal((PartitionHealth.DiskFull, ReserveBytes), (partition.Status.Health, broker.Reserve.Bytes));
+
+        // The first sweep trims the committed records, and thereby commits the others.
+        for (var sweep = 0; sweep < 2; sweep++)
+        {
+            _ = broker.Host.EnforceRetentionAsync();
+            broker.Flushes.FlushAll();
+        }
+
+        Assert.InRange(_disk.GetSpace().Free, 10 * BatchBytes, long.MaxValue);
+    }
+
+    [Fact]
+    public async Task A_trim_commits_after_a_restart_on_a_full_disk()
+    {
+        using (var before = new Broker(_disk)) await FillAsync(before);
+        _disk.Crash(CrashMode.KeepingAll);
+        _disk.CapacityBytes = _disk.UsedBytes;
+
+        using var broker = new Broker(_disk);
+
+        await AssertTrimFreesTheDiskAsync(broker, broker.Open());
+    }
+
+    [Fact]
+    public async Task A_burst_between_two_polls_stops_before_the_disk_is_full()
+    {
+        using var broker = new Broker(_disk);
+        var partition = broker.Open();
+        await broker.Host.CareNowAsync();
+
+        ProduceUntilRejected(broker, partition);
+
+        Assert.Equal((PartitionHealth.Healthy, DiskFailure.Full), (partition.Status.Health, partition.StorageShortage));
+    }
+
+    [Fact]
+    public void A_lack_of_descriptors_is_not_reported_as_a_full_disk()
+    {
+        using var broker = new Broker(_disk);
+        var partition = broker.Open(new PartitionSettings { SegmentBytes = 2 * BatchBytes });
+        _disk.Inject(new SimulatedFault(DiskOperation.Open, Times: int.MaxValue) { Failure = DiskFailure.Resources });
+
+        ProduceUntilRejected(broker, partition);
+
+        Assert.Equal(DiskFailure.Resources, partition.StorageShortage);
+    }
+
+    /// <summary>Writes some records, and then lets another process take all free space.</summary>
+    private async Task<Partition> FillAsync(Broker broker, int lastBatchBytes = BatchBytes)
+    {
+        var partition = broker.Open(new PartitionSettings { RetentionMs = 1000 });
+        broker.Reserve.TargetBytes = ReserveBytes;
+        await broker.Host.CareNowAsync();
+        for (var i = 0; i < 10; i++) Assert.Equal(ProduceStatus.Ok, Produce(broker, partition));
+        _disk.CapacityBytes = _disk.UsedBytes;
+        Produce(broker, partition, lastBatchBytes);
+        ProduceUntilRejected(broker, partition);
+        return partition;
+    }
+
+    private async Task AssertTrimFreesTheDiskAsync(Broker broker, Partition partition)
+    {
+        var trim = partition.TrimAsync(new Offset(-1));
+        broker.Flushes.FlushAll();
+
+        Assert.True(trim.IsCompleted);
+        Assert.Equal(ReadStatus.Ok, (await trim).Status);
+        await broker.Host.CareNowAsync();
+        Assert.True(_disk.GetSpace().Free > 5 * BatchBytes, $"{_disk.GetSpace().Free} bytes are free");
+        Assert.Equal(ProduceStatus.Ok, Produce(broker, partition));
+    }
+
+    private static void ProduceUntilRejected(Broker broker, Partition partition) =>
+        Assert.Equal(ProduceStatus.StorageError, Enumerable.Range(0, 100).Select(_ => Produce(broker, partition)).First(status => status != ProduceStatus.Ok));
+
+    private static ProduceStatus Produce(Broker broker, Partition partition, int bytes = BatchBytes)
+    {
+        var answers = new Answers();
+        partition.Produce(broker.Batch(valueBytes: bytes), AckLevel.Quorum, answers, 0);
+        broker.Flushes.FlushAll();
+        return answers[0].Status;
+    }
+}
