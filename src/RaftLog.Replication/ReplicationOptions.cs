@@ -51,8 +51,11 @@ public sealed record ReplicationOptions
     /// <summary>Bytes a leader may have appended that are not committed, or not on its own disk, per group; produces beyond wait.</summary>
     public long UncommittedBytesMax { get; init; } = 64 << 20;
 
-    /// <summary>The same for all groups of the broker together, apart from one batch each.</summary>
+    /// <summary>The same for all groups of the broker together. An idle group may still append one batch, a large one only up to twice this.</summary>
     public long UncommittedBytesTotalMax { get; init; } = 256 << 20;
+
+    /// <summary>Bytes that all replicas may hold unwritten before followers drop records, with the same exception. The leader sends them again.</summary>
+    public long UnwrittenBytesTotalMax { get; init; } = 1 << 30;
 
     /// <summary>
     /// How many bytes are appended to a group at most before its state is saved again: what a start reads of each log after a kill, and more or less

@@ -374,17 +374,14 @@ internal sealed class ProduceQueue
 
     private void EndHandover() => (_isBetweenLeaders, _ticksBetweenLeaders) = (false, 0);
 
-    /// <summary>
-    /// True when as much is under way as may be, in this partition or on the whole broker. One batch of each partition always may, so that none
-    /// waits for another. Coordinators count for themselves.
-    /// </summary>
+    /// <summary>True when the partition or the broker has too much uncommitted. Coordinators have a bound of their own.</summary>
     private bool HasToWait(PendingProduce produce)
     {
         var underWay = _node.UncommittedBytes;
-        if (underWay == 0 || produce.Batch.OnlyInTerm is not null) return false;
+        if (produce.Batch.OnlyInTerm is not null) return false;
         var length = produce.Batch.Payload.Length;
-        var isTooMuch = underWay + length > _replica.Settings.Raft.MaxUncommittedBytes
-            || _services.UncommittedBytes - _countedBytes + underWay + length > _services.UncommittedBytesMax;
+        var isTooMuch = (underWay > 0 && underWay + length > _replica.Settings.Raft.MaxUncommittedBytes)
+            || !_services.Uncommitted.Admits(underWay - _countedBytes + length, isGroupIdle: underWay == 0);
 
         // Who is to be refused hears of it at once.
         return isTooMuch && Refusal(produce) == ProduceStatus.Ok;
@@ -394,7 +391,7 @@ internal sealed class ProduceQueue
     {
         var bytes = _replica.IsLeader ? _node.UncommittedBytes : 0;
         if (bytes == _countedBytes) return;
-        _services.CountUncommitted(bytes - _countedBytes);
+        _services.Uncommitted.Add(bytes - _countedBytes);
         _countedBytes = bytes;
     }
 

@@ -67,7 +67,7 @@ internal sealed partial class RaftReplica
 
             if (message.Chunk is { } chunk) replica._borrowed.Add(chunk);
             if (replica.Repair.Takes(message) || replica.Cleaned.Takes(message)) return;
-            replica.Backlog.Received(entries);
+            if (!replica.Backlog.TryAccept(entries)) return;
             if (replica.Origin.Admits(message, entries)) replica.Node.Step(message, entries);
         }
 

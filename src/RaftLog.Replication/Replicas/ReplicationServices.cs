@@ -19,8 +19,6 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     private long _catchUpBytesPerTick = long.MaxValue;
     private int _handovers;
     private int _moves;
-    private long _uncommittedBytes;
-    private long _unwrittenBytes;
     private long _diskHeadroom = long.MaxValue;
 
     internal required StateJournal Journal { get; init; }
@@ -47,24 +45,17 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     /// <summary>Hand-overs under way at a time at most, over all groups.</summary>
     internal int HandoversMax { get; } = options.HandoversMax;
 
-    /// <summary>The most bytes that all leaders here together may have appended and not committed or written, apart from one batch each.</summary>
-    internal long UncommittedBytesMax { get; } = options.UncommittedBytesTotalMax;
-
-    /// <summary>How many there are.</summary>
-    internal long UncommittedBytes => Volatile.Read(ref _uncommittedBytes);
-
-    internal void CountUncommitted(long change) => Interlocked.Add(ref _uncommittedBytes, change);
+    /// <summary>Bytes that the leaders have appended and not both committed and written.</summary>
+    internal SharedBacklog Uncommitted { get; } = new(options.UncommittedBytesTotalMax);
 
     /// <summary>Bytes that all replicas have appended and not yet written.</summary>
-    internal long UnwrittenBytes => Volatile.Read(ref _unwrittenBytes);
-
-    internal void CountUnwritten(long change) => Interlocked.Add(ref _unwrittenBytes, change);
+    internal SharedBacklog Unwritten { get; } = new(options.UnwrittenBytesTotalMax);
 
     /// <summary>True when the disk was too full for records at the last poll, or has filled up since.</summary>
     internal bool IsOutOfDiskSpace => RefusesWrites || Volatile.Read(ref _diskHeadroom) < 0 || Directory.Reserve.IsInUse;
 
     /// <summary>Sets the free space that records may use until the next poll.</summary>
-    internal void SetDiskHeadroom(long bytes) => Volatile.Write(ref _diskHeadroom, bytes - UnwrittenBytes);
+    internal void SetDiskHeadroom(long bytes) => Volatile.Write(ref _diskHeadroom, bytes - Unwritten.Bytes);
 
     internal void UseDiskSpace(long bytes) => Interlocked.Add(ref _diskHeadroom, -bytes);
 

@@ -18,19 +18,22 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
     internal bool AcceptsCommands => _stallCause is not { } cause
         || (cause.Failure == DiskFailure.Full && services.Directory.Reserve.CanRelease(replica.Store.PendingBytes, ReservePriority.Command));
 
-    /// <summary>Counts entries from the leader.</summary>
-    internal void Received(ReadOnlySpan<LogEntry> entries)
+    /// <summary>Counts entries from the leader. False when there is no memory for them: the message is then dropped, as the network may do.</summary>
+    internal bool TryAccept(ReadOnlySpan<LogEntry> entries)
     {
         var bytes = 0L;
         foreach (ref readonly var entry in entries) bytes += entry.Kind == EntryKind.Data ? entry.PayloadLength : 0;
-        if (bytes > 0) services.UseDiskSpace(bytes);
+        if (bytes == 0) return true;
+        if (!services.Unwritten.Admits(bytes, isGroupIdle: _countedBytes == 0)) return false;
+        services.UseDiskSpace(bytes);
+        return true;
     }
 
     /// <summary>Updates the broker's total of unwritten bytes.</summary>
     internal void RoundEnded()
     {
         var bytes = replica.Health < PartitionHealth.Failed ? replica.Store.PendingBytes : 0;
-        if (bytes != _countedBytes) services.CountUnwritten(bytes - _countedBytes);
+        if (bytes != _countedBytes) services.Unwritten.Add(bytes - _countedBytes);
         _countedBytes = bytes;
     }
 

@@ -111,10 +111,12 @@ public sealed class DurabilityTests
         Assert.Equal(2, (await read)?.Value);
     }
 
-    [Fact]
-    public void A_follower_whose_disk_hangs_takes_in_a_bounded_amount_and_catches_up_when_it_goes_on()
+    [Theory]
+    [InlineData(4000, long.MaxValue)]
+    [InlineData(long.MaxValue, 6000)]
+    public void A_follower_whose_disk_hangs_takes_in_a_bounded_amount_and_catches_up_when_it_goes_on(long ofGroup, long ofBroker)
     {
-        using var cluster = Ready(LittleMemory);
+        using var cluster = Ready(LittleMemory with { UncommittedBytesMax = ofGroup, UnwrittenBytesTotalMax = ofBroker });
         cluster[3].Flushes = false;
 
         for (var i = 0; i < 100; i++)

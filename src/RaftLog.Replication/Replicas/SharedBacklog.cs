@@ -1,0 +1,16 @@
+namespace RaftLog.Replication.Replicas;
+
+/// <summary>A bound on the bytes that all groups of a broker have waiting, under which a stalled group cannot block the others. Thread-safe.</summary>
+internal sealed class SharedBacklog(long bytesMax)
+{
+    private const int SmallBytesMax = 16 << 10;
+
+    private long _bytes;
+
+    internal long Bytes => Volatile.Read(ref _bytes);
+
+    internal void Add(long change) => Interlocked.Add(ref _bytes, change);
+
+    /// <summary>A group with nothing waiting may always add a small batch, and a large one until twice the bound is reached.</summary>
+    internal bool Admits(long bytes, bool isGroupIdle) => isGroupIdle ? bytes <= SmallBytesMax || Bytes / 2 < bytesMax : Bytes + bytes <= bytesMax;
+}
