@@ -9,11 +9,8 @@ namespace RaftLog.Net;
 /// What one flush of a <see cref="GatheringWriter"/> sends: parts in order, some in blocks of its own, some where others keep them. Used by one
 /// writer at a time, again and again.
 /// </summary>
-internal sealed class GatheringSend() : SegmentSender(CallBytesMax)
+internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesMax)
 {
-    /// <summary>Large, so that a batch of 1 MiB leaves in one call: cut in four, reading costs a sixth more.</summary>
-    private const int CallBytesMax = 4 << 20;
-
     /// <summary>Any pool has blocks of this size; ours are larger.</summary>
     private const int BlockBytesMin = 4096;
 
@@ -22,12 +19,20 @@ internal sealed class GatheringSend() : SegmentSender(CallBytesMax)
 
     private readonly List<IMemoryOwner<byte>> _blocks = [];
     private readonly List<ArraySegment<byte>> _parts = [];
+    private readonly int _callBytesMax = callBytesMax;
+    private long _sentBytes;
     private ArraySegment<byte> _block;
     private int _partStart;
     private int _blockUsed;
 
     /// <summary>Bytes of all parts.</summary>
     internal long Bytes { get; private set; }
+
+    /// <summary>Bytes of its own blocks.</summary>
+    internal long BufferedBytes { get; private set; }
+
+    /// <summary>Bytes that the system has accepted so far. Any thread.</summary>
+    internal long SentBytes => Volatile.Read(ref _sentBytes);
 
     /// <summary>True when it is worth keeping for another time.</summary>
     internal bool IsReusable => SocketError == SocketError.Success && _parts.Capacity <= KeptPartsMax;
@@ -41,6 +46,7 @@ internal sealed class GatheringSend() : SegmentSender(CallBytesMax)
             var bytes = Math.Max(bytesMin, BlockBytesMin);
             var block = (bytes <= pool.MaxBufferSize ? pool : MemoryPool<byte>.Shared).Rent(bytes);
             _blocks.Add(block);
+            BufferedBytes += block.Memory.Length;
             _block = ArrayOf(block.Memory);
             _partStart = _blockUsed = 0;
         }
@@ -74,7 +80,16 @@ internal sealed class GatheringSend() : SegmentSender(CallBytesMax)
     internal async ValueTask WriteAsync(Stream stream)
     {
         ClosePart();
-        foreach (var part in _parts) await stream.WriteAsync(part);
+        foreach (var part in _parts)
+        {
+            for (var start = 0; start < part.Count; start += _callBytesMax)
+            {
+                var slice = part.Slice(start, Math.Min(_callBytesMax, part.Count - start));
+                await stream.WriteAsync(slice);
+                Sent(slice.Count);
+            }
+        }
+
         await stream.FlushAsync();
     }
 
@@ -87,8 +102,10 @@ internal sealed class GatheringSend() : SegmentSender(CallBytesMax)
         _parts.Clear();
         _block = default;
         _partStart = _blockUsed = 0;
-        Bytes = 0;
+        Bytes = BufferedBytes = _sentBytes = 0;
     }
+
+    protected override void Sent(int bytes) => Volatile.Write(ref _sentBytes, _sentBytes + bytes);
 
     private void ClosePart()
     {

@@ -47,6 +47,12 @@ public sealed class GatheringWriter : PipeWriter
     /// <inheritdoc/>
     public override long UnflushedBytes => _send?.Bytes ?? 0;
 
+    /// <summary>The memory that holds the copied part of the unflushed bytes.</summary>
+    public long BufferedBytes => _send?.BufferedBytes ?? 0;
+
+    /// <summary>The progress of the current flush. Any thread.</summary>
+    public long SentBytes => Volatile.Read(ref _send)?.SentBytes ?? 0;
+
     private GatheringSend Send => _send ??= _shared.Rent();
 
     /// <inheritdoc/>

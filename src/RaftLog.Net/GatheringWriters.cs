@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -11,9 +12,15 @@ namespace RaftLog.Net;
 public sealed class GatheringWriters
 {
     private const int IdleMax = 64;
+    private const int TcpNotSentLowWatermark = 25;
 
     private readonly Lock _lock = new();
     private readonly Stack<GatheringSend> _idle = new();
+
+    /// <summary>The size of one send. Below the default it also bounds the unsent bytes in the kernel, which count against a container's limit.</summary>
+    public int SendBytesMax { get; init; } = DefaultSendBytesMax;
+
+    private static int DefaultSendBytesMax { get; } = new SocketBuffers().SendBytesMax;
 
     /// <summary>
     /// The writer to use for a connection's output; its pipe's own where neither a socket nor TLS lies right beneath.
@@ -22,9 +29,10 @@ public sealed class GatheringWriters
     {
         var output = connection.Transport.Output;
         if (connection.Features.Get<IMemoryPoolFeature>() is not { } memory) return output;
+        var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
+        if (socket is not null && SendBytesMax < DefaultSendBytesMax && OperatingSystem.IsLinux()) LimitUnsentBytes(socket);
         if (connection.Transport is TlsTransport secured) return new GatheringWriter(secured.Stream, output, memory.MemoryPool, this);
-        if (connection.Features.Get<IConnectionSocketFeature>() is not { } connected) return output;
-        return new GatheringWriter(connected.Socket, output, memory.MemoryPool, this);
+        return socket is null ? output : new GatheringWriter(socket, output, memory.MemoryPool, this);
     }
 
     internal GatheringSend Rent()
@@ -34,7 +42,7 @@ public sealed class GatheringWriters
             if (_idle.TryPop(out var send)) return send;
         }
 
-        return new GatheringSend();
+        return new GatheringSend(SendBytesMax);
     }
 
     /// <summary>Takes one back, of which no call is under way.</summary>
@@ -52,5 +60,18 @@ public sealed class GatheringWriters
         }
 
         send.Dispose();
+    }
+
+    /// <summary>Sets TCP_NOTSENT_LOWAT. Unlike SO_SNDBUF, it does not limit the bytes in flight.</summary>
+    private void LimitUnsentBytes(Socket socket)
+    {
+        try
+        {
+            socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpNotSentLowWatermark, BitConverter.GetBytes(SendBytesMax));
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The client has left, or a sandbox lacks the option.
+        }
     }
 }

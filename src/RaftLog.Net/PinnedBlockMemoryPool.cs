@@ -14,7 +14,7 @@ namespace RaftLog.Net;
 /// <param name="retainedBytesMax">How many idle bytes are kept at most.</param>
 public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMemoryPool.DefaultRetainedBytesMax) : MemoryPool<byte>
 {
-    /// <summary>Length of a block in bytes.</summary>
+    /// <summary>The default length of a block in bytes.</summary>
     public const int BlockBytes = 64 * 1024;
 
     /// <summary>How many idle bytes are kept unless said otherwise.</summary>
@@ -22,17 +22,24 @@ public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMem
 
     private readonly Lock _lock = new();
     private readonly Stack<Block> _idle = new();
+    private int _rented;
     private bool _isDisposed;
 
+    /// <summary>The length of this pool's blocks.</summary>
+    public int BlockLength { get; init; } = BlockBytes;
+
     /// <inheritdoc/>
-    public override int MaxBufferSize => BlockBytes;
+    public override int MaxBufferSize => BlockLength;
+
+    /// <summary>Bytes of the blocks in use.</summary>
+    public long RentedBytes => (long)Volatile.Read(ref _rented) * BlockLength;
 
     /// <summary>Idle bytes kept at the moment.</summary>
     public long RetainedBytes
     {
         get
         {
-            lock (_lock) return (long)_idle.Count * BlockBytes;
+            lock (_lock) return (long)_idle.Count * BlockLength;
         }
     }
 
@@ -40,9 +47,14 @@ public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMem
     /// <param name="minBufferSize">The least length in bytes; -1 for a block.</param>
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
     {
-        if (minBufferSize > BlockBytes) return new Unpooled(minBufferSize);
+        if (minBufferSize > BlockLength) return new Unpooled(minBufferSize);
         Block? block;
-        lock (_lock) _idle.TryPop(out block);
+        lock (_lock)
+        {
+            _rented++;
+            _idle.TryPop(out block);
+        }
+
         return (block ?? new Block(this)).Start();
     }
 
@@ -60,13 +72,14 @@ public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMem
     {
         lock (_lock)
         {
-            if (!_isDisposed && (_idle.Count + 1L) * BlockBytes <= retainedBytesMax) _idle.Push(block);
+            _rented--;
+            if (!_isDisposed && (_idle.Count + 1L) * BlockLength <= retainedBytesMax) _idle.Push(block);
         }
     }
 
     private sealed class Block(PinnedBlockMemoryPool pool) : IMemoryOwner<byte>
     {
-        private readonly byte[] _array = GC.AllocateUninitializedArray<byte>(BlockBytes, pinned: true);
+        private readonly byte[] _array = GC.AllocateUninitializedArray<byte>(pool.BlockLength, pinned: true);
         private int _isRented;
 
         public Memory<byte> Memory => _array;

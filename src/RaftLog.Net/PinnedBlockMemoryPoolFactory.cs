@@ -16,6 +16,9 @@ public sealed class PinnedBlockMemoryPoolFactory : IMemoryPoolFactory<byte>, IDi
     public PinnedBlockMemoryPoolFactory(long retainedBytesMax = PinnedBlockMemoryPool.DefaultRetainedBytesMax) =>
         _pool = new PinnedBlockMemoryPool(retainedBytesMax);
 
+    /// <summary>A factory that shares and owns <paramref name="pool"/>.</summary>
+    public PinnedBlockMemoryPoolFactory(PinnedBlockMemoryPool pool) => _pool = pool;
+
     /// <inheritdoc/>
     public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new Share(_pool);
 

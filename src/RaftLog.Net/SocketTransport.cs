@@ -21,10 +21,15 @@ public static class SocketTransport
     /// Makes the host serve connections with Kestrel over sockets, with our memory and our listeners. Kestrel registers a pool of its own, of 4 KiB
     /// blocks, and the last registration counts: so all of it is said here, in order.
     /// </summary>
-    public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host) =>
-        host.UseKestrelCore().UseSockets(Tune).ConfigureServices(static services =>
+    public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host) => host.UseSocketTransport(new SocketBuffers());
+
+    /// <summary>The same with other buffer sizes. The <see cref="PinnedBlockMemoryPool"/> is registered as a service.</summary>
+    public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host, SocketBuffers buffers) =>
+        host.UseKestrelCore().UseSockets(options => Tune(options, buffers)).ConfigureServices(services =>
         {
-            services.AddSingleton<IMemoryPoolFactory<byte>>(static _ => new PinnedBlockMemoryPoolFactory());
+            var pool = new PinnedBlockMemoryPool { BlockLength = buffers.BlockBytes };
+            services.AddSingleton(pool);
+            services.AddSingleton<IMemoryPoolFactory<byte>>(_ => new PinnedBlockMemoryPoolFactory(pool));
             services.AddSingleton<IConnectionListenerFactory, SocketListenerFactory>();
         });
 
@@ -32,12 +37,12 @@ public static class SocketTransport
     /// Requests are parsed and executed on the thread that received them, and answers leave on the thread that completed them: nothing
     /// on those paths may block.
     /// </summary>
-    private static void Tune(SocketTransportOptions options)
+    private static void Tune(SocketTransportOptions options, SocketBuffers buffers)
     {
         options.UnsafePreferInlineScheduling = true;
         options.NoDelay = true;
         options.Backlog = Backlog;
-        options.MaxReadBufferSize = BufferBytesMax;
-        options.MaxWriteBufferSize = BufferBytesMax;
+        options.MaxReadBufferSize = buffers.PipeBytesMax;
+        options.MaxWriteBufferSize = buffers.PipeBytesMax;
     }
 }

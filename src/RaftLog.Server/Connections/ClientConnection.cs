@@ -28,9 +28,11 @@ internal sealed class ClientConnection
     private long _lastActivityTimestamp;
     private long _frameStartedTimestamp;
     private long _requestsRead;
+    private (long FlushStarted, long SentBytes, long SeenAt) _sendProgress;
     private int _frameBytes;
     private int _frameChargedBytes;
     private int _end = -1;
+    private volatile bool _awaitsMemory;
 
     internal ClientConnection(ConnectionContext transport, ClientIdentity client, ConnectionServices services)
     {
@@ -128,7 +130,7 @@ internal sealed class ClientConnection
         else if (frameStarted != None)
         {
             var allowed = options.FrameTimeout + TimeSpan.FromSeconds((double)Volatile.Read(ref _frameBytes) / options.FrameBytesPerSecondMin);
-            if (!_answers.IsFull && HasPassed(frameStarted, allowed)) TimeOut("a request did not arrive in time");
+            if (!_answers.IsFull && !_awaitsMemory && HasPassed(frameStarted, allowed)) TimeOut("a request did not arrive in time");
         }
         else if (_answers.InFlight == 0 && HasPassed(Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _answers.LastHeldUpTimestamp), options.IdleTimeout))
         {
@@ -136,6 +138,19 @@ internal sealed class ClientConnection
             Log.ConnectionTimedOut(_services.Logger, Client, "it was idle");
             End(ConnectionEnd.Idle);
         }
+    }
+
+    /// <summary>Closes the connection if its client has stopped reading. For the registry's timer only.</summary>
+    /// <param name="isMemoryNeeded">False to only track the client's progress.</param>
+    internal void CloseIfStalled(bool isMemoryNeeded)
+    {
+        if (_answers.UnreadSince is not { } since) return;
+        var sent = (_output as GatheringWriter)?.SentBytes ?? 0;
+        if ((_sendProgress.FlushStarted, _sendProgress.SentBytes) != (since, sent)) _sendProgress = (since, sent, _services.Time.GetTimestamp());
+        var allowed = TimeSpan.FromSeconds((double)_services.Options.SendBytesMax / _services.Options.FrameBytesPerSecondMin);
+        if (!isMemoryNeeded || !HasPassed(_sendProgress.SeenAt, allowed)) return;
+        Log.StalledReaderClosed(_services.Logger, Client);
+        Abort(ConnectionEnd.StalledReader);
     }
 
     private ConnectionEnd? Reason => Volatile.Read(ref _end) is var end and >= 0 ? (ConnectionEnd)end : null;
@@ -244,17 +259,22 @@ internal sealed class ClientConnection
         if (IsBeforeLogin) return Task.CompletedTask;
         var wanted = _frames.WantedBytes;
         var more = Math.Max(wanted - _frameChargedBytes, 0);
-        var isCharged = more == 0 && (wanted > 0 || !_services.RequestMemory.IsExceeded);
-        if (!isCharged && !_services.RequestMemory.TryTake(this, more)) return PrepareLaterAsync(more);
+        var mayContinue = _frameChargedBytes > 0 || !_services.RequestMemory.IsExceeded;
+        if (!mayContinue || (more > 0 && !_services.RequestMemory.TryTake(this, more))) return PrepareLaterAsync(more);
         Prepare(more);
         return Task.CompletedTask;
     }
 
     private async Task PrepareLaterAsync(int more)
     {
-        await _services.RequestMemory.TakeAsync(this, more, _transport.ConnectionClosed);
+        _awaitsMemory = true;
+
+        // New frames wait in one queue, so that clients with a backlog cannot keep the budget exceeded and starve the others.
+        if (_frameChargedBytes == 0) await _services.RequestMemory.TakeAsync(this, 0, _transport.ConnectionClosed);
+        if (more > 0) await _services.RequestMemory.TakeAsync(this, more, _transport.ConnectionClosed);
         Prepare(more);
         RestartFrameClock();
+        _awaitsMemory = false;
     }
 
     private void Prepare(int chargedBytes)

@@ -21,6 +21,9 @@ internal enum ConnectionEnd : byte
     /// <summary>The broker has no controller, and the client kept asking it for a leader.</summary>
     StaleMetadata,
 
+    /// <summary>The client did not read a response whose memory other clients needed.</summary>
+    StalledReader,
+
     /// <summary>The broker is stopping.</summary>
     Drained,
 

@@ -24,6 +24,12 @@ internal sealed record ConnectionOptions
     /// </summary>
     public long UnsentBytesTotalMax { get; init; } = 256L << 20;
 
+    /// <summary>The same bytes, above which the memory is <see cref="Requests.MemoryPressure.Exhausted"/>.</summary>
+    public long UnsentBytesHardMax { get; init; } = 512L << 20;
+
+    /// <summary>See <see cref="Net.SocketBuffers.SendBytesMax"/>.</summary>
+    public int SendBytesMax { get; init; } = new Net.SocketBuffers().SendBytesMax;
+
     /// <summary>Open client connections of the whole broker.</summary>
     public int ConnectionsMax { get; init; } = 10_000;
 
@@ -44,7 +50,7 @@ internal sealed record ConnectionOptions
     /// </summary>
     public TimeSpan FrameTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The slowest link that a large frame is waited for on.</summary>
+    /// <summary>The slowest rate at which a client may send a large request or, while memory is exhausted, read a response.</summary>
     public int FrameBytesPerSecondMin { get; init; } = 64 << 10;
 
     /// <summary>

@@ -11,14 +11,16 @@ internal sealed class ConnectionRegistry : IDisposable
     private readonly Lock _lock = new();
     private readonly HashSet<ClientConnection> _connections = [];
     private readonly ConnectionOptions _options;
+    private readonly Func<bool> _isMemoryExhausted;
     private readonly ILogger _logger;
     private readonly ITimer _timer;
     private TaskCompletionSource? _empty;
     private bool _isDraining;
 
-    internal ConnectionRegistry(ConnectionOptions options, TimeProvider time, ILogger logger)
+    internal ConnectionRegistry(ConnectionOptions options, Func<bool> isMemoryExhausted, TimeProvider time, ILogger logger)
     {
         _options = options;
+        _isMemoryExhausted = isMemoryExhausted;
         _logger = logger;
         _timer = time.CreateTimer(
             static state => ((ConnectionRegistry)state!).Sweep(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -102,9 +104,12 @@ internal sealed class ConnectionRegistry : IDisposable
 
     private void Sweep()
     {
+        // Read once: closing only enough connections to get below the limit would leave no memory for the clients that do read.
+        var isMemoryNeeded = _isMemoryExhausted();
         foreach (var connection in Snapshot())
         {
             connection.CheckTimeouts();
+            connection.CloseIfStalled(isMemoryNeeded);
             connection.CheckCertificate();
         }
     }

@@ -25,9 +25,10 @@ internal sealed class ConnectionServices
         Time = time;
         Logger = logger;
         RequestMemory = new ByteBudget(options.RequestMemoryBytesMax);
+        Writers = new GatheringWriters { SendBytesMax = options.SendBytesMax };
         Limiter = new ConnectionLimiter(options.ConnectionsMax, options.ConnectionsPerIpMax);
         Unauthenticated = new UnauthenticatedConnections(options.UnauthenticatedConnectionsMax);
-        Connections = new ConnectionRegistry(options, time, logger);
+        Connections = new ConnectionRegistry(options, () => MemoryPressure == MemoryPressure.Exhausted, time, logger);
     }
 
     internal ConnectionOptions Options { get; }
@@ -45,8 +46,15 @@ internal sealed class ConnectionServices
     /// <summary>Bytes of requests being read or worked on.</summary>
     internal ByteBudget RequestMemory { get; }
 
-    /// <summary>True while answers of all connections hold more bytes than they may.</summary>
-    internal bool IsUnsentTooMuch => Interlocked.Read(ref _unsentBytes) > Options.UnsentBytesTotalMax;
+    /// <summary>The memory of the unsent responses of all connections.</summary>
+    internal long UnsentBytes => Interlocked.Read(ref _unsentBytes);
+
+    internal MemoryPressure MemoryPressure => UnsentBytes switch
+    {
+        var bytes when bytes > Options.UnsentBytesHardMax => MemoryPressure.Exhausted,
+        var bytes when bytes > Options.UnsentBytesTotalMax => MemoryPressure.High,
+        _ => MemoryPressure.None,
+    };
 
     internal ConnectionLimiter Limiter { get; }
 
@@ -56,7 +64,7 @@ internal sealed class ConnectionServices
     internal ClientQuotas Quotas { get; }
 
     /// <summary>Where the writers of connections come from.</summary>
-    internal GatheringWriters Writers { get; } = new();
+    internal GatheringWriters Writers { get; }
 
     /// <summary>What goes wrong on purpose; null but in tests of clients.</summary>
     internal IRequestFaults? Faults { get; init; }

@@ -51,4 +51,7 @@ internal static partial class Log
 
     [LoggerMessage(5009, LogLevel.Warning, "Cutting off {Connections} connections that did not finish in time.")]
     internal static partial void DrainCutOff(ILogger logger, int connections);
+
+    [LoggerMessage(5030, LogLevel.Warning, "Response memory exhausted: closing {Client}, which is not reading its responses. If this is frequent, raise the memory budget.")]
+    internal static partial void StalledReaderClosed(ILogger logger, ClientIdentity client);
 }

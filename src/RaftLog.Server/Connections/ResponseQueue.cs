@@ -38,6 +38,7 @@ internal sealed class ResponseQueue : IResponseQueue
     private long _retainedBytes;
     private long _lastAnsweredTimestamp;
     private long _flushStartedTimestamp;
+    private long _flushBufferedBytes;
     private Mute? _mute;
     private bool _isWriting;
     private bool _isFlushPending;
@@ -109,7 +110,7 @@ internal sealed class ResponseQueue : IResponseQueue
     internal void EndMutes() => MakeMute().EndForGood();
 
     /// <inheritdoc/>
-    public bool IsMemoryShort => _services.IsUnsentTooMuch;
+    public MemoryPressure MemoryPressure => _services.MemoryPressure;
 
     /// <summary>
     /// Until when the client had a reason to be silent, on the broker's monotonic clock: when the last answer was there that has been written, or when it
@@ -255,7 +256,7 @@ internal sealed class ResponseQueue : IResponseQueue
                 if (request is not null)
                 {
                     isDirty |= WriteOne(request);
-                    if (!isDirty || (_output.CanGetUnflushedBytes && _output.UnflushedBytes < SocketTransport.BufferBytesMax)) continue;
+                    if (!isDirty || (_output.CanGetUnflushedBytes && _output.UnflushedBytes < _services.Options.UnsentBytesMax)) continue;
                 }
                 else if (!isDirty)
                 {
@@ -350,6 +351,7 @@ internal sealed class ResponseQueue : IResponseQueue
     {
         // A pipe has us wait only when it is full.
         var isLarge = _output is not GatheringWriter || _output.UnflushedBytes > _services.Options.UnsentBytesMax;
+        var bufferedBytes = (_output as GatheringWriter)?.BufferedBytes ?? 0;
         var written = _written;
         var started = written is null ? 0 : _services.Time.GetTimestamp();
         _written = null;
@@ -372,6 +374,7 @@ internal sealed class ResponseQueue : IResponseQueue
             WakeReaderLocked();
         }
 
+        Hold(_flushBufferedBytes = bufferedBytes);
         _flushAwaiter.UnsafeOnCompleted(_flushed);
         return false;
     }
@@ -381,6 +384,7 @@ internal sealed class ResponseQueue : IResponseQueue
         try
         {
             lock (_lock) _isFlushPending = false;
+            Hold(-_flushBufferedBytes);
             ReleaseSent();
             AfterFlush(_flushAwaiter.GetResult());
         }

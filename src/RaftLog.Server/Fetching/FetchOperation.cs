@@ -33,6 +33,12 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     /// <summary>The most record bytes in an answer while all answers together hold too much.</summary>
     private const int ScarceBytesMax = 64 << 10;
 
+    /// <summary>The same while the memory is exhausted, without the exception for a first batch.</summary>
+    private const int ExhaustedBytesMax = 8 << 10;
+
+    /// <summary>The longest wait of a fetch whose records do not fit in memory. It then gets an empty response, and the client fetches again.</summary>
+    private static readonly TimeSpan MemoryWait = TimeSpan.FromMilliseconds(100);
+
     private readonly HandlerServices _services;
     private readonly RequestContext _context;
     private readonly FetchPlan _plan;
@@ -48,6 +54,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private long _reservedBytes;
     private bool _isOver;
     private bool _isParked;
+    private bool _awaitsMemory;
     private bool _isFinished;
     private bool _isThreadBorrowed;
 
@@ -174,8 +181,14 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private bool Look(bool mayBlock)
     {
         // A little lets a consumer go on.
-        var isMemoryShort = _context.IsMemoryShort;
-        var reader = new FetchReader(isMemoryShort ? Math.Min(_bytesMax, ScarceBytesMax) : _bytesMax, _onlyStable, mayBlock) { TakesNothing = _isThrottled };
+        var pressure = _context.MemoryPressure;
+        if (pressure == MemoryPressure.Exhausted) return LookWithoutMemory();
+        var isMemoryShort = pressure == MemoryPressure.High;
+        var reader = new FetchReader(isMemoryShort ? Math.Min(_bytesMax, ScarceBytesMax) : _bytesMax, _onlyStable, mayBlock)
+        {
+            TakesNothing = _isThrottled,
+            RetainedBytesMax = _services.Fetch.RetainedBytesMax,
+        };
         foreach (var target in _plan.Targets) reader.Read(target);
         if (reader.NeedsDisk && !mayBlock)
         {
@@ -196,6 +209,23 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
 
         if (_isOver || reader.HasTrouble || reader.BytesReady >= (isMemoryShort ? Math.Min(_bytesMin, 1) : _bytesMin)) Answer();
         else Park();
+        return true;
+    }
+
+    private bool LookWithoutMemory()
+    {
+        var reader = new FetchReader(Math.Min(_bytesMax, ExhaustedBytesMax), _onlyStable, mayBlock: false) { TakesNothing = true };
+        foreach (var target in _plan.Targets) reader.Read(target);
+        if (_isOver || reader.HasTrouble || reader.Bytes > 0)
+        {
+            Answer();
+            return true;
+        }
+
+        Park();
+        if (_awaitsMemory || _patience <= MemoryWait || (reader.BytesReady == 0 && !reader.NeedsDisk)) return true;
+        _awaitsMemory = true;
+        if (_services.Deadlines.Cancel(this)) _services.Deadlines.Add(this, MemoryWait);
         return true;
     }
 
@@ -222,19 +252,20 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     {
         if (!ReferenceEquals(_rules, _services.Cluster.Image.AccessRules)) AuthorizeAgain();
         var answer = new FetchAnswer(_services, _context.Client.Listener, _context.Version, _onlyStable);
-        long bytes = 0;
+        long bytes = 0, retainedBytes = 0;
         if (_services.Taps.AreOpen) Tap();
         foreach (var target in _plan.Targets)
         {
             if (_plan.IsIncremental && !target.HasNews) continue;
             bytes += target.Bytes;
+            retainedBytes += target.Batches?.RetainedBytes ?? 0;
             if (_plan.Session is not null) target.Told();
             answer.Add(target);
         }
 
         answer.Response.SessionId = _plan.Session?.Id ?? 0;
         Reserve(bytes);
-        _context.Hold(bytes);
+        _context.Hold(retainedBytes);
         if (_services.Quotas.AreSet) _services.Quotas.Fetched(_context, bytes);
         Leave();
         answer.GiveTo(_context);

@@ -10,6 +10,9 @@ internal sealed record FetchOptions
     /// </summary>
     public int ResponseBytesMax { get; init; } = 2 << 20;
 
+    /// <summary>The memory after which a response takes no further partition. Even a small read from disk keeps a buffer of up to 64 KiB.</summary>
+    public long RetainedBytesMax { get; init; } = 64 << 20;
+
     /// <summary>Fetch sessions kept at once (<c>max.incremental.fetch.session.cache.slots</c>); beyond, clients are served without.</summary>
     public int SessionsMax { get; init; } = 1000;
 

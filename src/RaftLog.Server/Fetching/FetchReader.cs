@@ -15,6 +15,10 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     private readonly int _roomMin = Math.Max(1, bytesMax / 16);
 
     private int _remaining = bytesMax;
+    private long _retainedBytes;
+
+    /// <summary>See <see cref="FetchOptions.RetainedBytesMax"/>.</summary>
+    internal long RetainedBytesMax { get; init; } = long.MaxValue;
 
     /// <summary>True for a client that gets no records now, not even a first batch.</summary>
     internal bool TakesNothing { get; init; }
@@ -110,6 +114,8 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         var readable = onlyStable ? read.Partition.LastStableOffset : read.Partition.HighWatermark;
         BytesReady += end < readable.Value ? Math.Max(bytes, limit) : bytes;
         _remaining = (int)Math.Max(_remaining - bytes, 0);
+        _retainedBytes += read.Batches?.RetainedBytes ?? 0;
+        if (_retainedBytes > RetainedBytesMax) (BytesReady, _remaining) = (BytesReady + _remaining, 0);
     }
 
     private static ErrorCode ErrorOf(ReadStatus status) => status switch

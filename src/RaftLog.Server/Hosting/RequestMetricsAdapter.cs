@@ -25,6 +25,7 @@ internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMet
             ConnectionEnd.RequestFailed => "request_failed",
             ConnectionEnd.LoginFailed => "login",
             ConnectionEnd.StaleMetadata => "stale_metadata",
+            ConnectionEnd.StalledReader => "stalled_reader",
             _ => "internal",
         });
     }

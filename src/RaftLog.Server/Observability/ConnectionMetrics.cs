@@ -26,6 +26,7 @@ public sealed class ConnectionMetrics
         _aborted = factory.CreateCounter("raftlog_kafka_connections_aborted_total",
             "Client connections closed by the broker for a cause: protocol (bytes that are not Kafka's), idle, "
             + "request_failed (an error that only closing can tell, as with acks=0), login (one that failed), "
+            + "stalled_reader (an unread response held memory that others needed), "
             + "stale_metadata (the broker has no controller, and sent the client to another broker), internal (the log says more).", "listener", "cause");
         _software = factory.CreateGauge("raftlog_kafka_client_software",
             "Open connections by the client library that says to be behind them (KIP-511); libraries beyond 64 count as 'other'.", "name", "version");
@@ -37,7 +38,7 @@ public sealed class ConnectionMetrics
         _open.WithLabels(listener);
         _opened.WithLabels(listener);
         foreach (var limit in (string[])["connectionsMax", "connectionsPerIpMax"]) _refused.WithLabels(listener, limit);
-        foreach (var cause in (string[])["protocol", "idle", "request_failed", "login", "stale_metadata", "internal"]) _aborted.WithLabels(listener, cause);
+        foreach (var cause in (string[])["protocol", "idle", "request_failed", "login", "stale_metadata", "stalled_reader", "internal"]) _aborted.WithLabels(listener, cause);
     }
 
     /// <summary>A connection was accepted on a listener.</summary>
@@ -57,7 +58,7 @@ public sealed class ConnectionMetrics
 
     /// <summary>The broker closed an open connection; <see cref="Closed"/> is reported as well.</summary>
     /// <param name="listener">The listener's name.</param>
-    /// <param name="cause"><c>protocol</c>, <c>idle</c>, <c>request_failed</c>, <c>login</c>, <c>stale_metadata</c> or <c>internal</c>.</param>
+    /// <param name="cause"><c>protocol</c>, <c>idle</c>, <c>request_failed</c>, <c>login</c>, <c>stale_metadata</c>, <c>stalled_reader</c> or <c>internal</c>.</param>
     public void Aborted(string listener, string cause) => _aborted.WithLabels(listener, cause).Inc();
 
     /// <summary>A connection told its client library. Call <see cref="SoftwareGone"/> with the same words when it closes.</summary>

@@ -9,7 +9,7 @@ internal interface IResponseQueue
     /// <summary>The answer will hold, or no longer holds, so many bytes before it is written.</summary>
     void Retain(long bytes);
 
-    /// <summary>An answer has so many bytes in memory, or no longer has: what <see cref="IsMemoryShort"/> goes by.</summary>
+    /// <summary>An answer has so many bytes in memory, or no longer has: what <see cref="MemoryPressure"/> goes by.</summary>
     void Hold(long bytes)
     {
         // Only where answers wait for clients.
@@ -25,6 +25,6 @@ internal interface IResponseQueue
     /// <returns>By how much that is longer than it would have been.</returns>
     TimeSpan Mute(TimeSpan duration) => TimeSpan.Zero; // only where something is read
 
-    /// <summary>True while answers hold more memory than they should, all clients together: further ones are to be small.</summary>
-    bool IsMemoryShort => false;
+    /// <summary>The state of the memory for the unsent responses of all clients.</summary>
+    MemoryPressure MemoryPressure => MemoryPressure.None;
 }

@@ -94,8 +94,8 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
         if (FirstError == ErrorCode.None) FirstError = error;
     }
 
-    /// <summary>True while answers hold more memory than they should: this one is to be small.</summary>
-    internal bool IsMemoryShort => queue.IsMemoryShort;
+    /// <summary>The state of the memory for unsent responses.</summary>
+    internal MemoryPressure MemoryPressure => queue.MemoryPressure;
 
     /// <summary>How long ago the request was there as a whole.</summary>
     internal TimeSpan Age => time.GetElapsedTime(_receivedTimestamp);

@@ -17,6 +17,9 @@ public sealed class BatchLease : IDisposable
     /// <summary>Sum of the batches' lengths.</summary>
     public long TotalBytes { get; private set; }
 
+    /// <summary>The memory that the lease keeps from being reused. A read from disk fills buffers that are larger than its batches.</summary>
+    public long RetainedBytes { get; private set; }
+
     /// <summary>The base offset of the first batch; meaningless when there is none.</summary>
     public Offset FirstOffset { get; private set; }
 
@@ -29,7 +32,7 @@ public sealed class BatchLease : IDisposable
         foreach (var owner in _owners) owner.Release();
         _owners.Clear();
         _batches.Clear();
-        TotalBytes = 0;
+        TotalBytes = RetainedBytes = 0;
     }
 
     /// <summary>Adds a batch that lies in <paramref name="owner"/>, taking a reference; null for memory that is not pooled.</summary>
@@ -39,6 +42,7 @@ public sealed class BatchLease : IDisposable
         {
             owner.AddReference();
             _owners.Add(owner);
+            RetainedBytes += owner.CapacityBytes;
         }
 
         if (_batches.Count == 0) FirstOffset = baseOffset;
