@@ -80,7 +80,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         try
         {
             using var extension = manager.ExtendStart();
-            broker = await start(options, new BrokerDependencies { LoggerFactory = loggers, Time = time }, stop);
+            broker = await start(options, new BrokerDependencies { LoggerFactory = loggers, Time = time, OwnsProcess = true }, stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

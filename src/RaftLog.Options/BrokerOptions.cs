@@ -37,6 +37,9 @@ public sealed class BrokerOptions
     /// <summary>Whether clients can delete topics: Kafka's <c>delete.topic.enable</c>.</summary>
     public bool DeleteTopics { get; set; } = true;
 
+    /// <summary>The budget for resident memory in bytes, at least 128 MiB. Null uses the container's limit, if there is one.</summary>
+    public long? Memory { get; set; }
+
     /// <summary>How the disk is used.</summary>
     public StorageOptions Storage { get; set; } = new();
 

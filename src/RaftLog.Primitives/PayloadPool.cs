@@ -68,6 +68,12 @@ public sealed class PayloadPool
         return payload;
     }
 
+    /// <summary>Leaves free slabs beyond <paramref name="keptBytes"/> to the garbage collector.</summary>
+    public void Trim(long keptBytes)
+    {
+        lock (_gate) _slabs?.Trim(keptBytes);
+    }
+
     internal void Return(Payload payload)
     {
         if (payload.Block.Whole is { } whole)

@@ -8,8 +8,8 @@ namespace RaftLog.Primitives;
 /// </summary>
 /// <remarks>
 /// Free blocks are listed by size, eight lists to an octave; a search begins at the first list whose blocks are all large enough. Blocks
-/// are described by the payload objects themselves, beside the memory and not in it. Slabs are pinned arrays: the collector neither
-/// moves nor scans them, and no read or write needs to pin them.
+/// are described by the payload objects themselves, beside the memory and not in it. Slabs are on the large object heap, which the
+/// collector compacts only on request or near its limit. The pinned heap is never compacted, so one live slab would keep its whole region resident.
 /// </remarks>
 /// <param name="pool">Whose payloads they are.</param>
 /// <param name="freeSlabBytesMax">A slab that becomes free is let go when free slabs amount to more than this with it.</param>
@@ -73,6 +73,25 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         else Enlist(payload);
     }
 
+    /// <summary>Drops free slabs until at most <paramref name="keptBytes"/> of them remain.</summary>
+    public void Trim(long keptBytes)
+    {
+        for (var list = ListOf(SlabBytesMin); list < Lists; list++)
+        {
+            for (var payload = _free[list]; payload is not null && _freeSlabBytes > keptBytes;)
+            {
+                var next = payload.Block.NextFree;
+                if (IsWholeSlab(payload))
+                {
+                    Unlist(payload);
+                    LetGo(payload);
+                }
+
+                payload = next;
+            }
+        }
+    }
+
     private static bool IsWholeSlab(Payload payload) => payload.Block is { Below: null, Above: null };
 
     private static int ListOf(int bytes)
@@ -115,7 +134,7 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         var payload = TakeObject();
         payload.Block = new PayloadBlock
         {
-            Slab = GC.AllocateUninitializedArray<byte>(slabBytes, pinned: true),
+            Slab = GC.AllocateUninitializedArray<byte>(slabBytes),
             Bytes = slabBytes,
             IsPooled = true,
         };

@@ -38,6 +38,9 @@ public sealed class BrokerDependencies
     /// <summary>Tells one boot of the machine from the next, for a disk that loses power by itself; the machine's when null.</summary>
     internal string? BootId { get; init; }
 
+    /// <summary>True when the process runs nothing but this broker, which may then start garbage collections to return memory.</summary>
+    public bool OwnsProcess { get; init; }
+
     /// <summary>The number of brokers that share the limits of this process.</summary>
     internal int BrokersInProcess { get; init; } = 1;
 

@@ -21,6 +21,7 @@ public sealed class BrokerServer : IAsyncDisposable
     private readonly BrokerHealth _health;
     private readonly RepeatedLines _lines;
     private readonly ILogger _logger;
+    private readonly MemoryReclaimer _reclaimer;
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isStopping;
 
@@ -28,6 +29,7 @@ public sealed class BrokerServer : IAsyncDisposable
     {
         (_node, _member, _endpoints, _health, _lines) = (node, member, endpoints, health, lines);
         _logger = lines.CreateLogger("RaftLog.Server");
+        _reclaimer = new MemoryReclaimer(node.Payloads, node.Limits.Memory, node.OwnsProcess, _logger);
     }
 
     /// <summary>The metadata as this broker sees them, for tests in the same process.</summary>
@@ -92,6 +94,7 @@ public sealed class BrokerServer : IAsyncDisposable
 
         // The process may be killed before the stop has ended, so write the log lines that are held back first.
         _lines.WriteHeld();
+        _reclaimer.Dispose();
         try
         {
             _health.State = BrokerState.Draining;
@@ -131,6 +134,7 @@ public sealed class BrokerServer : IAsyncDisposable
     internal async Task CrashAsync()
     {
         if (Interlocked.Exchange(ref _isStopping, 1) != 0) return;
+        _reclaimer.Dispose();
         await _node.DisconnectAsync();
         await _endpoints.DisposeAsync();
         await _member.DisposeAsync();
@@ -145,8 +149,7 @@ public sealed class BrokerServer : IAsyncDisposable
         var metrics = new BrokerMetrics(options.Metrics, Names.ForMetrics(), time);
         var loggers = new RepeatedLines(new RememberedLines(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History), time);
         var health = new BrokerHealth();
-        var limits = ResourceLimits.Detect(dependencies?.BrokersInProcess ?? 1);
-        limits.Report(loggers.CreateLogger("RaftLog.Server"));
+        var limits = ResourceLimits.Detect(options.Memory, dependencies?.BrokersInProcess ?? 1);
         var listensToPeers = !PeerListener.IsAlone(options) && dependencies?.OpenPeerNetwork is null;
         var assembling = Task.Run(() => new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers), CancellationToken.None);
         try
@@ -172,6 +175,7 @@ public sealed class BrokerServer : IAsyncDisposable
         {
             await node.ConnectAsync();
             var endpoints = await (await assembling).BindAsync(node.Network, cancellationToken);
+            node.Limits.Report(node.Logger);
             try
             {
                 var member = await FormOrFailAsync(node, endpoints, metrics, health, loggers, cancellationToken);

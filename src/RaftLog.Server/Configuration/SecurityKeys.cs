@@ -32,7 +32,7 @@ internal static class SecurityKeys
             { NotSupported = ["GSSAPI"] },
             o => o.Mechanisms,
             "What the listener offers. With `PLAIN` the password itself crosses the network."),
-        new ValueKey<ListenerSaslOptions, TimeSpan?>("sessionLifetime", new OptionalDuration(new Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(365))),
+        new ValueKey<ListenerSaslOptions, TimeSpan?>("sessionLifetime", new Optional<TimeSpan>(new Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(365))),
             o => o.SessionLifetime, (o, v) => o.SessionLifetime = v,
             "How long a login lasts. Then the client has to repeat it on the same connection, with the password of that time; clients that cannot do this connect anew. Null for as long as the connection."),
         new SectionKey<ListenerSaslOptions, ListenerOAuthOptions>("oauth", o => o.OAuth,

@@ -225,48 +225,28 @@ internal sealed class OptionalText(Text inner) : ValueType<string?>
     public override string Format(string? value) => value ?? "null";
 }
 
-/// <summary>A whole number that may be left out.</summary>
-internal sealed class OptionalNumber(WholeNumber inner) : ValueType<int?>
+/// <summary>A number, size or duration that may be null.</summary>
+internal sealed class Optional<T>(ValueType<T> inner) : ValueType<T?>
+    where T : struct
 {
     public override string Label => inner.Label;
 
     public override string Bounds => inner.Bounds + ", or null";
 
-    public override string JsonSchema => inner.SchemaOf(allowsNull: true);
+    public override string JsonSchema => inner is WholeNumber number
+        ? number.SchemaOf(allowsNull: true)
+        : inner.JsonSchema.Replace("\"string\"]", "\"string\", \"null\"]", StringComparison.Ordinal);
 
     public override bool AllowsNull => true;
 
-    public override bool TryParse(string text, out int? value, out string problem)
+    public override bool TryParse(string text, out T? value, out string problem)
     {
         var ok = inner.TryParse(text, out var parsed, out problem);
         value = parsed;
         return ok;
     }
 
-    public override string? ProblemWith(int? value) => value is { } number ? inner.ProblemWith(number) : null;
+    public override string? ProblemWith(T? value) => value is { } given ? inner.ProblemWith(given) : null;
 
-    public override string Format(int? value) => value is { } number ? inner.Format(number) : "null";
-}
-
-/// <summary>A span of time that may be left out.</summary>
-internal sealed class OptionalDuration(Duration inner) : ValueType<TimeSpan?>
-{
-    public override string Label => inner.Label;
-
-    public override string Bounds => inner.Bounds + ", or null";
-
-    public override string JsonSchema => """{ "type": ["integer", "string", "null"], "pattern": "^[0-9.]+ ?(ms|s|m|h|d)?$" }""";
-
-    public override bool AllowsNull => true;
-
-    public override bool TryParse(string text, out TimeSpan? value, out string problem)
-    {
-        var ok = inner.TryParse(text, out var parsed, out problem);
-        value = parsed;
-        return ok;
-    }
-
-    public override string? ProblemWith(TimeSpan? value) => value is { } time ? inner.ProblemWith(time) : null;
-
-    public override string Format(TimeSpan? value) => value is { } time ? inner.Format(time) : "null";
+    public override string Format(T? value) => value is { } given ? inner.Format(given) : "null";
 }

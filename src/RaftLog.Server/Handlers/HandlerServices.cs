@@ -16,6 +16,8 @@ namespace RaftLog.Server.Handlers;
 /// <summary>What handlers are built from.</summary>
 internal sealed record HandlerServices
 {
+    public const int DefaultDecompressedBytesMax = 64 << 20;
+
     public required IClusterMetadata Cluster { get; init; }
 
     public required IPartitionLookup Partitions { get; init; }
@@ -60,7 +62,7 @@ internal sealed record HandlerServices
     public TrafficTaps Taps { get; } = new();
 
     /// <summary>Cap on what a produced batch may decompress to (<see cref="Records.BatchValidationRules.DecompressedBytesMax"/>).</summary>
-    public int DecompressedBytesMax { get; init; } = 64 << 20;
+    public int DecompressedBytesMax { get; init; } = DefaultDecompressedBytesMax;
 
     /// <summary>Milliseconds since 1970 by the broker's clock.</summary>
     public long NowMs => (Calendar ?? Time).GetUtcNow().ToUnixTimeMilliseconds();

@@ -11,6 +11,7 @@ using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Requests;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 using RaftLog.PeerProtocol;
 
@@ -19,8 +20,6 @@ namespace RaftLog.Server.Hosting;
 /// <summary>A broker without its sockets: storage, Raft groups, the way to other brokers, and, once it is found, its cluster.</summary>
 internal sealed class BrokerNode
 {
-    private const int TailCacheBytesMax = 16 << 20;
-
     private readonly BrokerStorage _storage;
     private bool _isWriting;
     private readonly ClusterFormation _formation;
@@ -34,8 +33,12 @@ internal sealed class BrokerNode
     {
         (Options, Limits, _storage, Time, Calendar) = (options, limits, storage, time, dependencies.Calendar ?? time);
         Logger = loggers.CreateLogger("RaftLog.Server");
+        var memory = limits.Memory;
+        Payloads = new PayloadPool(memory.IdleBufferBytes);
+        var tailCache = new TailCacheBudget(memory.TailCacheBytes);
         _sessions = dependencies.Sessions ?? new SessionOptions();
         FormatLevelMax = dependencies.FormatLevelMax;
+        OwnsProcess = dependencies.OwnsProcess;
         RequestFaults = dependencies.RequestFaults;
         var directory = storage.Directory;
         var clusterId = directory.Formation is { IsComplete: false } ? null : directory.ClusterId;
@@ -44,7 +47,7 @@ internal sealed class BrokerNode
         _rollbacks = new RollbackWatch(storage.Age, BrokerStorage.PathOf(options.Node), time, Logger);
         if (!PeerListener.IsAlone(options))
         {
-            _network = dependencies.OpenPeerNetwork?.Invoke(Identity) ?? new TcpPeerNetwork(Identity, options.Cluster, _rollbacks, Payloads, metrics.Certificates, time, loggers);
+            _network = dependencies.OpenPeerNetwork?.Invoke(Identity) ?? new TcpPeerNetwork(Identity, options.Cluster, memory, _rollbacks, Payloads, metrics.Certificates, time, loggers);
         }
 
         Host = new ReplicationHost(new ReplicationEnvironment
@@ -54,7 +57,7 @@ internal sealed class BrokerNode
             Flusher = storage.Flusher,
             Io = storage.Io,
             Payloads = Payloads,
-            TailBudget = new(TailCacheBytesMax),
+            TailBudget = tailCache,
             Transport = (IPeerTransport?)_network ?? new NoPeers(),
             Random = new SystemRandom(),
             Time = time,
@@ -63,14 +66,14 @@ internal sealed class BrokerNode
             Checkpoints = storage.Checkpoints,
             Checkpoint = storage.Checkpoint,
             Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction, metrics.History, Identity.Node),
-            Options = new ReplicationOptions
+            Options = memory.Apply(new ReplicationOptions
             {
                 ElectionTimeout = options.Cluster.ElectionTimeout,
                 Heartbeat = options.Cluster.Heartbeat,
                 PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
                 FreeDiskBytesMin = options.Storage.MinFreeDisk,
                 UncommittedBytesTotalMax = Math.Min(new ReplicationOptions().UncommittedBytesTotalMax, storage.Budget.UncommittedBytes),
-            },
+            }),
         });
         metrics.Compaction.Watch(Host.Cleaner);
         Peers = _network is null ? null : new PeerBook(Identity.Node, options.Cluster, _network, Host);
@@ -78,11 +81,17 @@ internal sealed class BrokerNode
         _formation.Register(Calls);
         Partitions = new BrokerPartitions(Host, BrokerStorage.PathOf(options.Node));
         Blocking = new BlockingThreads(storage.Io);
+        metrics.Resources.SetMemoryBudget(memory.Bytes);
+        metrics.Resources.WatchMemory("records", () => Payloads.AllocatedBytes);
+        metrics.Resources.WatchMemory("tail_cache", () => tailCache.Bytes, memory.TailCacheBytes);
     }
 
     internal BrokerOptions Options { get; }
 
     internal ResourceLimits Limits { get; }
+
+    /// <inheritdoc cref="BrokerDependencies.OwnsProcess"/>
+    internal bool OwnsProcess { get; }
 
     /// <summary>Who this broker is. The cluster is the one it knew when it started.</summary>
     internal PeerIdentity Identity { get; }
@@ -113,7 +122,7 @@ internal sealed class BrokerNode
 
     internal BlockingThreads Blocking { get; }
 
-    internal PayloadPool Payloads { get; } = new();
+    internal PayloadPool Payloads { get; }
 
     /// <summary>What other brokers may ask this one.</summary>
     internal PeerCallDispatcher Calls { get; } = new();

@@ -43,10 +43,10 @@ internal static class CompactionConfigs
     }
 
     /// <summary>Kafka sets these no bounds, and earlier releases stored any value: what makes no sense counts as the nearest that does.</summary>
-    internal static CleanerOptions OfBroker(BrokerSettings broker) => new()
+    internal static CleanerOptions OfBroker(BrokerSettings broker, int keyMapBytesMax) => new()
     {
         Interval = TimeSpan.FromMilliseconds(Math.Min(broker.LogCleanerBackoffMs, int.MaxValue)),
-        KeyMapBytes = (int)Math.Clamp(broker.LogCleanerDedupeBufferSize, KeyMapBytesMin, int.MaxValue),
+        KeyMapBytes = (int)Math.Clamp(broker.LogCleanerDedupeBufferSize, KeyMapBytesMin, keyMapBytesMax),
         BytesPerSecond = broker.LogCleanerIoMaxBytesPerSecond is > 0 and < double.MaxValue and var rate ? rate : double.MaxValue,
         IsPaused = broker.LogCleanerThreads == 0,
     };

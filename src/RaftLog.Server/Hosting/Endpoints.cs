@@ -102,6 +102,8 @@ internal sealed class Endpoints : IAsyncDisposable
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, ends));
         var (connections, handlers) = CreateConnections(node, member, _groups, _transactions, metrics, loggers);
         _connections = connections;
+        metrics.Resources.WatchMemory("requests", () => connections.RequestMemory.HeldBytes, connections.Options.RequestMemoryBytesMax);
+        metrics.Resources.WatchMemory("responses", () => connections.UnsentBytes, connections.Options.UnsentBytesHardMax);
         _apiServices = new ApiServices(
             handlers,
             new ClientCalls(handlers, connections.Apis, node.PeerCalls, node.Calls),
@@ -198,7 +200,8 @@ internal sealed class Endpoints : IAsyncDisposable
             Time = time,
             Calendar = node.Calendar,
             Logger = loggers.CreateLogger("RaftLog.Server.Handlers"),
-            Fetch = new FetchOptions(),
+            Fetch = node.Limits.Memory.Apply(new FetchOptions()),
+            DecompressedBytesMax = Math.Min(HandlerServices.DefaultDecompressedBytesMax, node.Limits.Memory.RequestBytes),
         };
         metrics.KafkaNames?.ReadFrom(new LayoutSource(services, node.Options.Listeners[0].Name));
         var apis = ServedApis.Build(services);
@@ -230,7 +233,7 @@ internal sealed class Endpoints : IAsyncDisposable
                 rules, (operation, resource) => metrics.Access.Missing(operation.ToString(), resource.ToString()), node.Time, loggers.CreateLogger("RaftLog.Server.Security"));
     }
 
-    private static ConnectionOptions OptionsOf(NetworkOptions network, ResourceLimits limits) => new()
+    private static ConnectionOptions OptionsOf(NetworkOptions network, ResourceLimits limits) => limits.Memory.Apply(new ConnectionOptions
     {
         RequestBytesMax = network.RequestBytesMax,
         RequestMemoryBytesMax = network.RequestMemoryMax,
@@ -239,5 +242,5 @@ internal sealed class Endpoints : IAsyncDisposable
         ConnectionsPerIpMax = network.ConnectionsPerIpMax,
         UnauthenticatedConnectionsMax = Math.Min(network.UnauthenticatedConnectionsMax, limits.ClientConnections.Count / 2),
         IdleTimeout = network.IdleTimeout,
-    };
+    });
 }

@@ -58,6 +58,9 @@ internal sealed class PartitionApplier
     /// <summary>Told, on the loop, which deleted topics this broker has nothing of any more.</summary>
     internal event Action<IReadOnlyCollection<Guid>>? Deleted;
 
+    /// <summary>The memory budget's cap on <c>log.cleaner.dedupe.buffer.size</c>.</summary>
+    internal int KeyMapBytesMax { get; init; } = int.MaxValue;
+
     /// <summary>Up to where the metadata are applied (inclusive); any thread.</summary>
     internal LogIndex AppliedIndex => new(Volatile.Read(ref _appliedIndex));
 
@@ -446,7 +449,7 @@ internal sealed class PartitionApplier
         _host.LimitCatchUp(broker.LeaderReplicationThrottledRate);
         _host.ExpireProducersAfter(TimeSpan.FromMilliseconds(broker.ProducerIdExpirationMs));
         _host.RetentionInterval = TimeSpan.FromMilliseconds(Math.Min(broker.LogRetentionCheckIntervalMs, int.MaxValue));
-        _host.Cleaner.Options = CompactionConfigs.OfBroker(broker);
+        _host.Cleaner.Options = CompactionConfigs.OfBroker(broker, KeyMapBytesMax);
     }
 
     private void ConfigurePartitions(MetadataImage image)

@@ -5,6 +5,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
 using RaftLog.PeerProtocol;
 
@@ -20,12 +21,12 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     private Dictionary<NodeId, PeerAddress> _peers = [];
 
     internal TcpPeerNetwork(
-        PeerIdentity self, ClusterOptions options, IDirectoryAges ages, PayloadPool payloads, CertificateMetrics certificates, TimeProvider time,
-        ILoggerFactory loggers)
+        PeerIdentity self, ClusterOptions options, MemoryBudget memory, IDirectoryAges ages, PayloadPool payloads, CertificateMetrics certificates,
+        TimeProvider time, ILoggerFactory loggers)
     {
         _clusterId = self.ClusterId;
         _tls = PeerTls.Open(options.Listener.Tls, certificates.Expire, time, loggers.CreateLogger("RaftLog.Transport"));
-        _options = new PeerTransportOptions
+        _options = memory.Apply(new PeerTransportOptions
         {
             SelfId = self.Node,
             NodeUuid = self.NodeUuid,
@@ -38,7 +39,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
             LoggerFactory = loggers,
             Payloads = payloads,
             Time = time,
-        };
+        });
     }
 
     /// <inheritdoc/>

@@ -79,8 +79,10 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.AddRoutingCore();
-        builder.WebHost.UseSocketTransport().ConfigureKestrel(Listen);
+        builder.WebHost.UseSocketTransport(limits.Memory.Sockets).ConfigureKestrel(Listen);
         _app = builder.Build();
+        var blocks = _app.Services.GetRequiredService<PinnedBlockMemoryPool>();
+        metrics.Resources.WatchMemory("sockets", () => blocks.RentedBytes + blocks.RetainedBytes);
         _app.Use(next => context => _api.InvokeAsync(context, next)); // it has a gate of its own
         if (AdminChecks.WantsLogins(options.Admin)) _app.Use(next => context => _access.InvokeAsync(context, next));
         _app.Use(next => context => files.InvokeAsync(context, next));

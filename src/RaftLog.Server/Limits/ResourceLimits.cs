@@ -4,25 +4,30 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Server.Limits;
 
 /// <summary>The limits of one broker, determined once at its start.</summary>
-internal sealed record ResourceLimits(FileBudget Files)
+internal sealed record ResourceLimits(FileBudget Files, MemoryBudget Memory)
 {
-    internal ConnectionLimit ClientConnections => OfFiles(Files.ClientConnections);
+    internal ConnectionLimit ClientConnections => Lower(Files.ClientConnections, Memory.Connections);
 
-    internal ConnectionLimit AdminConnections => OfFiles(Files.AdminConnections);
+    internal ConnectionLimit AdminConnections => Lower(Files.AdminConnections, Memory.Connections / 16);
 
     internal ConnectionLimit PeerConnections => OfFiles(Files.PeerConnections);
 
     /// <summary>Raises the soft limit on open files, and divides the process's limits between its brokers.</summary>
-    internal static ResourceLimits Detect(int brokersInProcess)
+    internal static ResourceLimits Detect(long? configuredMemory, int brokersInProcess)
     {
         var files = (int)Math.Min(OpenFileLimit.Raise() ?? ulong.MaxValue, FileBudget.LimitMax);
-        return new ResourceLimits(new FileBudget(files / brokersInProcess));
+        long?[] memory = [configuredMemory, ContainerMemory.ReadLimit() / brokersInProcess];
+        return new ResourceLimits(new FileBudget(files / brokersInProcess), new MemoryBudget(memory.Min()));
     }
 
     internal void Report(ILogger logger)
     {
         Log.FileBudget(logger, Files.Limit, Files.SegmentFiles, Files.ClientConnections, Files.AdminConnections, Files.PeerConnections);
+        if (Memory.Bytes is { } bytes) Log.MemoryBudget(logger, bytes >> 20, Memory.Connections, Memory.RequestBytes >> 20);
+        else Log.NoMemoryBudget(logger);
     }
+
+    private static ConnectionLimit Lower(int byFiles, int byMemory) => byMemory < byFiles ? new(byMemory, "the memory budget") : OfFiles(byFiles);
 
     private static ConnectionLimit OfFiles(int count) => new(count, "the limit on open files (ulimit -n, LimitNOFILE)");
 }

@@ -10,6 +10,21 @@ internal sealed class ResourceMetrics(MetricFactory factory, CollectorRegistry r
     private readonly Counter _evictions = factory.CreateCounter(
         "raftlog_file_descriptor_evictions_total", "Segment files or connections closed because their pool was full. Segment files are reopened on demand.", "pool");
 
+    private readonly Gauge _memory = factory.CreateGauge(
+        "raftlog_memory_pool_bytes", "Memory in use, by pool. records holds the batches that requests, responses and tail_cache refer to; sockets is separate.", "pool");
+    private readonly Gauge _memoryMax = factory.CreateGauge("raftlog_memory_pool_max_bytes", "The size at which a pool applies backpressure or evicts.", "pool");
+
+    internal void SetMemoryBudget(long? bytes)
+    {
+        if (bytes is { } budget) factory.CreateGauge("raftlog_memory_budget_bytes", "The budget for resident memory; absent without one.").Set(budget);
+    }
+
+    internal void WatchMemory(string pool, Func<long> used, long? limit = null)
+    {
+        if (limit is { } max) _memoryMax.WithLabels(pool).Set(max);
+        Watch(_memory.WithLabels(pool), used);
+    }
+
     internal void WatchDescriptors(string pool, int limit, Func<int> used, Func<long> evictions)
     {
         _descriptorsMax.WithLabels(pool).Set(limit);

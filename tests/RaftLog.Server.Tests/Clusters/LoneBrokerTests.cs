@@ -135,7 +135,7 @@ public sealed class LoneBrokerTests
 
         var metrics = await http.GetStringAsync("/metrics", TestContext.Current.CancellationToken);
 
-        Assert.InRange(metrics.Split('\n').Count(static line => line.Length > 0 && line[0] != '#'), 50, 145);
+        Assert.InRange(metrics.Split('\n').Count(static line => line.Length > 0 && line[0] != '#'), 50, 165);
     }
 
     [Fact]

@@ -1,0 +1,86 @@
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using RaftLog.Net;
+using RaftLog.PeerProtocol;
+using RaftLog.Replication;
+using RaftLog.Server.Connections;
+using RaftLog.Server.Fetching;
+
+namespace RaftLog.Server.Limits;
+
+/// <summary>
+/// Divides the broker's memory between its pools, queues and caches (docs/limits.md). A share only ever lowers a default or a configured value.
+/// </summary>
+/// <remarks>
+/// The shares overlap, because one batch can be part of a request, the uncommitted backlog, the tail cache and a peer's queue. They leave about a third for
+/// the state of partitions and groups, and for garbage.
+/// </remarks>
+/// <param name="Bytes">The bound on resident memory; null for none.</param>
+internal readonly record struct MemoryBudget(long? Bytes)
+{
+    private const long MiB = 1 << 20;
+
+    /// <summary>The objects of one connection, beside its blocks.</summary>
+    private const int ConnectionOverheadBytes = 8 << 10;
+
+    internal long TailCacheBytes => Share(16, 16 * MiB);
+
+    internal int KeyMapBytes => (int)Share(16, int.MaxValue);
+
+    /// <summary>The largest request, and the largest batch after decompression.</summary>
+    internal int RequestBytes => (int)Share(8, int.MaxValue);
+
+    /// <summary>The free record buffers that are kept during a burst. Dropped ones would stay resident as garbage while new ones are allocated.</summary>
+    internal long IdleBufferBytes => Bytes is null ? 8 * MiB : Share(2, 512 * MiB);
+
+    /// <summary>A paused connection holds one or two blocks of input, and an idle one none.</summary>
+    internal int Connections => (int)Math.Min(Share(3, long.MaxValue) / ((2 * Sockets.BlockBytes) + ConnectionOverheadBytes), int.MaxValue);
+
+    internal SocketBuffers Sockets
+    {
+        get
+        {
+            if (Bytes is null) return new SocketBuffers();
+            var block = 1 << BitOperations.Log2((ulong)Math.Max(8 << 10, Share(32 << 10, PinnedBlockMemoryPool.BlockBytes)));
+            return new SocketBuffers { BlockBytes = block, PipeBytesMax = block, SendBytesMax = block * 8 };
+        }
+    }
+
+    /// <summary>The resident memory of a broker without data: code, stacks and the youngest generation.</summary>
+    private static long RuntimeBytes => (RuntimeFeature.IsDynamicCodeCompiled ? 128 : 64) * MiB;
+
+    internal ConnectionOptions Apply(ConnectionOptions options) => options with
+    {
+        RequestBytesMax = Math.Min(options.RequestBytesMax, RequestBytes),
+        RequestMemoryBytesMax = Share(8, options.RequestMemoryBytesMax),
+        UnsentBytesMax = Share(1024, options.UnsentBytesMax),
+        UnsentBytesTotalMax = Share(16, options.UnsentBytesTotalMax),
+        UnsentBytesHardMax = Share(8, options.UnsentBytesHardMax),
+        SendBytesMax = Sockets.SendBytesMax,
+        UnauthenticatedConnectionsMax = (int)Share(8 * options.LoginRequestBytesMax, options.UnauthenticatedConnectionsMax),
+    };
+
+    internal FetchOptions Apply(FetchOptions options) => options with
+    {
+        RetainedBytesMax = Share(128, options.RetainedBytesMax),
+        SessionPartitionsMax = (int)Share(32 * 200, options.SessionPartitionsMax),
+    };
+
+    internal ReplicationOptions Apply(ReplicationOptions options) => options with
+    {
+        UncommittedBytesMax = Share(32, options.UncommittedBytesMax),
+        UncommittedBytesTotalMax = Share(16, options.UncommittedBytesTotalMax),
+        UnwrittenBytesTotalMax = Share(8, options.UnwrittenBytesTotalMax),
+        OutgoingSnapshotBytesMax = Share(32, options.OutgoingSnapshotBytesMax),
+    };
+
+    internal PeerTransportOptions Apply(PeerTransportOptions options) => options with
+    {
+        AppendQueueBytesMax = Share(8, options.AppendQueueBytesMax),
+        BulkQueueBytesMax = Share(32, options.BulkQueueBytesMax),
+        ControlQueueBytesMax = Share(32, options.ControlQueueBytesMax),
+    };
+
+    /// <summary>One of <paramref name="parts"/> equal parts of the memory beyond the runtime's, and at most <paramref name="max"/>.</summary>
+    private long Share(int parts, long max) => Bytes is { } bytes ? Math.Min(Math.Max(bytes - RuntimeBytes, 32 * MiB) / parts, max) : max;
+}
