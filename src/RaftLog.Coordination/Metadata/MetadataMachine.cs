@@ -150,6 +150,7 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// <summary>
     /// Gives partitions that an even number of brokers hold the witness that they lack (ADR 0012): those that an earlier release created, those for
     /// whose witness no broker was free, and those whose witness was on a broker that is unregistered. A few at a time; nothing when all have theirs.
+    /// It also returns partitions whose voters differ from their assignment to that assignment.
     /// </summary>
     /// <param name="image">The metadata: the machine's own to decide, or the committed ones to see whether there is anything to decide.</param>
     public static Decision<MetadataResult> DecideKeepWitnesses(MetadataImage image) => new(new Reassignment(image).KeepWitnesses(), MetadataResult.Done);

@@ -78,6 +78,25 @@ public class ReassignmentTests
         Assert.Equal([1, 2, 3], controller.Partition("t").Replicas.Select(static n => n.Value));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1, 2, 4)]
+    [InlineData(1, 2, 3, 4)]
+    public void A_cancellation_that_overtakes_the_leaders_report_still_restores_the_assignment(params int[] target)
+    {
+        var controller = WithTopic();
+        controller.Reassign("t", 0, [.. target]);
+        controller.Reassign("t", 0, null);
+        controller.Report(1, "t", 0, epoch: 1, [.. target], index: 5);
+
+        controller.Run(MetadataMachine.DecideKeepWitnesses(controller.Image));
+
+        Assert.Equal([1, 2, 3], controller.Partition("t").Target.Select(static r => r.Node.Value));
+        controller.Report(1, "t", 0, epoch: 1, [1, 2, 3], index: 9);
+        controller.Run(MetadataMachine.DecideKeepWitnesses(controller.Image));
+        Assert.False(controller.Partition("t").IsMoving);
+    }
+
     [Fact]
     public void A_move_that_has_changed_the_group_is_taken_back_by_the_leader()
     {

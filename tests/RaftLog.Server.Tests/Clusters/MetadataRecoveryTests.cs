@@ -92,7 +92,7 @@ public sealed class MetadataRecoveryTests
         Assert.True(cluster.Log.Says("does not list the topic of the folders late-0."));
         Assert.Contains(OldLog, scene.Quarantined(7));
         Assert.Contains(scene.Quarantined(7), static folder => folder.StartsWith("grown-1.", StringComparison.Ordinal));
-        await scene.PartitionAsync("moved", static partition => partition.Leader.Value == 7);
+        await scene.PartitionAsync("moved", static partition => partition is { IsMoving: false, Leader.Value: 2 }); // the lost reassignment is undone
         Assert.Equal(1, await scene.ProduceAsync("moved"));
         var (newId, error) = await cluster[1].Member.Metadata.NextProducerIdAsync(Token);
         Assert.Equal(ErrorCode.None, error);

@@ -53,6 +53,9 @@ internal sealed class Reassignment(MetadataImage image)
     /// Partitions of an even number of copies that have no witness get one, and a witness whose broker was unregistered goes to another (ADR 0012).
     /// A few at a time, since a large cluster may have thousands.
     /// </summary>
+    /// <remarks>
+    /// It also returns a partition to its assignment. A cancellation ends a reassignment by the last report, and the leader may have changed the voters since.
+    /// </remarks>
     public ImmutableArray<MetadataRecord> KeepWitnesses()
     {
         var room = WitnessMovesMax - image.TopicsById.Values.Sum(static topic => topic.Partitions.Count(static p => p.IsMoving && !p.IsReassigning));
@@ -61,9 +64,10 @@ internal sealed class Reassignment(MetadataImage image)
             foreach (var partition in topic.Partitions)
             {
                 if (_targets.Count >= room) return Records();
-                if (partition.IsMoving || HasItsWitness(partition) || !CanMove(partition)) continue;
+                var isInPlace = partition.Consists(partition.Assignment);
+                if (partition.IsMoving || (isInPlace && HasItsWitness(partition)) || !CanMove(partition)) continue;
                 var wanted = WitnessesOf(topic).Complete(partition.Assignment.Copies(), partition);
-                if (!wanted.SequenceEqual(partition.Assignment)) MoveTo(topic.GroupOf(partition.Index), partition, wanted);
+                if (!isInPlace || !wanted.SequenceEqual(partition.Assignment)) MoveTo(topic.GroupOf(partition.Index), partition, wanted);
             }
         }
 
