@@ -2,11 +2,12 @@ using System.Globalization;
 using RaftLog.Chaos;
 using RaftLog.Chaos.Clusters;
 using RaftLog.Chaos.Groups;
+using RaftLog.Chaos.Limits;
 using RaftLog.Chaos.Operations;
 using RaftLog.Chaos.Replicas;
 using RaftLog.Chaos.Transactions;
 
-const string Suites = "kill|fsync-order|startup|disk-full|bad-start|memory|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
+const string Suites = "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
 
 // Real processes under real faults; docs/testing-chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -54,6 +55,12 @@ try
             break;
         case "memory":
             await new MemorySuite(broker, Number(2, 60), verdict).RunAsync();
+            break;
+        case "memory-budget":
+            using (var suite = new MemoryBudgetSuite(broker, Number(2, 128), Number(3, 1), verdict)) await suite.RunAsync();
+            break;
+        case "open-files":
+            await new OpenFilesSuite(broker, Number(2, 5000), verdict).RunAsync();
             break;
         case "cluster":
             var length = args.Length > 2 ? args[2] : "short";
