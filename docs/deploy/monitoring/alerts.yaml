@@ -108,7 +108,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Broker {{ $labels.instance }} has more than 80 % of the files open that it may.
-          description: Raise LimitNOFILE, or use larger segments. Each segment and each connection is a file.
+          description: Raise LimitNOFILE. raftlog_file_descriptors shows whether segments or connections use them.
 
       - alert: RaftLogClocksDiffer
         expr: max by (job) (raftlog_clock_difference_seconds) > 60
