@@ -54,7 +54,8 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
     /// <summary>The partitions in any order; one that comes twice counts once.</summary>
     public static PartitionSet Of(IEnumerable<TopicIdPartition> partitions)
     {
-        ImmutableArray<TopicIdPartition> sorted = [.. partitions.Distinct().Order()];
+        // No hashing: a client can choose topic ids whose hash codes collide.
+        ImmutableArray<TopicIdPartition> sorted = [.. new SortedSet<TopicIdPartition>(partitions)];
         return sorted.IsEmpty ? Empty : new PartitionSet(sorted);
     }
 

@@ -62,7 +62,16 @@ public sealed record CreateTopicResult
 /// <summary>One topic of a DeleteTopics request: by name or by id, not both.</summary>
 /// <param name="Name">The name, or null.</param>
 /// <param name="Id">The id, or zero.</param>
-public readonly record struct TopicToDelete(string? Name, Guid Id);
+public readonly record struct TopicToDelete(string? Name, Guid Id)
+{
+    /// <summary>Hashes every byte of the id with a random seed. A client can choose ids for which <see cref="Guid.GetHashCode"/> collides.</summary>
+    public override int GetHashCode()
+    {
+        Span<char> text = stackalloc char[32];
+        _ = Id.TryFormat(text, out _, "N");
+        return HashCode.Combine(Name, string.GetHashCode(text, StringComparison.Ordinal));
+    }
+}
 
 /// <summary>What became of one topic of a DeleteTopics request.</summary>
 /// <param name="Name">The topic's name; null when only an unknown id was given.</param>

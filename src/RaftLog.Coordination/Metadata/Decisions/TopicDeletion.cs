@@ -14,7 +14,7 @@ internal static class TopicDeletion
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         var results = ImmutableArray.CreateBuilder<DeleteTopicResult>(topics.Length);
         var repeatedNames = Repeated(topics.Where(static topic => topic.Name is not null).Select(static topic => topic.Name!));
-        var repeatedIds = Repeated(topics.Where(static topic => topic.Id != Guid.Empty).Select(static topic => topic.Id));
+        var repeatedIds = Repeated(topics.Where(static topic => topic.Id != Guid.Empty).Select(static topic => topic with { Name = null }));
         var seen = new HashSet<Guid>();
         foreach (var asked in topics.Distinct())
         {
@@ -43,7 +43,7 @@ internal static class TopicDeletion
         MetadataImage image,
         TopicToDelete asked,
         HashSet<string> repeatedNames,
-        HashSet<Guid> repeatedIds,
+        HashSet<TopicToDelete> repeatedIds,
         BrokerSettings settings,
         out TopicImage? topic)
     {
@@ -52,7 +52,7 @@ internal static class TopicDeletion
         if (name is null && id == Guid.Empty) return Refuse(ErrorCode.InvalidRequest, "Neither topic name nor id were specified.");
         if (name is not null && id != Guid.Empty) return Refuse(ErrorCode.InvalidRequest, "You may not specify both topic name and topic id.");
         if (name is not null && repeatedNames.Contains(name)) return Refuse(ErrorCode.InvalidRequest, MetadataTexts.DuplicateTopicName);
-        if (name is null && repeatedIds.Contains(id)) return Refuse(ErrorCode.InvalidRequest, "Duplicate topic id.");
+        if (name is null && repeatedIds.Contains(asked)) return Refuse(ErrorCode.InvalidRequest, "Duplicate topic id.");
         if (!settings.DeleteTopicEnable) return Refuse(ErrorCode.TopicDeletionDisabled, "Topic deletion is disabled.");
         TopicImage? found;
         if (name is not null)
