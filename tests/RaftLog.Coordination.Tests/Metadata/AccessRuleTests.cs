@@ -109,6 +109,17 @@ public class AccessRuleTests
     }
 
     [Fact]
+    public void Repeated_filters_do_not_multiply_the_response_without_limit()
+    {
+        Create([.. Enumerable.Range(0, 100).Select(static i => Rule with { Name = $"t{i}" })]);
+
+        var deletion = _controller.Machine.DecideDeleteRules([.. Enumerable.Repeat(All, 501)]);
+
+        Assert.Empty(deletion.Records);
+        Assert.All(deletion.Result, static result => Assert.Equal(ErrorCode.InvalidRequest, result.Error));
+    }
+
+    [Fact]
     public void No_rule_is_written_while_a_broker_of_the_last_release_would_stop_at_it()
     {
         var controller = new Controller(2, ClusterFeatures.FormatLevelMax);

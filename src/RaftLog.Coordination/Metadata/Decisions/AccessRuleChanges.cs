@@ -11,6 +11,12 @@ internal static class AccessRuleChanges
     /// <summary>How many rules one request may create or delete: they are one entry of the log.</summary>
     private const int RulesPerRequestMax = 10_000;
 
+    /// <summary>Each filter of a deletion is compared with each ACL.</summary>
+    private const long ComparisonsMax = 100_000_000;
+
+    /// <summary>The response lists an ACL once for each filter that matches it.</summary>
+    private const int MatchesMax = 5 * RulesPerRequestMax;
+
     private const string NoRulesYet = "The cluster keeps no ACLs before each of its brokers runs a release that knows them";
 
     /// <summary>One result for each rule. What is refused leaves the others alone.</summary>
@@ -34,13 +40,18 @@ internal static class AccessRuleChanges
     /// <summary>One result for each filter. A rule that several of them mean is in the result of each.</summary>
     public static Decision<ImmutableArray<DeleteRulesResult>> Delete(MetadataImage image, ImmutableArray<AccessRuleFilter> filters)
     {
+        if ((long)filters.Length * image.AccessRules.Count > ComparisonsMax)
+            return RejectAll($"Cannot apply more than {ComparisonsMax / image.AccessRules.Count} filters in a single delete operation.");
+        var (rules, matches) = (image.AccessRules.ToArray(), 0);
         var results = ImmutableArray.CreateBuilder<DeleteRulesResult>(filters.Length);
         var gone = new SortedSet<AccessRule>(AccessRule.Order);
         foreach (var filter in filters)
         {
             var result = filter.Problem is { } problem
                 ? new DeleteRulesResult([], ErrorCode.InvalidRequest, problem)
-                : new DeleteRulesResult([.. image.AccessRules.Where(filter.Includes)]);
+                : new DeleteRulesResult([.. rules.Where(filter.Includes)]);
+            matches += result.Deleted.Length;
+            if (matches > MatchesMax) return RejectAll($"The filters have more than {MatchesMax} matches together. Use fewer or narrower filters.");
             gone.UnionWith(result.Deleted);
             results.Add(result);
         }
@@ -48,8 +59,10 @@ internal static class AccessRuleChanges
         if (gone.Count <= RulesPerRequestMax) return new([.. gone.Select(static rule => new DeleteAccessRuleRecord(rule))], results.MoveToImmutable());
 
         // A part of it would be easily missed.
-        var tooMany = new DeleteRulesResult([], ErrorCode.InvalidRequest, $"Cannot remove more than {RulesPerRequestMax} acls in a single delete operation.");
-        return new([], [.. filters.Select(_ => tooMany)]);
+        return RejectAll($"Cannot remove more than {RulesPerRequestMax} acls in a single delete operation.");
+
+        Decision<ImmutableArray<DeleteRulesResult>> RejectAll(string message) =>
+            new([], [.. Enumerable.Repeat(new DeleteRulesResult([], ErrorCode.InvalidRequest, message), filters.Length)]);
     }
 
     private static CreateRuleResult Check(MetadataImage image, AccessRule rule)
