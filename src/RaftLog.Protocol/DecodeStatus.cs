@@ -17,4 +17,7 @@ public enum DecodeStatus
 
     /// <summary>The bytes are not what they claim to be. The connection is closed.</summary>
     Malformed,
+
+    /// <summary>The request exceeds <see cref="KafkaReader.ElementsMax"/>. The connection is closed.</summary>
+    TooManyElements,
 }

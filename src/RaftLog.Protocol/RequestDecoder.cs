@@ -45,24 +45,25 @@ public static class RequestDecoder
     /// <param name="header">That header.</param>
     /// <param name="bodyOffset">Where the body begins.</param>
     /// <param name="body">The request; null unless the status is <see cref="DecodeStatus.Done"/>.</param>
-    /// <param name="problem">What is wrong with the bytes, for the log; null unless they are malformed.</param>
+    /// <param name="problem">What is wrong with the bytes, for the log; null unless they are malformed or exceed the limit.</param>
+    /// <param name="elementsMax">The limit on <see cref="KafkaReader.Elements"/>.</param>
     public static DecodeStatus TryReadBody(
-        ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset, out IWireMessage? body, out string? problem)
+        ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset, out IWireMessage? body, out string? problem, long elementsMax = long.MaxValue)
     {
         body = null;
         problem = null;
         if (!MessageTable.TryGet(header.RequestApiKey, out var codec)) return DecodeStatus.UnknownApi;
         if (!codec.Versions.Contains(header.RequestApiVersion)) return DecodeStatus.UnsupportedVersion;
+        var reader = new KafkaReader(frame[bodyOffset..]) { ElementsMax = elementsMax };
         try
         {
-            var reader = new KafkaReader(frame[bodyOffset..]);
             body = codec.ReadRequest(ref reader, header.RequestApiVersion);
             return DecodeStatus.Done;
         }
         catch (MalformedMessageException malformed)
         {
             problem = malformed.Message;
-            return DecodeStatus.Malformed;
+            return reader.Elements > elementsMax ? DecodeStatus.TooManyElements : DecodeStatus.Malformed;
         }
     }
 

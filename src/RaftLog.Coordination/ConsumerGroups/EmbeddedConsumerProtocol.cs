@@ -15,6 +15,9 @@ public static class EmbeddedConsumerProtocol
     /// <summary>The protocol type of consumers.</summary>
     public const string ProtocolType = "consumer";
 
+    /// <summary>The limit of a request does not cover these messages, which it carries as bytes. A larger message is treated as unreadable.</summary>
+    private const int ElementsMax = 250_000;
+
     /// <summary>The topics of all members; null when one of them cannot be read.</summary>
     internal static HashSet<string>? TopicsOf(IEnumerable<ClassicMember> members, string protocol)
     {
@@ -56,7 +59,7 @@ public static class EmbeddedConsumerProtocol
         try
         {
             // Later versions only append fields.
-            var reader = new KafkaReader(bytes[sizeof(short)..]);
+            var reader = new KafkaReader(bytes[sizeof(short)..]) { ElementsMax = ElementsMax };
             return T.Read(ref reader, Math.Min(version, T.Versions.Highest));
         }
         catch (MalformedMessageException)

@@ -77,7 +77,11 @@ internal static class ReadEmitter
                 break;
             default:
                 source.Line($"var list = new {list}(count);");
-                source.Line($"for (var i = 0; i < count; i++) list.Add({Plain(field)});");
+                source.Line("var enclosing = reader.EnclosingTextBytes;");
+                source.Open("for (var i = 0; i < count; i++)");
+                source.Line($"list.Add({Plain(field)});");
+                source.Line("reader.EnclosingTextBytes = enclosing;");
+                source.Close();
                 source.Line($"message.{field.Backing} = list;");
                 break;
         }

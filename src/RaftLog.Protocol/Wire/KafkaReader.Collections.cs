@@ -78,7 +78,9 @@ public ref partial struct KafkaReader
     public List<string> ReadStringList(int count, bool flexible)
     {
         var list = new List<string>(count);
+        var enclosing = EnclosingTextBytes;
         for (var i = 0; i < count; i++) list.Add(ReadString(flexible));
+        EnclosingTextBytes = enclosing;
         return list;
     }
 
@@ -147,7 +149,14 @@ public ref partial struct KafkaReader
 
     private void ChargeList(long count, int slotBytes)
     {
+        CountElements(count * (1 + (EnclosingTextBytes / EnclosingTextBytesPerElement)));
         _budget -= MemoryCost.List + (count * slotBytes);
         if (_budget < 0) Malformed.BudgetExceeded();
+    }
+
+    private void CountElements(long count)
+    {
+        Elements += count;
+        if (Elements > ElementsMax) Malformed.TooManyElements(Elements, ElementsMax);
     }
 }

@@ -30,6 +30,12 @@ public ref partial struct KafkaReader
     /// <summary>Bytes that may be allocated whatever the size of the input.</summary>
     public const int BudgetConstant = 64 * 1024;
 
+    /// <summary>Bytes of a string that count as one element.</summary>
+    public const int TextBytesPerElement = 64;
+
+    /// <summary>Bytes of <see cref="EnclosingTextBytes"/> for which each element of an array counts once more. Every legal topic name is shorter.</summary>
+    public const int EnclosingTextBytesPerElement = 256;
+
     private readonly ReadOnlyMemory<byte> _memory;
     private readonly ReadOnlySpan<byte> _span;
     private int _position;
@@ -61,6 +67,18 @@ public ref partial struct KafkaReader
 
     /// <summary>Bytes that may still be allocated.</summary>
     public readonly long BudgetLeft => _budget;
+
+    /// <summary>The limit on <see cref="Elements"/>; by default none.</summary>
+    public long ElementsMax { get; init; } = long.MaxValue;
+
+    /// <summary>Array elements read so far, plus the charges for long strings. It measures the work of handling the message.</summary>
+    public long Elements { get; private set; }
+
+    /// <summary>
+    /// The longest string of the rows around the current position. A handler hashes or copies a topic name or a group id once for each partition
+    /// below it. Readers of arrays restore the value after each element.
+    /// </summary>
+    public int EnclosingTextBytes { get; set; }
 
     /// <summary>Reads one byte; anything but zero is true.</summary>
     public bool ReadBoolean() => Take(1)[0] != 0;
@@ -242,6 +260,8 @@ public ref partial struct KafkaReader
     {
         if (length == 0) return string.Empty;
         var bytes = Take(length);
+        CountElements(length / TextBytesPerElement);
+        EnclosingTextBytes = Math.Max(EnclosingTextBytes, length);
         Charge(MemoryCost.Text(length));
 
         // Clients name themselves in whatever encoding they run in: what is no UTF-8 is replaced, as Kafka does.

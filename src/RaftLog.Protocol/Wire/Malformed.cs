@@ -36,4 +36,8 @@ internal static class Malformed
     [DoesNotReturn]
     internal static void BudgetExceeded() =>
         throw new MalformedMessageException("Decoding this message would take far more memory than its size justifies.");
+
+    [DoesNotReturn]
+    internal static void TooManyElements(long count, long countMax) =>
+        throw new MalformedMessageException($"It has at least {count} elements (topics, partitions, groups and so on), and at most {countMax} are accepted. Split it up.");
 }

@@ -73,4 +73,10 @@ internal sealed record ConnectionOptions
 
     /// <summary>How often timeouts are looked at.</summary>
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Elements of one request, as <see cref="Protocol.KafkaReader.Elements"/> counts them. A request with more closes the connection.
+    /// <c>RequestCostTests</c> bounds the memory, CPU time and response bytes of an element.
+    /// </summary>
+    public int RequestElementsMax { get; init; } = 250_000;
 }

@@ -19,6 +19,9 @@ namespace RaftLog.Server.Handlers;
 internal sealed class MetadataHandler(HandlerServices services)
     : InTurnRequestHandler<MetadataRequest, MetadataResponse>(services.Logger)
 {
+    /// <summary>Partitions that one request creates. Further topics are reported as unknown, and are created when the client retries.</summary>
+    private const int CreatedPartitionsMax = 1000;
+
     private static readonly TimeSpan CreationWait = TimeSpan.FromSeconds(5);
 
     private readonly IClusterMetadata _cluster = services.Cluster;
@@ -96,10 +99,12 @@ internal sealed class MetadataHandler(HandlerServices services)
         var isAllowed = context.Version < 4 || request.AllowAutoTopicCreation;
         if (!isAllowed || request.Topics is not { Count: > 0 } topics || !_cluster.Configs.BrokerSettings(image).AutoCreateTopicsEnable) return missing;
         var quota = new MutationQuota(services.Quotas, context, strictFrom: 0);
+        var topicsMax = Math.Max(1, CreatedPartitionsMax / _cluster.Configs.BrokerSettings(image).NumPartitions);
         foreach (var topic in topics)
         {
+            if (missing.Count == topicsMax) break;
             if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.TryGetTopic(name, out _)) continue;
-            if (TopicNames.Check(name) is not null || missing.Contains(name)) continue;
+            if (TopicNames.Check(name) is not null) continue;
             if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, name, OnRefusal.LeaveOut)) continue; // the answer says so
             if (!MayCreate(context, name)) refusals[name] = ErrorCode.TopicAuthorizationFailed;
             else if (quota.Veto(name, _cluster.Configs.BrokerSettings(image).NumPartitions) is not null) refusals[name] = ErrorCode.UnknownTopicOrPartition; // which clients try again

@@ -4,6 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Connections;
+using RaftLog.Server.Handlers;
 
 namespace RaftLog.Server.Requests;
 
@@ -78,8 +79,9 @@ internal static class RequestDispatcher
     private static Refusal? RepeatRefusal(ResponseQueue answers, RequestContext context, ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset)
     {
         const ErrorCode Error = ErrorCode.SaslAuthenticationFailed;
+        const int TopicsMax = 1000; // the client is not authenticated
         answers.Enter(context);
-        var isRead = RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out _) == DecodeStatus.Done;
+        var isRead = RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out _, TopicsMax) == DecodeStatus.Done;
         var asked = isRead ? (request as MetadataRequest)?.Topics : null;
         context.EndsWith = ConnectionEnd.LoginFailed;
         context.Note(Error);
@@ -111,10 +113,12 @@ internal static class RequestDispatcher
         int bodyOffset)
     {
         answers.Enter(context);
-        if (RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out var problem) != DecodeStatus.Done)
+        var status = RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out var problem, services.Options.RequestElementsMax);
+        if (status != DecodeStatus.Done)
         {
             // Everything before it is still answered; the place it took closes the connection.
             context.CloseConnection();
+            if (status == DecodeStatus.TooManyElements) return new Refusal($"a {header.RequestApiKey} request that is too large", $": {problem}");
             return new Refusal($"a malformed {header.RequestApiKey} request of version {header.RequestApiVersion}", $": {problem}");
         }
 
@@ -128,6 +132,7 @@ internal static class RequestDispatcher
         try
         {
             if (context.IsExclusive) answers.PutTogetherWhatWaits();
+            DuplicateResources.RemoveFrom(request);
             services.Audit?.Watch(context, request);
             if (services.Quotas.AreSet) services.Quotas.Received(context, requestBytes);
             if (services.Faults?.CutOff(context.Api, context.ClientId) is not null) context.CloseConnection();

@@ -27,8 +27,10 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
 
     public override string Summary => summary;
 
-    public static RequestTarget Real { get; } =
-        new("requests", "request frames of every API and version", RequestDecoder.TryReadBody);
+    public static RequestTarget Real { get; } = new(
+        "requests",
+        "request frames of every API and version",
+        static (frame, header, bodyOffset, out body, out problem) => RequestDecoder.TryReadBody(frame, header, bodyOffset, out body, out problem));
 
     private FrameCorpus Corpus => _corpus ?? throw new InvalidOperationException("not prepared");
 

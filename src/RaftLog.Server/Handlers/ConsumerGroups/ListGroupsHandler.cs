@@ -24,7 +24,7 @@ internal sealed class ListGroupsHandler(HandlerServices services) : RequestHandl
     /// <inheritdoc/>
     protected override ListGroupsResponse Refuse(RequestContext context, ListGroupsRequest request, ErrorCode error) => new() { ErrorCode = error };
 
-    private static bool Passes(List<string> filter, string value) => filter.Count == 0 || filter.Contains(value, StringComparer.OrdinalIgnoreCase);
+    private static bool Passes(HashSet<string> filter, string value) => filter.Count == 0 || filter.Contains(value);
 
     private void Answer(RequestContext context, ListGroupsRequest request, object[] rows)
     {
@@ -38,10 +38,12 @@ internal sealed class ListGroupsHandler(HandlerServices services) : RequestHandl
             return;
         }
 
+        var states = request.StatesFilter.ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var types = request.TypesFilter.ToHashSet(StringComparer.OrdinalIgnoreCase);
         var seesAll = services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.AskForOther);
         foreach (var group in rows.OfType<List<ListGroupsResponse.ListedGroup>>().SelectMany(static group => group))
         {
-            if (!Passes(request.StatesFilter, group.GroupState) || !Passes(request.TypesFilter, group.GroupType)) continue;
+            if (!Passes(states, group.GroupState) || !Passes(types, group.GroupType)) continue;
             if (seesAll || services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, group.GroupId, OnRefusal.LeaveOut))
                 response.Groups.Add(group);
         }
