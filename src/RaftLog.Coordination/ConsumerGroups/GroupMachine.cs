@@ -143,12 +143,12 @@ public sealed class GroupMachine
     /// <summary>ConsumerGroupHeartbeat (KIP-848), of topics that the client may describe.</summary>
     /// <param name="caller">Who asks.</param>
     /// <param name="request">What it asks.</param>
-    /// <param name="maySee">Which topics the client's regular expression may stand for.</param>
+    /// <param name="lookup">Null at first. If the response is a <see cref="PatternLookup"/>, the host calls again with that lookup and its result.</param>
     /// <param name="now">The time.</param>
-    public GroupDecision DecideConsumerHeartbeat(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, Func<string, bool> maySee, in Moment now)
+    public GroupDecision DecideConsumerHeartbeat(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in Moment now)
     {
         var decision = _context.Decision.Begin();
-        _consumers.Heartbeats.Decide(caller, request, maySee, now);
+        _consumers.Heartbeats.Decide(caller, request, lookup, now);
         return decision;
     }
 

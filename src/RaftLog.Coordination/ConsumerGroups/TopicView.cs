@@ -17,8 +17,8 @@ public sealed class TopicView
     /// <summary>No topics.</summary>
     public static TopicView Empty { get; } = new(MetadataImage.Empty);
 
-    /// <summary>The names of all topics in ordinal order.</summary>
-    internal IEnumerable<string> Names => _image.TopicsByName.Keys;
+    /// <summary>The names of all topics but the internal ones, in ordinal order.</summary>
+    internal IEnumerable<string> ExternalNames => _image.TopicsByName.Values.Where(static topic => !topic.IsInternal).Select(static topic => topic.Name);
 
     /// <summary>
     /// The view of an image: this one, if nothing has changed but what assignors do not look at (leaders, replicas, configs).

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.ConsumerGroups;
 
-/// <summary>What the group coordinator writes to the log. Event ids 4206-4210.</summary>
+/// <summary>What the group coordinator writes to the log. Event ids 4206-4210 and 4230.</summary>
 /// <remarks>Generations are <c>long</c>: an <c>int</c> names something, and each generation would be a line that has not been written before.</remarks>
 internal static partial class Log
 {
@@ -26,4 +26,7 @@ internal static partial class Log
 
     [LoggerMessage(4210, LogLevel.Information, "Group {Group}: nobody is left in generation {Generation}; committed offsets stay for offsets.retention.minutes")]
     internal static partial void GroupEmptied(ILogger logger, string group, long generation);
+
+    [LoggerMessage(4230, LogLevel.Warning, "Group {Group}: stored regular expression rejected ({Problem}). Its members keep their topics and get no new ones")]
+    internal static partial void StoredPatternRejected(ILogger logger, string group, string problem);
 }

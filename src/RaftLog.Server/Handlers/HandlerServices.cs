@@ -61,6 +61,9 @@ internal sealed record HandlerServices
     /// <summary>Who watches produces and fetches.</summary>
     public TrafficTaps Taps { get; } = new();
 
+    /// <summary>Matches clients' regular expressions.</summary>
+    public PatternQueue Patterns { get; } = new();
+
     /// <summary>Cap on what a produced batch may decompress to (<see cref="Records.BatchValidationRules.DecompressedBytesMax"/>).</summary>
     public int DecompressedBytesMax { get; init; } = DefaultDecompressedBytesMax;
 

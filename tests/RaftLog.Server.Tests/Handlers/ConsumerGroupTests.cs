@@ -93,6 +93,48 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
+    public async Task The_coordinator_serves_other_clients_while_an_expression_is_matched()
+    {
+        var authorizer = new RecordingAuthorizer();
+        await using var broker = await StartAsync(authorizer);
+        using var subscriber = await broker.ConnectAsync();
+        using var other = await broker.ConnectAsync();
+        await CreateTopicAsync(broker, "orders", 1);
+        await CreateTopicAsync(broker, "slow", 1);
+        var isMatching = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var mayFinish = new ManualResetEventSlim();
+        var cancellation = TestContext.Current.CancellationToken;
+        authorizer.Forbids = (_, name) => name == "slow" && isMatching.TrySetResult() && !mayFinish.Wait(TimeSpan.FromSeconds(30), cancellation);
+        var join = Join(1);
+        (join.SubscribedTopicNames, join.SubscribedTopicRegex) = (null, "s.*");
+
+        await subscriber.SendAsync(join, 1);
+        await subscriber.SendAsync(new ConsumerGroupHeartbeatRequest { GroupId = Group, MemberId = join.MemberId, MemberEpoch = -1 }, 1);
+        await isMatching.Task.WaitAsync(cancellation);
+        var committed = await CommitAsync(other, "", -1);
+        mayFinish.Set();
+
+        Assert.Equal(ErrorCode.None, committed);
+        Assert.Single((await subscriber.ReadAsync<ConsumerGroupHeartbeatResponse>()).Assignment!.TopicPartitions); // a join's response has one
+        Assert.Equal(ErrorCode.None, (await subscriber.ReadAsync<ConsumerGroupHeartbeatResponse>()).ErrorCode); // the leave did not overtake the join
+    }
+
+    [Fact]
+    [Slow(SlowBecause.Exhaustive)]
+    public async Task An_expression_is_rejected_only_beyond_the_full_budget()
+    {
+        await using var broker = await StartAsync();
+        using var client = await broker.ConnectAsync();
+        for (var i = 0; i < 30; i++) await CreateTopicAsync(broker, $"{i}".PadLeft(TopicNames.LengthMax, '0'), 1);
+        var join = Join(1);
+
+        join.SubscribedTopicRegex = "(.*.*.*.*.*.*){1000}";
+        Assert.Equal(ErrorCode.InvalidRegularExpression, (await BeatAsync(client, join, 1)).ErrorCode);
+        join.SubscribedTopicRegex = "(.*[0-7](.?){20}){40}";
+        Assert.Equal(30, (await BeatAsync(client, join, 1)).Assignment?.TopicPartitions.Count);
+    }
+
+    [Fact]
     public async Task A_group_that_is_none_is_described_as_such()
     {
         await using var broker = await StartAsync();

@@ -43,7 +43,7 @@ internal sealed class ClassicMemberRules(
             return;
         }
 
-        progress.Refresh(group, reason, maySee: null, now);
+        progress.Refresh(group, reason, now);
         var owned = migrations.SetOf(subscription!.OwnedPartitions.Select(static row => (row.Topic, row.Partitions)));
         if (!progress.TryReconcile(group, memberId, owned, now))
         {

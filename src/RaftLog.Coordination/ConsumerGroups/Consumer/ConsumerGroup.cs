@@ -7,7 +7,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// A group whose partitions the coordinator assigns (KIP-848). All of it but <see cref="SeenTopics"/> is durable and made by
+/// A group whose partitions the coordinator assigns (KIP-848). All of it but <see cref="SeenTopics"/> and <see cref="MatchedTopics"/> is durable and made by
 /// <see cref="Replay"/>; timers are the coordinator's.
 /// </summary>
 /// <remarks>
@@ -48,6 +48,9 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     /// <summary>The topics that <see cref="MetadataHash"/> has been compared with; soft.</summary>
     internal TopicView? SeenTopics { get; set; }
+
+    /// <summary>The topics that each regular expression was last matched against; soft.</summary>
+    internal Dictionary<string, TopicView> MatchedTopics { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The members by id (ordinal).</summary>
     internal IReadOnlyCollection<ConsumerMember> Members => _members.Values;

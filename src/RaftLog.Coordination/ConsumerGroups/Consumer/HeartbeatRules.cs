@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Coordination.Patterns;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -14,10 +15,10 @@ internal sealed class HeartbeatRules(
     /// <summary>How often a member comes that has nothing to read because a topic of its does not exist yet.</summary>
     private const int AwaitingTopicIntervalMs = 500;
 
-    internal void Decide(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, Func<string, bool> maySee, in Moment now)
+    internal void Decide(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in Moment now)
     {
         var refusal = HeartbeatChecks.Check(caller.Version, request, context.Settings.Consumer);
-        if (refusal is null) refusal = request.MemberEpoch < JoinEpoch ? Leave(caller, request, now) : Stay(caller, request, maySee, now);
+        if (refusal is null) refusal = request.MemberEpoch < JoinEpoch ? Leave(caller, request, now) : Stay(caller, request, lookup, now);
         if (refusal is not null) context.Decision.Answer(caller.Ticket, Answer(refusal));
     }
 
@@ -41,16 +42,23 @@ internal sealed class HeartbeatRules(
     private static Refusal Fenced(ConsumerGroupHeartbeatRequest request) =>
         new(ErrorCode.FencedInstanceId, $"Static member {request.MemberId} with instance id {request.InstanceId} was fenced by a different member.");
 
-    private Refusal? Stay(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, Func<string, bool> maySee, in Moment now)
+    private Refusal? Stay(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in Moment now)
     {
         var isJoining = request.MemberEpoch == JoinEpoch;
-        if (CheckPattern(request) is { } invalid) return invalid;
         var owned = request.TopicPartitions is { } rows ? SetOf(rows) : null;
         var group = context.FindConsumer(request.GroupId);
         if (group is null && !isJoining) return Unknown(request.GroupId, request.MemberId);
         if (group is not null && (isJoining ? CheckJoining(group, request) : CheckMember(group, request, owned)) is { } refused) return refused;
         var known = group?.Find(request.MemberId);
         var metadata = MetadataOf(known?.Metadata ?? FormerSelf(group, request)?.Metadata, caller, request);
+        if (lookup is null && metadata.Pattern is { } pattern && !progress.IsMatched(group, pattern))
+        {
+            context.Decision.NeedNotWait();
+            context.Decision.Answer(caller.Ticket, new PatternLookup(pattern, context.Topics));
+            return null;
+        }
+
+        if (CheckNewPattern(group, request, lookup) is { } invalid) return invalid;
         var memberId = request.MemberId.Length > 0 ? request.MemberId : context.NewMemberId(caller.ClientId);
         var record = new ConsumerMemberRecord(request.GroupId, memberId, metadata);
         if (known?.Metadata != metadata && GroupRecordCodec.SizeOf(record) > context.Settings.RecordBytesMax)
@@ -59,7 +67,8 @@ internal sealed class HeartbeatRules(
 
         if (isJoining) TakePlace(group!, request, memberId); // made when there was none
         var reason = Put(group!, record);
-        progress.Refresh(group!, reason, maySee, now);
+        if (lookup is not null && lookup.Pattern == metadata.Pattern) progress.StoreMatches(group!, lookup, now);
+        progress.Refresh(group!, reason, now);
         if (!progress.TryReconcile(group!, memberId, owned, now))
             return new Refusal(ErrorCode.FencedMemberEpoch, $"Member {memberId} is in a state this coordinator does not know and has to join again.");
         AnswerMember(caller, request, group!, known, memberId, now);
@@ -69,11 +78,15 @@ internal sealed class HeartbeatRules(
     private static PartitionSet SetOf(List<ConsumerGroupHeartbeatRequest.TopicPartitionsRow> rows) =>
         PartitionSet.Of(rows.SelectMany(static row => row.Partitions.Select(partition => new TopicIdPartition(row.TopicId, partition))));
 
-    private static Refusal? CheckPattern(ConsumerGroupHeartbeatRequest request)
+    private static Refusal? CheckNewPattern(ConsumerGroup? group, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup)
     {
-        if (string.IsNullOrEmpty(request.SubscribedTopicRegex) || TopicPattern.TryParse(request.SubscribedTopicRegex, out _, out var problem)) return null;
-        return new Refusal(
-            ErrorCode.InvalidRegularExpression, $"SubscribedTopicRegex `{request.SubscribedTopicRegex}` is not a valid regular expression: {problem}.");
+        if (lookup is null || request.SubscribedTopicRegex is null || group?.FindPattern(lookup.Pattern) is not null) return null;
+        if (lookup.Result is null) return new Refusal(ErrorCode.CoordinatorLoadInProgress, "Too many regular expressions are waiting to be matched. Try again.");
+        if (lookup.Result.Problem is not { } problem) return null;
+
+        // The message has to fit into a string of the protocol.
+        var shown = lookup.Pattern.Length > PatternCompiler.LengthMax ? "..." : lookup.Pattern;
+        return new Refusal(ErrorCode.InvalidRegularExpression, $"SubscribedTopicRegex `{shown}` is not a valid regular expression: {problem}.");
     }
 
     /// <summary>The member whose static name a joining one has taken over; null when there is none.</summary>

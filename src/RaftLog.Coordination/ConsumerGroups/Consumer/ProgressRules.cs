@@ -27,20 +27,36 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
     /// </summary>
     /// <param name="group">The group.</param>
     /// <param name="reason">Why the epoch rises in any case; null for no such reason.</param>
-    /// <param name="maySee">Which topics a regular expression may stand for; null when who asks is none of those who have one, and they stay as they are.</param>
     /// <param name="now">The time.</param>
-    internal void Refresh(ConsumerGroup group, GroupRebalanceReason? reason, Func<string, bool>? maySee, in Moment now)
+    internal void Refresh(ConsumerGroup group, GroupRebalanceReason? reason, in Moment now)
     {
         if (reason is not null || !ReferenceEquals(group.SeenTopics, context.Topics))
         {
-            if (maySee is not null) ResolvePatterns(group, maySee, now);
+            DropUnusedPatterns(group);
             var hash = HashOf(group);
             if (hash != group.MetadataHash) reason ??= GroupRebalanceReason.TopicsChanged;
             if (reason is { } why) RaiseEpoch(group, hash, why);
-            if (maySee is not null || !group.Patterns.Any()) group.SeenTopics = context.Topics;
+            group.SeenTopics = context.Topics;
         }
 
         if (group.Epoch > group.TargetEpoch) MakeTarget(group, now);
+    }
+
+    /// <summary>Whether a regular expression has been matched against the current topics.</summary>
+    internal bool IsMatched(ConsumerGroup? group, string pattern) => ReferenceEquals(group?.MatchedTopics.GetValueOrDefault(pattern), context.Topics);
+
+    /// <summary>Stores the topics that a regular expression matches. If the topics changed during the lookup, the next heartbeat starts another.</summary>
+    internal void StoreMatches(ConsumerGroup group, PatternLookup lookup, in Moment now)
+    {
+        if (lookup.Result is not { } result || IsMatched(group, lookup.Pattern)) return;
+        group.MatchedTopics[lookup.Pattern] = lookup.Topics;
+
+        // A stored expression keeps its topics if it is now rejected, or matches more topics than fit into a record.
+        if (result.Problem is not null || (group.FindPattern(lookup.Pattern) is { } known && known.Topics.AsSpan().SequenceEqual(result.Names.AsSpan()))) return;
+        var record = new ResolvedPatternRecord(group.Id, lookup.Pattern, new ResolvedPattern(result.Names, 0, now.UnixMs));
+        if (GroupRecordCodec.SizeOf(record) > context.Settings.RecordBytesMax) return;
+        Decide(group, record);
+        group.SeenTopics = null;
     }
 
     /// <summary>Raises the epoch because members are gone; the next one that comes has a target made.</summary>
@@ -118,34 +134,12 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
     private void DropUnusedPatterns(ConsumerGroup group)
     {
         var used = group.Members.Select(static member => member.Metadata.Pattern).ToHashSet(StringComparer.Ordinal);
+        foreach (var pattern in group.MatchedTopics.Keys.Where(pattern => !used.Contains(pattern)).ToList()) group.MatchedTopics.Remove(pattern);
         foreach (var (pattern, _) in group.Patterns.ToList())
         {
             if (!used.Contains(pattern)) Decide(group, new ResolvedPatternRecord(group.Id, pattern, null));
         }
     }
-
-    private void ResolvePatterns(ConsumerGroup group, Func<string, bool> maySee, in Moment now)
-    {
-        DropUnusedPatterns(group);
-        foreach (var text in group.Members.Select(static member => member.Metadata.Pattern).OfType<string>().Distinct(StringComparer.Ordinal).ToList())
-        {
-            var known = group.FindPattern(text);
-            if (known is not null && ReferenceEquals(group.SeenTopics, context.Topics)) continue;
-
-            // An expression that cannot be read was stored by another release. It keeps the topics it was resolved to there.
-            if (!TopicPattern.TryParse(text, out var pattern, out _)) continue;
-            var resolved = new ResolvedPattern(
-                [.. context.Topics.Names.Where(name => pattern.Matches(name) && IsReadable(name) && maySee(name))], 0, now.UnixMs);
-            if (known is not null && known.Topics.AsSpan().SequenceEqual(resolved.Topics.AsSpan())) continue;
-            var record = new ResolvedPatternRecord(group.Id, text, resolved);
-
-            // More topics than fit into a record: those that were found before stay.
-            if (GroupRecordCodec.SizeOf(record) <= context.Settings.RecordBytesMax) Decide(group, record);
-        }
-    }
-
-    /// <summary>Coordinators' own topics are read by those who name them.</summary>
-    private bool IsReadable(string name) => context.Topics.TryGet(name, out var topic) && !topic.IsInternal;
 
     /// <summary>
     /// A hash (FNV-1a, 64 bits) of the subscribed topics that exist: names, ids and how many partitions. Only compared with itself; zero

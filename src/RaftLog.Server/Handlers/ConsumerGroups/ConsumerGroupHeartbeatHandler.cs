@@ -3,6 +3,8 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.Observability;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -37,12 +39,14 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
             return;
         }
 
-        Ask(
-            context,
-            request.GroupId,
-            request,
-            (GroupMachine machine, in GroupCaller caller, ConsumerGroupHeartbeatRequest asked, in Moment now) =>
-                machine.DecideConsumerHeartbeat(caller, asked, name => AllowsTopic(context, AclOperation.Describe, name, OnRefusal.LeaveOut), now));
+        if (request.SubscribedTopicRegex is { Length: > 0 })
+        {
+            // A pipelined leave must not overtake a join whose expression is being matched.
+            context.PauseReading(true);
+            context.Answered += _ => context.PauseReading(false);
+        }
+
+        new HeartbeatCall(this, context, request, lookup: null).Post();
     }
 
     /// <inheritdoc/>
@@ -51,4 +55,52 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(ConsumerGroupHeartbeatResponse response) => response.ErrorCode;
+
+    /// <summary>Matches the member's regular expression outside the coordinator's pump, then submits the heartbeat again.</summary>
+    private async Task MatchAsync(RequestContext context, ConsumerGroupHeartbeatRequest request, PatternLookup lookup)
+    {
+        try
+        {
+            var allowed = lookup.Candidates.Where(name => AllowsTopic(context, AclOperation.Describe, name, OnRefusal.LeaveOut));
+            var result = await Services.Patterns.MatchAsync(lookup.Pattern, allowed);
+            if (result is { Problem: { } problem } && request.SubscribedTopicRegex is null)
+                Server.ConsumerGroups.Log.StoredPatternRejected(Services.Logger, LoggedId.Of(request.GroupId), problem);
+            if (!context.IsAnswered) new HeartbeatCall(this, context, request, lookup with { Result = result }).Post();
+        }
+#pragma warning disable CA1031 // The request's one seam, see RequestDispatcher.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            Connections.Log.RequestFailed(Services.Logger, context.Api, context.Version, context.Client, e);
+            HandlerFailure.Answer(this, context, request);
+        }
+    }
+
+    private sealed class HeartbeatCall(ConsumerGroupHeartbeatHandler handler, RequestContext context, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup)
+        : GroupCall, IPendingWork
+    {
+        public void Abandon()
+        {
+            // The member may be reconnecting, so its heartbeat still counts.
+        }
+
+        public void Hurry() => Fail(ErrorCode.NotCoordinator);
+
+        internal void Post()
+        {
+            context.Pend(this);
+            handler.Services.Groups.Post(request.GroupId, this);
+        }
+
+        internal override GroupDecision Decide(GroupMachine machine, in Moment now) =>
+            machine.DecideConsumerHeartbeat(ClientsOf.Caller(this, context), request, lookup, now);
+
+        internal override void Answer(object response)
+        {
+            if (response is PatternLookup needed) _ = handler.MatchAsync(context, request, needed);
+            else handler.Answer(context, (ConsumerGroupHeartbeatResponse)response);
+        }
+
+        internal override void Fail(ErrorCode error) => HandlerFailure.Answer(handler, context, request, error);
+    }
 }

@@ -9,16 +9,16 @@ namespace RaftLog.Server.Handlers.Transactions;
 /// <summary>ListTransactions (key 66), versions 0-2.</summary>
 /// <remarks>
 /// The ids that this broker coordinates; clients ask every broker (KIP-664). v1 filter by duration (KIP-994); v2 by a pattern of ids (KIP-1152).
-/// Divergences from Kafka: none.
+/// Divergences from Kafka: the cost of a pattern is bounded.
 /// </remarks>
 internal sealed class ListTransactionsHandler(HandlerServices services) : AsyncRequestHandler<ListTransactionsRequest, ListTransactionsResponse>(services.Logger)
 {
     /// <inheritdoc/>
     protected override async Task<ListTransactionsResponse> AnswerAsync(RequestContext context, ListTransactionsRequest request)
     {
-        // A pattern takes its time to compile, which is not for a socket's thread.
+        // Filtering every id is too much work for a socket's thread.
         await Task.Yield();
-        if (!TransactionFilter.TryCreate(request, out var filter)) return Refuse(context, request, ErrorCode.InvalidRegularExpression);
+        var filter = new TransactionFilter(request);
         var response = new ListTransactionsResponse { UnknownStateFilters = [.. filter.UnknownStates] };
         var nowMs = services.NowMs;
         foreach (var (ids, error) in await services.Transactions.Coordinator.ListAsync())
@@ -27,12 +27,16 @@ internal sealed class ListTransactionsHandler(HandlerServices services) : AsyncR
             if (error is not (ErrorCode.None or ErrorCode.NotCoordinator)) return Refuse(context, request, error);
             foreach (var (id, stored) in ids ?? [])
             {
-                // Authorization first: a pattern can be expensive.
-                if (services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnRefusal.LeaveOut) && filter.Passes(id, stored, nowMs))
+                if (services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnRefusal.LeaveOut) && filter.Passes(stored, nowMs))
                     response.TransactionStates.Add(new() { TransactionalId = id, ProducerId = stored.Producer.Id, TransactionState = stored.Status.ToString() });
             }
         }
 
+        if (request.TransactionalIdPattern is not { Length: > 0 } pattern) return response;
+        var result = await services.Patterns.MatchAsync(pattern, response.TransactionStates.Select(static row => row.TransactionalId));
+        if (result is not { Problem: null }) return Refuse(context, request, result is null ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.InvalidRegularExpression);
+        var matches = result.Names.ToHashSet(StringComparer.Ordinal);
+        response.TransactionStates.RemoveAll(row => !matches.Contains(row.TransactionalId));
         return response;
     }
 

@@ -1,5 +1,6 @@
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Consumer;
+using RaftLog.Coordination.Patterns;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -10,8 +11,23 @@ internal static class ConsumerBenchExtensions
 {
     internal static ConsumerGroup Consumers(this GroupBench bench) => Assert.IsType<ConsumerGroup>(bench.Machine.Find(GroupBench.Group));
 
-    internal static ConsumerGroupHeartbeatResponse Ask(this GroupBench bench, ConsumerGroupHeartbeatRequest request, short version = 1) => bench.Ask(
-        caller => bench.Machine.DecideConsumerHeartbeat(caller, request, static _ => true, bench.Now), version).Is<ConsumerGroupHeartbeatResponse>();
+    /// <summary>Sends a heartbeat, and matches its regular expression as the broker does.</summary>
+    /// <remarks><c>match</c> replaces the matching.</remarks>
+    internal static ConsumerGroupHeartbeatResponse Ask(
+        this GroupBench bench, ConsumerGroupHeartbeatRequest request, short version = 1, Func<PatternLookup, PatternResult?>? match = null)
+    {
+        return bench.Ask(Decide, version).Is<ConsumerGroupHeartbeatResponse>();
+
+        GroupDecision Decide(GroupCaller caller)
+        {
+            var decision = bench.Machine.DecideConsumerHeartbeat(caller, request, lookup: null, bench.Now);
+            if (decision.Answers is not [(_, PatternLookup lookup)]) return decision;
+            Assert.Empty(decision.Records);
+            return bench.Machine.DecideConsumerHeartbeat(caller, request, lookup with { Result = match is null ? Match(lookup) : match(lookup) }, bench.Now);
+        }
+    }
+
+    internal static PatternResult Match(PatternLookup lookup, long stepsMax = long.MaxValue) => PatternResult.Of(lookup.Pattern, lookup.Candidates, stepsMax);
 
     internal static ConsumerGroupHeartbeatRequest JoinOf(
         string memberId, string[]? topics = null, string? pattern = null, string? instanceId = null, string? assignor = null) => new()

@@ -67,7 +67,7 @@ public sealed class ReconciliationTests
         var records = _bench.Log.Count;
 
         var decision = _bench.Machine.DecideConsumerHeartbeat(
-            new GroupCaller(new Asked(), 1, "client", "/10.0.0.7"), BeatOf("a", 2), static _ => true, _bench.Now);
+            new GroupCaller(new Asked(), 1, "client", "/10.0.0.7"), BeatOf("a", 2), lookup: null, _bench.Now);
 
         Assert.True(decision.AnswersAtOnce);
         Assert.Equal((0, records), (decision.Records.Count, _bench.Log.Count));

@@ -120,15 +120,36 @@ public sealed class SubscribedTopicsTests
     }
 
     [Fact]
-    public void Topics_a_client_may_not_see_are_not_matched()
+    public void A_topic_that_is_created_during_a_lookup_is_found_by_the_next_heartbeat()
     {
-        _bench.Topics = TestTopics.View(("orders-a", 1), ("orders-secret", 1));
-        var request = JoinOf("a", pattern: "orders-.*");
+        _bench.Topics = TestTopics.View(("orders-a", 1));
 
-        var response = _bench.Ask(caller => _bench.Machine.DecideConsumerHeartbeat(caller, request, static name => name != "orders-secret", _bench.Now))
-            .Is<Protocol.Messages.ConsumerGroupHeartbeatResponse>();
+        var joined = _bench.Ask(JoinOf("a", pattern: "orders-.*"), match: lookup =>
+        {
+            _bench.Topics = TestTopics.View(("orders-a", 1), ("orders-b", 1));
+            return Match(lookup);
+        });
 
-        Assert.Equal(TestTopics.Set("orders-a", 0), response.Assigned());
+        Assert.Equal(TestTopics.Set("orders-a", 0), joined.Assigned());
+        Assert.Equal(2, _bench.Beat("a", 1).Assigned()!.Count);
+        _bench.Ask(BeatOf("a", 2), match: static _ => throw new InvalidOperationException("The topics have not changed."));
+    }
+
+    [Theory]
+    [InlineData(false, ErrorCode.InvalidRegularExpression)]
+    [InlineData(true, ErrorCode.CoordinatorLoadInProgress)]
+    public void A_failed_lookup_rejects_a_new_expression_and_keeps_a_stored_one(bool isBusy, ErrorCode expected)
+    {
+        _bench.Topics = TestTopics.View(("orders-a", 1));
+        _bench.JoinConsumer("a", pattern: "orders-.*");
+        _bench.Failover();
+
+        var stored = _bench.Ask(BeatOf("a", 1), match: lookup => isBusy ? null : Match(lookup, stepsMax: 1));
+        var added = _bench.Ask(JoinOf("b", pattern: "o.*"), match: lookup => isBusy ? null : Match(lookup, stepsMax: 1));
+
+        Assert.Equal((ErrorCode.None, 1), (stored.ErrorCode, stored.MemberEpoch));
+        Assert.True(_bench.Consumers().IsSubscribedTo("orders-a"));
+        Assert.Equal((expected, 1), (added.ErrorCode, _bench.Consumers().MembersCount));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
-using RaftLog.Coordination.ConsumerGroups.Consumer;
+using System.Text.RegularExpressions;
+using RaftLog.Coordination.Patterns;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
@@ -36,9 +37,10 @@ public sealed class TopicPatternTests
     [InlineData("([a-z]{1,10}-){1,9}x", "a-b-x", true)]
     public void An_expression_matches_whole_names(string text, string topic, bool expected)
     {
-        Assert.True(TopicPattern.TryParse(text, out var pattern, out var problem), problem);
+        var result = PatternResult.Of(text, [topic], long.MaxValue);
 
-        Assert.Equal(expected, pattern.Matches(topic));
+        Assert.Null(result.Problem);
+        Assert.Equal(expected, result.Names.Length == 1);
     }
 
     [Theory]
@@ -63,23 +65,67 @@ public sealed class TopicPatternTests
     [InlineData(@"\p{Nothing}")]
     [InlineData(@"\p")]
     [InlineData(@"[\1]")]
+    [InlineData("a**")]
+    [InlineData("a{3,2}")]
+    [InlineData("[b-a]")]
+    [InlineData("(abcdefghijklmnopqrstuvwxyz){1000}")]
     [InlineData("a{1001}")]
     [InlineData("(a{100}){100}")]
     [InlineData("((a{10}b){10}c){11}")]
-    public void What_RE2_has_not_is_refused(string text)
+    public void What_RE2_has_not_is_refused(string text) => Assert.NotNull(ProblemOf(text));
+
+    [Fact]
+    public void An_expression_that_would_backtrack_for_ever_does_not() => Assert.Null(PatternResult.Of("(a+)+b", [new string('a', 249)], stepsMax: 2500).Problem);
+
+    [Fact]
+    public void Length_and_nesting_are_limited()
     {
-        Assert.False(TopicPattern.TryParse(text, out _, out var problem));
-        Assert.NotEmpty(problem);
+        Assert.Null(ProblemOf(new string('a', PatternCompiler.LengthMax)));
+        Assert.NotNull(ProblemOf(new string('a', PatternCompiler.LengthMax + 1)));
+        Assert.NotNull(ProblemOf(new string('(', 2000) + new string(')', 2000)));
     }
 
     [Fact]
-    public void An_expression_that_would_backtrack_for_ever_does_not()
+    public void An_expensive_expression_stops_at_its_budget_and_allocates_little()
     {
-        Assert.True(TopicPattern.TryParse("(a+)+b", out var pattern, out _));
+        var names = Enumerable.Repeat("orders-01234567-0123-4567-0123-456701234567", int.MaxValue);
+        var before = GC.GetAllocatedBytesForCurrentThread();
 
-        Assert.False(pattern.Matches(new string('a', 249)));
+        Assert.True(PatternResult.Of("(.*[0-7](.?){20}){40}", names, stepsMax: 1_000_000).IsOverBudget);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
     }
 
     [Fact]
-    public void An_expression_has_a_length() => Assert.False(TopicPattern.TryParse(new string('a', PatternSyntax.LengthMax + 1), out _, out _));
+    public void Random_expressions_match_what_the_engine_of_dotnet_matches()
+    {
+        var random = new Random(1);
+        for (var i = 0; i < 1000; i++)
+        {
+            var text = Expression(depth: 2);
+            var reference = new Regex($@"\A(?:{text})\z", RegexOptions.CultureInvariant);
+            List<string> names = [.. Enumerable.Range(0, 30).Select(_ => random.GetString("aabB1-", random.Next(5)))];
+
+            var result = PatternResult.Of(text, names, long.MaxValue);
+
+            Assert.True(result.Problem is null && names.Where(name => reference.IsMatch(name)).SequenceEqual(result.Names), text);
+        }
+
+        string Expression(int depth) => Term(depth) + Pick("", "", "", "|", "|", "^", "$", @"\b", "(?i)") + Term(depth);
+
+        string Term(int depth) =>
+            (depth > 0 && random.Next(3) == 0 ? $"({Expression(depth - 1)})" : Pick("a", "b", ".", "[^b]", "[a-b-]", @"\d", @"\W", @"[\D]"))
+            + Pick("", "", "*", "+", "?", "{2}", "{0}", "{0,2}", "{1,3}", "{2,}");
+
+        string Pick(params string[] choices) => choices[random.Next(choices.Length)];
+    }
+
+    [Fact]
+    public void Random_text_is_matched_or_rejected_without_an_exception()
+    {
+        var random = new Random(1);
+        for (var i = 0; i < 2000; i++) ProblemOf(random.GetString(@"()[]{}\\?*|^:,-<>01aipxPQE", random.Next(10)));
+    }
+
+    private static string? ProblemOf(string text) => PatternResult.Of(text, ["a", ""], long.MaxValue).Problem;
 }
