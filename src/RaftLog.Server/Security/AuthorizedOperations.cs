@@ -34,9 +34,11 @@ internal static class AuthorizedOperations
     internal static int OnGroup(IAuthorizer authorizer, RequestContext context, string groupId) =>
         Collect(authorizer, context, OfGroups, AclResource.Group, groupId);
 
-    /// <summary>What the client may do to the cluster.</summary>
+    /// <summary>What the client may do to the cluster. As in Kafka, nothing is reported without Describe on the cluster.</summary>
     internal static int OnCluster(IAuthorizer authorizer, RequestContext context) =>
-        Collect(authorizer, context, OfCluster, AclResource.Cluster, IAuthorizer.ClusterName);
+        authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.LeaveOut)
+            ? Collect(authorizer, context, OfCluster, AclResource.Cluster, IAuthorizer.ClusterName)
+            : 0;
 
     private static int Collect(
         IAuthorizer authorizer, RequestContext context, AclOperation[] operations, AclResource resource, string name)

@@ -6,6 +6,18 @@ namespace RaftLog.Server.Tests.Handlers;
 public sealed class MetadataTests
 {
     [Fact]
+    public async Task Cluster_operations_are_reported_only_with_Describe_on_the_cluster()
+    {
+        var authorizer = new RecordingAuthorizer { Forbids = static (check, _) => check.Operation == AclOperation.Describe };
+        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Authorizer = authorizer });
+        using var client = await broker.ConnectAsync();
+
+        var response = await client.AskAsync<MetadataRequest, MetadataResponse>(new() { IncludeClusterAuthorizedOperations = true }, 10);
+
+        Assert.Equal(0, response.ClusterAuthorizedOperations);
+    }
+
+    [Fact]
     public async Task Null_is_all_topics_and_empty_is_none_but_in_version_0_empty_is_all()
     {
         await using var broker = await TestBroker.StartAsync();
