@@ -185,7 +185,8 @@ public class GroupLagTests(LiveCluster live)
         var seen = await Explained.UntilAsync(scene.Shell, $"group \"{group}\"", static seen => seen.Codes is ["noMembers", "recordsGone"]);
 
         Assert.Contains(scene.Own("It stands at offset 0 of orders/0, which begins at 1."), seen.Causes[1].ToString(), StringComparison.Ordinal);
-        Assert.Equal([@"'it'\''s/$(true)'", "NAME", "eu.orders"], ((string[])["it's/$(true)", "--yes", "eu.orders"]).Select(Phrases.Word));
+        Assert.Equal(["'its/$(true)'", "eu.orders"], ((string[])["its/$(true)", "eu.orders"]).Select(Phrases.Word));
+        Assert.All(["--yes", "it's", "it\u2019s", @"a\"], static name => Assert.Equal("NAME", Phrases.Word(name)));
     }
 
     [Fact]

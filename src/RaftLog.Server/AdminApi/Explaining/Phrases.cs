@@ -39,8 +39,9 @@ internal static class Phrases
         ? "more than a year"
         : $"about {Wording.Duration(TimeSpan.FromSeconds(Math.Ceiling(seconds)))}";
 
-    /// <summary>A name that somebody else has chosen, as one word of a command. One that would be taken for an option is left to the reader.</summary>
-    internal static string Word(string name) => name.StartsWith('-') ? "NAME" : UserText.ShellWord(name, "NAME");
+    /// <summary>A client's name as one word of a command. It is a placeholder if it looks like an option, or could end the quotes in fish or PowerShell.</summary>
+    internal static string Word(string name) =>
+        name.StartsWith('-') || name.Any(static c => c is '\'' or '\\' or (>= '\u2018' and <= '\u201B')) ? "NAME" : UserText.ShellWord(name, "NAME");
 
     /// <summary>The same text as the beginning of a sentence.</summary>
     internal static string Capital(string text) => char.ToUpperInvariant(text[0]) + text[1..];
