@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
@@ -17,6 +18,9 @@ namespace RaftLog.Server.AdminApi;
 internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList<string> names, Caller caller, ApiServices services)
 {
     private const int BodyBytesMax = 8 << 20;
+
+    /// <summary>JSON values of a body. Each becomes an object that is many times larger than its text.</summary>
+    private const int BodyValuesMax = 250_000;
 
     /// <summary>The topic, group or broker that the path names.</summary>
     internal string Name => names[0];
@@ -88,9 +92,10 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = BodyBytesMax;
         try
         {
-            var body = await JsonSerializer.DeserializeAsync(http.Request.Body, shape, Aborted) ?? throw new JsonException();
+            using var buffer = new MemoryStream();
+            await http.Request.Body.CopyToAsync(buffer, Aborted);
             await Task.Yield(); // the last bytes may have come on a socket's thread
-            return body;
+            return Parse(buffer.GetBuffer().AsSpan(0, (int)buffer.Length), shape);
         }
         catch (JsonException e)
         {
@@ -102,5 +107,21 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         {
             throw new ApiException(e.StatusCode, ErrorCode.InvalidRequest, e.Message);
         }
+    }
+
+    private static TBody Parse<TBody>(ReadOnlySpan<byte> json, JsonTypeInfo<TBody> shape)
+    {
+        if (json.StartsWith(Encoding.UTF8.Preamble)) json = json[Encoding.UTF8.Preamble.Length..];
+
+        // A short body cannot exceed the limit. It goes straight to the serializer, whose errors have a path.
+        var reader = new Utf8JsonReader(json);
+        var values = 0;
+        while (json.Length > BodyValuesMax && reader.Read())
+        {
+            if (reader.TokenType is not (JsonTokenType.PropertyName or JsonTokenType.EndObject or JsonTokenType.EndArray) && ++values > BodyValuesMax)
+                throw new ApiException(StatusCodes.Status413PayloadTooLarge, ErrorCode.InvalidRequest, $"The body has more than {BodyValuesMax} JSON values. Split the request up.");
+        }
+
+        return JsonSerializer.Deserialize(json, shape) ?? throw new JsonException();
     }
 }

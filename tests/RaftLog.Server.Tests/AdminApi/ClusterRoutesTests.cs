@@ -158,4 +158,12 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
 
         reply.AssertProblem(413, "too large");
     }
+
+    [Fact]
+    public async Task A_body_with_too_many_values_is_rejected()
+    {
+        var body = $$"""{"topic":"t","to":"start","partitions":[{{string.Join(',', new int[250_000])}}]}""";
+
+        (await cluster.Api.SendAsync("groups/g/offsets", body)).AssertProblem(413, "more than 250000 JSON values");
+    }
 }
