@@ -1,4 +1,6 @@
 using System.IO.Compression;
+using System.Net;
+using System.Net.Sockets;
 
 namespace RaftLog.Cli.Tests;
 
@@ -43,6 +45,24 @@ public class GuessedEndpointTests(LiveCluster live)
 
         Assert.Equal("ProduceExplanation", outcome.Json.GetProperty("kind").GetString());
         Assert.Contains($"This is the answer of {live.AdminUrl}", outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Another_program_at_the_guessed_port_gets_no_password()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var shell = Guessing(live.Administrator(), live);
+        shell.UsualAdminPort = ((IPEndPoint)listener.LocalEndpoint).Port;
+        var cancellation = TestContext.Current.CancellationToken;
+
+        var outcome = shell.RunAsync(Explain);
+        using var connection = await listener.AcceptTcpClientAsync(cancellation);
+        using var reader = new StreamReader(connection.GetStream());
+        while (await reader.ReadLineAsync(cancellation) is { Length: > 0 } line) Assert.DoesNotContain("Authorization", line, StringComparison.Ordinal);
+        await connection.GetStream().WriteAsync("HTTP/1.1 401 No\r\nWWW-Authenticate: Basic realm=\"other\"\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), cancellation);
+
+        (await outcome).Fails(ExitCode.NotAuthorized, "HTTP 401");
     }
 
     private static Shell Guessing(Shell shell, LiveCluster atUsualPort)

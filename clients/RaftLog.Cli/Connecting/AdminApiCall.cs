@@ -58,6 +58,7 @@ internal static class AdminApiCall
             try
             {
                 using var endpoint = await run.Connection.OpenAdminAsync(urls[i]);
+                endpoint.WithholdsPassword = settings.IsAdminUrlGuessed;
                 if (meant is not null && await GuessedEndpoint.MismatchAsync(run, endpoint, meant) is { } mismatch) throw mismatch;
                 var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + path, longer, run.Token);
                 var answer = Read(endpoint.Url, status, body, shape);

@@ -14,6 +14,7 @@ internal sealed class AdminEndpoint : IDisposable
     private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(10);
 
     private readonly HttpClient _http;
+    private readonly AuthenticationHeaderValue? _credentials;
     private string? _distrust;
 
     /// <exception cref="CliException">A certificate cannot be read.</exception>
@@ -23,10 +24,13 @@ internal sealed class AdminEndpoint : IDisposable
         if (url.Scheme == Uri.UriSchemeHttps) Secure(handler, tls, tls.ServerName ?? url.IdnHost);
         (Url, _http) = (url, new HttpClient(handler) { BaseAddress = url, Timeout = Timeout.InfiniteTimeSpan });
         if (login is { Username: { } user, Password: { } password })
-            _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
+            _credentials = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
     }
 
     internal Uri Url { get; }
+
+    /// <summary>True to send no password until the endpoint asks for one as RaftLog does. Any program may be listening at a guessed address.</summary>
+    internal bool WithholdsPassword { get; set; }
 
     /// <summary>Gets a page. The status is for the caller to judge, unless it says that the caller may not look.</summary>
     /// <param name="path">Without a slash before it: <c>readyz?verbose</c>.</param>
@@ -43,6 +47,7 @@ internal sealed class AdminEndpoint : IDisposable
     internal async Task<(HttpStatusCode Status, string Body)> SendAsync(string path, string? json, TimeSpan longer, CancellationToken ct)
     {
         using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, path);
+        if (!WithholdsPassword) request.Headers.Authorization = _credentials;
         if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, "application/json");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
         end.CancelAfter(Patience + longer);
@@ -50,6 +55,12 @@ internal sealed class AdminEndpoint : IDisposable
         {
             using var response = await _http.SendAsync(request, end.Token);
             var body = await response.Content.ReadAsStringAsync(end.Token);
+            if (request.Headers.Authorization is null && _credentials is not null && AsksForPassword(response, body))
+            {
+                WithholdsPassword = false;
+                return await SendAsync(path, json, longer, ct);
+            }
+
             return response.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
                 ? (response.StatusCode, body)
                 : throw new CliException(
@@ -71,6 +82,13 @@ internal sealed class AdminEndpoint : IDisposable
     }
 
     public void Dispose() => _http.Dispose();
+
+    private static bool AsksForPassword(HttpResponseMessage response, string body) => response.StatusCode switch
+    {
+        HttpStatusCode.Unauthorized => response.Headers.WwwAuthenticate.ToString().Contains("realm=\"RaftLog\"", StringComparison.Ordinal),
+        HttpStatusCode.Forbidden => AdminApiCall.ProblemIn(body)?.Code?.EndsWith("_AUTHORIZATION_FAILED", StringComparison.Ordinal) == true,
+        _ => false,
+    };
 
     private void Secure(SocketsHttpHandler handler, TlsOptions tls, string name)
     {

@@ -26,8 +26,15 @@ internal static class GuessedEndpoint
     /// <exception cref="CliException">It cannot be reached, or does not let this user in.</exception>
     internal static async Task<CliException?> MismatchAsync(Invocation run, AdminEndpoint endpoint, string meant)
     {
+        endpoint.WithholdsPassword = true;
         var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + "overview", run.Token);
-        if (status != HttpStatusCode.OK || ClusterIn(body) is not { } found || found == meant) return null;
+        if (status != HttpStatusCode.OK || ClusterIn(body) is not { } found) return null;
+        if (found == meant)
+        {
+            endpoint.WithholdsPassword = false;
+            return null;
+        }
+
         return new CliException(
             ExitCode.WrongUse,
             $"The admin endpoint {endpoint.Url} is of another cluster.",
