@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace RaftLog.Server.Fetching;
 
 /// <summary>What a fetch asks of one partition. Topics go by id from v13 on, by name before; the other one is empty.</summary>
@@ -9,4 +11,9 @@ internal readonly record struct FetchQuery(
 }
 
 /// <summary>A partition as requests name it.</summary>
-internal readonly record struct FetchKey(string TopicName, Guid TopicId, int Partition);
+internal readonly record struct FetchKey(string TopicName, Guid TopicId, int Partition)
+{
+    /// <summary>Hashes the id as a string, which has a random seed. A client can choose ids for which <see cref="Guid.GetHashCode"/> collides.</summary>
+    public override int GetHashCode() =>
+        HashCode.Combine(TopicName, string.GetHashCode(MemoryMarshal.Cast<Guid, char>((ReadOnlySpan<Guid>)[TopicId]), StringComparison.Ordinal), Partition);
+}
