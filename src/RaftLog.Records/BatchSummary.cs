@@ -41,4 +41,7 @@ public readonly record struct BatchSummary
     /// ends at the first; <see cref="BatchValidator.ListRefusals"/> finds the others.
     /// </summary>
     public int FaultyRecordIndex { get; init; }
+
+    /// <summary>The bytes that validation decompressed, also if it rejected the batch.</summary>
+    public int DecompressedBytes { get; init; }
 }

@@ -35,7 +35,9 @@ public static class BatchValidator
         var scanner = new RecordScanner(records, rules.DecompressedBytesMax);
         try
         {
-            return Walk(ref scanner, header, rules, out summary);
+            result = Walk(ref scanner, header, rules, out summary);
+            summary = summary with { DecompressedBytes = scanner.DecompressedBytes };
+            return result;
         }
         finally
         {

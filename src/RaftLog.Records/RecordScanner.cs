@@ -51,6 +51,9 @@ internal ref struct RecordScanner
     /// <summary>Whether the record last moved to has a key.</summary>
     public bool HasKey { get; private set; }
 
+    /// <summary>The bytes decompressed so far.</summary>
+    public readonly int DecompressedBytes => _decompressor?.OutputBytes ?? 0;
+
     /// <summary>Why the walk ended early.</summary>
     public RecordFault Fault { get; private set; }
 

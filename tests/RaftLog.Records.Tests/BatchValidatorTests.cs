@@ -28,6 +28,7 @@ public class BatchValidatorTests
                 Codec = codec,
                 IsTransactional = true,
                 FaultyRecordIndex = -1,
+                DecompressedBytes = codec == CompressionCodec.None ? 0 : Three(CompressionCodec.None, options).Length - RecordBatchHeader.Bytes,
             };
             Assert.Equal(expected, summary);
         }

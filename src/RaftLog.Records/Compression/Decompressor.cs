@@ -11,6 +11,9 @@ internal abstract class Decompressor(int outputBytesMax) : IDisposable
     private int _remaining = outputBytesMax;
     private RecordFault _fault;
 
+    /// <summary>The bytes decompressed so far.</summary>
+    public int OutputBytes { get; private set; }
+
     /// <summary>How many bytes may still come out.</summary>
     protected int Remaining => _remaining;
 
@@ -45,6 +48,7 @@ internal abstract class Decompressor(int outputBytesMax) : IDisposable
         else if (written > _remaining) _fault = RecordFault.DecompressedTooLarge;
         if (_fault != RecordFault.None) written = 0;
         _remaining -= written;
+        OutputBytes += written;
         return _fault;
     }
 

@@ -143,10 +143,11 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
             context.Version,
             topic.IsInternal ? null : verifier,
             nowMs,
-            services.DecompressedBytesMax,
+            operation.DecompressedBytesMax,
             answers.RecordErrorsRoom,
             out var batch,
             out var summary);
+        operation.Validated(records.Length, summary.DecompressedBytes);
         if (refusal is not null)
         {
             operation.Refused(slot, refusal);

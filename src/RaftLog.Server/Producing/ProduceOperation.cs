@@ -19,12 +19,17 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     /// <summary>How long an append may take that waits for room: as long as clients usually wait for answers.</summary>
     private static readonly TimeSpan AppendPatience = TimeSpan.FromSeconds(30);
 
+    /// <summary>A request may decompress this much, plus <see cref="CompressionRatioMax"/> times its size.</summary>
+    private const long DecompressedBytesMin = 128 << 20;
+    private const long CompressionRatioMax = 32;
+
     private readonly Lock _lock = new();
     private readonly RequestContext _context;
     private readonly AckLevel _acks;
     private readonly ProduceAnswers _answers;
     private readonly HandlerServices _services;
     private readonly Batch[] _batches;
+    private long _decompressionLeft = DecompressedBytesMin;
     private int _remaining;
     private bool _isFinished;
 
@@ -43,6 +48,12 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
         // One for the handler, so that nothing is answered while it is still posting.
         _remaining = answers.Slots + 1;
     }
+
+    /// <summary>The most that the next batch may decompress to. For the handler's thread.</summary>
+    internal int DecompressedBytesMax => (int)Math.Clamp(_decompressionLeft, 0, _services.DecompressedBytesMax);
+
+    /// <summary>Counts a batch, valid or not, against the request's limit on decompression.</summary>
+    internal void Validated(int bytes, int decompressedBytes) => _decompressionLeft += (CompressionRatioMax * bytes) - decompressedBytes;
 
     /// <summary>A partition's batch is about to be posted. Says what it comes to, for the metrics once it is appended.</summary>
     internal void Admitted(int slot, string topic, int bytes, int records) => _batches[slot] = new Batch(topic, bytes, records);
