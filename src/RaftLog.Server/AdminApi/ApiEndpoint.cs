@@ -61,6 +61,12 @@ internal sealed class ApiEndpoint(ApiGate gate, ILogger logger)
         var (route, names) = Find(context);
         var request = new ApiRequest(context, route, names, caller, services);
         request.CheckQuery();
+        if (route.IsBulk) await services.Bulk.RunAsync(() => RespondAsync(context, route, request), context.RequestAborted);
+        else await RespondAsync(context, route, request);
+    }
+
+    private static async Task RespondAsync(HttpContext context, ApiRoute route, ApiRequest request)
+    {
         var body = JsonSerializer.SerializeToUtf8Bytes(await route.AnswerAsync(request), route.Answer);
         if (route.IsTagged)
         {

@@ -17,11 +17,6 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="services">What it is answered from.</param>
 internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList<string> names, Caller caller, ApiServices services)
 {
-    private const int BodyBytesMax = 8 << 20;
-
-    /// <summary>JSON values of a body. Each becomes an object that is many times larger than its text.</summary>
-    private const int BodyValuesMax = 250_000;
-
     /// <summary>The topic, group or broker that the path names.</summary>
     internal string Name => names[0];
 
@@ -89,13 +84,13 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         // A page of another site cannot send this type without asking first, and is never told that it may.
         if (!http.Request.HasJsonContentType())
             throw new ApiException(StatusCodes.Status415UnsupportedMediaType, ErrorCode.InvalidRequest, "The body has to be JSON, with Content-Type: application/json.");
-        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = BodyBytesMax;
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = Services.Bulk.BodyBytesMax;
         try
         {
             using var buffer = new MemoryStream();
             await http.Request.Body.CopyToAsync(buffer, Aborted);
             await Task.Yield(); // the last bytes may have come on a socket's thread
-            return Parse(buffer.GetBuffer().AsSpan(0, (int)buffer.Length), shape);
+            return Parse(buffer.GetBuffer().AsSpan(0, (int)buffer.Length), shape, Services.Bulk.BodyValuesMax);
         }
         catch (JsonException e)
         {
@@ -109,17 +104,17 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         }
     }
 
-    private static TBody Parse<TBody>(ReadOnlySpan<byte> json, JsonTypeInfo<TBody> shape)
+    private static TBody Parse<TBody>(ReadOnlySpan<byte> json, JsonTypeInfo<TBody> shape, int valuesMax)
     {
         if (json.StartsWith(Encoding.UTF8.Preamble)) json = json[Encoding.UTF8.Preamble.Length..];
 
         // A short body cannot exceed the limit. It goes straight to the serializer, whose errors have a path.
         var reader = new Utf8JsonReader(json);
         var values = 0;
-        while (json.Length > BodyValuesMax && reader.Read())
+        while (json.Length > valuesMax && reader.Read())
         {
-            if (reader.TokenType is not (JsonTokenType.PropertyName or JsonTokenType.EndObject or JsonTokenType.EndArray) && ++values > BodyValuesMax)
-                throw new ApiException(StatusCodes.Status413PayloadTooLarge, ErrorCode.InvalidRequest, $"The body has more than {BodyValuesMax} JSON values. Split the request up.");
+            if (reader.TokenType is not (JsonTokenType.PropertyName or JsonTokenType.EndObject or JsonTokenType.EndArray) && ++values > valuesMax)
+                throw new ApiException(StatusCodes.Status413PayloadTooLarge, ErrorCode.InvalidRequest, $"The body has more than {valuesMax} JSON values. Split the request up.");
         }
 
         return JsonSerializer.Deserialize(json, shape) ?? throw new JsonException();

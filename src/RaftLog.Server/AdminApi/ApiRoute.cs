@@ -22,6 +22,9 @@ internal sealed record ApiRoute(string Path, string Operation, string Summary, J
     /// <summary>True when the answer has an ETag.</summary>
     internal bool IsTagged { get; init; }
 
+    /// <summary>True when <see cref="BulkLimits"/> apply.</summary>
+    internal bool IsBulk { get; init; }
+
     internal string Method => Body is null ? HttpMethods.Get : HttpMethods.Post;
 
     internal static ApiRoute Get<TAnswer>(
@@ -30,7 +33,7 @@ internal sealed record ApiRoute(string Path, string Operation, string Summary, J
 
     internal static ApiRoute Post<TBody, TAnswer>(
         string path, string operation, string summary, JsonTypeInfo<TBody> body, JsonTypeInfo<TAnswer> shape, Func<ApiRequest, TBody, Task<TAnswer>> answer)
-        where TAnswer : class => new(path, operation, summary, shape, async request => await answer(request, await request.ReadBodyAsync(body))) { Body = body };
+        where TAnswer : class => new(path, operation, summary, shape, async request => await answer(request, await request.ReadBodyAsync(body))) { Body = body, IsBulk = true };
 
     /// <summary>Whether a path is this route's, and the names in it.</summary>
     internal bool Matches(IReadOnlyList<string> segments, out List<string> names)

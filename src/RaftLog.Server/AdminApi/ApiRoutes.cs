@@ -19,7 +19,7 @@ internal static class ApiRoutes
         ApiRoute.Post("topics", "createTopic", "Creates a topic", json.TopicCreation, json.TopicReceipt, TopicResource.CreateAsync) with { Creates = true },
         ApiRoute.Get("topics/{topic}", "getTopic", "A topic's partitions, leaders, replicas and offsets", json.TopicDetail, TopicResource.GetAsync),
         ApiRoute.Get("topics/{topic}/configs", "listTopicConfigs", "A topic's configs and where they are set", json.ConfigList, ConfigsResource.OfTopicAsync) with { IsTagged = true },
-        ApiRoute.Get("topics/{topic}/records", "listRecords", "Reads or searches records", json.RecordPage, RecordBrowser.ListAsync, RecordQuery.Parameters),
+        ApiRoute.Get("topics/{topic}/records", "listRecords", "Reads or searches records", json.RecordPage, RecordBrowser.ListAsync, RecordQuery.Parameters) with { IsBulk = true },
         ApiRoute.Post("topics/{topic}/records", "produceRecord", "Produces a record, with acks=all", json.NewRecord, json.RecordReceipt, RecordWriter.ProduceAsync),
         ApiRoute.Get(
             "topics/{topic}/partitions/{partition}/corrupt-ranges", "listCorruptRanges", "Lists the corrupt ranges that a partition's leader has found",

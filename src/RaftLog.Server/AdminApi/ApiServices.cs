@@ -11,7 +11,8 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="Reports">Asks all brokers for what Kafka's protocol has no words for.</param>
 /// <param name="Corruption">Lists and discards corrupt ranges on a leader.</param>
 /// <param name="Ends">Finds the ends of partitions.</param>
-internal sealed record ApiServices(HandlerServices Handlers, ClientCalls Calls, BrokerReports Reports, CorruptionCalls Corruption, PartitionEnds Ends)
+/// <param name="Bulk">Bounds large requests.</param>
+internal sealed record ApiServices(HandlerServices Handlers, ClientCalls Calls, BrokerReports Reports, CorruptionCalls Corruption, PartitionEnds Ends, BulkLimits Bulk)
 {
     /// <summary>The metadata now; take it once for each request.</summary>
     internal MetadataImage Image => Handlers.Cluster.Image;

@@ -109,7 +109,8 @@ internal sealed class Endpoints : IAsyncDisposable
             new ClientCalls(handlers, connections.Apis, node.PeerCalls, node.Calls),
             new BrokerReports(handlers, new LocalReporter(node, member, handlers, ends, metrics), node.PeerCalls, node.Calls),
             new CorruptionCalls(handlers, node.PeerCalls, node.Calls),
-            ends);
+            ends,
+            new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests));
         member.Applying += image =>
         {
             var settings = member.Metadata.Configs.BrokerSettings(image);

@@ -23,12 +23,21 @@ internal readonly record struct MemoryBudget(long? Bytes)
     /// <summary>The objects of one connection, beside its blocks.</summary>
     private const int ConnectionOverheadBytes = 8 << 10;
 
+    /// <summary>The live objects for one topic, partition or group of a request and its response.</summary>
+    private const int RequestElementBytes = 1 << 10;
+
     internal long TailCacheBytes => Share(16, 16 * MiB);
 
     internal int KeyMapBytes => (int)Share(16, int.MaxValue);
 
     /// <summary>The largest request, and the largest batch after decompression.</summary>
     internal int RequestBytes => (int)Share(8, int.MaxValue);
+
+    /// <summary>The body of an admin request, or the records that it scans. Their JSON takes a multiple of that.</summary>
+    internal int AdminRequestBytes => (int)Share(32, 64 * MiB);
+
+    /// <summary>The number of such requests that run at once.</summary>
+    internal int AdminRequests => (int)Math.Clamp(Share(16, long.MaxValue) / AdminRequestBytes, 2, 16);
 
     /// <summary>The free record buffers that are kept during a burst. Dropped ones would stay resident as garbage while new ones are allocated.</summary>
     internal long IdleBufferBytes => Bytes is null ? 8 * MiB : Share(2, 512 * MiB);
@@ -56,6 +65,7 @@ internal readonly record struct MemoryBudget(long? Bytes)
         UnsentBytesMax = Share(1024, options.UnsentBytesMax),
         UnsentBytesTotalMax = Share(16, options.UnsentBytesTotalMax),
         UnsentBytesHardMax = Share(8, options.UnsentBytesHardMax),
+        RequestElementsMax = (int)Share(2 * RequestElementBytes, options.RequestElementsMax),
         SendBytesMax = Sockets.SendBytesMax,
         UnauthenticatedConnectionsMax = (int)Share(8 * options.LoginRequestBytesMax, options.UnauthenticatedConnectionsMax),
     };

@@ -36,7 +36,8 @@ internal sealed record RecordQuery(
         if (search is not null) Fold(search, search);
         return new RecordQuery(
             partition, request.Text(InOrder) is { } order ? order == "newest" : (offset ?? time) is null, offset, time, search, request.Text(Isolation) == "committed",
-            (int)request.Integer(Size).GetValueOrDefault(), (int)request.Integer(ValueBytes).GetValueOrDefault(), request.Integer(ScanBytes).GetValueOrDefault());
+            (int)request.Integer(Size).GetValueOrDefault(), (int)request.Integer(ValueBytes).GetValueOrDefault(),
+            Math.Min(request.Integer(ScanBytes).GetValueOrDefault(), request.Services.Bulk.ScanBytesMax));
     }
 
     /// <summary>Makes ASCII's capitals small and leaves every other byte, so that it needs no valid text.</summary>

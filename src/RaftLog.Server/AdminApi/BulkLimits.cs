@@ -1,0 +1,32 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace RaftLog.Server.AdminApi;
+
+/// <summary>Bounds the memory of the admin requests that have a body or return records.</summary>
+/// <param name="bytesMax">The most that one of them reads, from its body or from a topic.</param>
+/// <param name="concurrency">The number that run at once. Others wait.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle to dispose.")]
+internal sealed class BulkLimits(int bytesMax, int concurrency)
+{
+    private readonly SemaphoreSlim _turns = new(concurrency);
+
+    internal int ScanBytesMax => bytesMax;
+
+    internal int BodyBytesMax => Math.Min(bytesMax, 8 << 20);
+
+    /// <summary>JSON values of a body. Each becomes an object that is many times larger than its text.</summary>
+    internal int BodyValuesMax => Math.Min(bytesMax / 64, 250_000);
+
+    internal async Task RunAsync(Func<Task> request, CancellationToken cancellationToken)
+    {
+        await _turns.WaitAsync(cancellationToken);
+        try
+        {
+            await request();
+        }
+        finally
+        {
+            _turns.Release();
+        }
+    }
+}
