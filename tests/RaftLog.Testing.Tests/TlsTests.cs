@@ -30,6 +30,11 @@ public sealed class TlsTests : IDisposable
 
         var refusal = await Assert.ThrowsAsync<RaftLogException>(() => unknown.ConnectAsync(Ct));
         Assert.Contains("Tls.CertificateFile", refusal.Message, StringComparison.Ordinal);
+
+        using var otherCa = new CertificateFolder();
+        await using var foreign = Connect(broker, tls with { CertificateFile = otherCa.Issue("billing") });
+        var rejection = await Assert.ThrowsAsync<RaftLogException>(() => foreign.ConnectAsync(Ct));
+        Assert.Contains("rejected the client certificate", rejection.Message, StringComparison.Ordinal);
     }
 
     private static RaftLogClient Connect(EmbeddedBroker broker, TlsOptions tls) =>

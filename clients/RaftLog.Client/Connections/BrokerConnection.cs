@@ -304,7 +304,7 @@ internal sealed partial class BrokerConnection : IDisposable
         // Brokers close without a word where they were addressed in the wrong way.
         var guess = "";
         var isCut = cause is EndOfStreamException or IOException { InnerException: SocketException };
-        if (_versions is null && _services.Options.Tls is { Enabled: true }) guess = " It may ask for a certificate: then set Tls.CertificateFile in the client's options.";
+        if (_versions is null && _services.Options.Tls is { Enabled: true } tls) guess = $" {tls.AdviceOnClose()}";
         else if (_versions is null && isCut) guess = " Its port may speak TLS: then set Tls in the client's options.";
         else if (!_isProven && isCut && _services.Options.Sasl is null)
             guess = " Its port may ask for a login: then set Sasl in the client's options.";

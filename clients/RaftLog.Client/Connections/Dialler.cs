@@ -41,7 +41,7 @@ internal static class Dialler
             {
                 _ when limit.IsCancellationRequested =>
                     $"It {(isAccepted ? "accepted the connection, and did not answer the TLS handshake" : "did not accept the connection")} within {options.ConnectTimeout.TotalSeconds} s.",
-                IOException => "It closed the connection during the TLS handshake: its port may speak no TLS, or ask for a certificate that Tls.CertificateFile does not name.",
+                IOException => $"It closed the connection during the TLS handshake: its port may speak no TLS. {options.Tls?.AdviceOnClose()}",
 
                 // Its own message ends with the address in the socket's form, such as [::ffff:127.0.0.1].
                 SocketException refusal => $"{new SocketException((int)refusal.SocketErrorCode).Message.TrimEnd('.')}.",

@@ -103,6 +103,11 @@ public sealed record TlsOptions
         if (ServerName is { Length: 0 }) throw new ArgumentException("Tls.ServerName is empty: leave it null to expect the host's own name.", nameof(ServerName));
     }
 
+    /// <summary>Explains a connection that the broker has closed without a TLS alert.</summary>
+    internal string AdviceOnClose() => (CertificateFile ?? CertificatePem ?? Certificate ?? CertificateStore ?? (object?)CertificateProvider) is null
+        ? "It may ask for a certificate: then set Tls.CertificateFile in the client's options."
+        : "It may have rejected the client certificate; the broker's log has the reason.";
+
     /// <returns>True if one source is set.</returns>
     private static bool CheckAtMostOne(string what, params (string Option, object? Value)[] sources)
     {
