@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using Confluent.Kafka;
-using Confluent.Kafka.Admin;
 using RaftLog.LogChecker;
 
 namespace RaftLog.Chaos.Clusters;
@@ -69,7 +68,10 @@ internal sealed class ClusterLoad : IElectionLoad
             Run(() => Read(consumer));
         }
 
-        Run(AskEnds);
+        // The observers cannot authenticate.
+        if (login is not null) return;
+        var observer = new EndOffsetObserver(topic, partitions, History);
+        _tasks.AddRange(bootstrap.Split(',').Select((broker, i) => observer.RunAsync(broker, i + 1, _stopReading.Token)));
     }
 
     /// <inheritdoc/>
@@ -232,38 +234,6 @@ internal sealed class ClusterLoad : IElectionLoad
             {
                 if (e.Error.Code is ErrorCode.Local_AutoOffsetReset or ErrorCode.OffsetOutOfRange or ErrorCode.Local_BadMsg)
                     Complain($"consumer {number}: {e.Error}");
-            }
-        }
-    }
-
-    /// <summary>
-    /// By the admin client: when one of the two requests behind a consumer's watermarks fails while leadership changes, librdkafka may report success and
-    /// the log's start as its end.
-    /// </summary>
-    private void AskEnds()
-    {
-        var admin = new AdminClientBuilder(new AdminClientConfig(new Dictionary<string, string>(_clients))
-        {
-            ReconnectBackoffMs = 10,
-            ReconnectBackoffMaxMs = 100,
-            TopicMetadataRefreshFastIntervalMs = 50,
-        }).SetLogHandler((_, _) => { }).Build();
-        LeftOpen.Add(admin);
-        var options = new ListOffsetsOptions { RequestTimeout = TimeSpan.FromSeconds(5) };
-        for (var partition = 0; !_stopReading.IsCancellationRequested; partition = (partition + 1) % _partitions)
-        {
-            TopicPartitionOffsetSpec[] latest = [new() { TopicPartition = new TopicPartition(_topic, partition), OffsetSpec = OffsetSpec.Latest() }];
-            History.Record(HistoryEvent.EndAsked(1, partition));
-            try
-            {
-                var told = admin.ListOffsetsAsync(latest, options).GetAwaiter().GetResult().ResultInfos[0].TopicPartitionOffsetError;
-
-                // Below 0: there is no error, and nobody told an end either.
-                if (!told.Error.IsError && told.Offset.Value >= 0) History.Record(HistoryEvent.EndTold(1, partition, told.Offset.Value));
-            }
-            catch (KafkaException)
-            {
-                // Nobody leads it, or nobody answered: no end was told.
             }
         }
     }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
-using System.Net;
 using System.Net.Sockets;
 using RaftLog.Protocol;
 
@@ -32,7 +31,7 @@ internal static class KafkaCall
         var colon = broker.LastIndexOf(':');
         try
         {
-            await socket.ConnectAsync(IPAddress.Parse(broker[..colon]), int.Parse(broker.AsSpan(colon + 1), CultureInfo.InvariantCulture), limit.Token);
+            await socket.ConnectAsync(broker[..colon], int.Parse(broker.AsSpan(colon + 1), CultureInfo.InvariantCulture), limit.Token);
         }
         catch (SocketException e)
         {
