@@ -82,6 +82,23 @@ public class ClassicProtocolMemberTests
         Assert.Equal(Partitions(0), Owned(Say<JoinGroupRequest>(member)));
     }
 
+    [Fact]
+    public void A_cooperative_member_that_releases_a_partition_during_a_rebalance_joins_again()
+    {
+        var member = Stable(Settings with { Assignors = ["cooperative-sticky"] }, 0, 1);
+        for (var generation = 2; generation <= 3; generation++)
+        {
+            member.Receive(new HeartbeatResponse { ErrorCode = ErrorCode.RebalanceInProgress });
+            Assert.Equal(Partitions(0, 1), Owned(Say<JoinGroupRequest>(member)));
+            Reach(member);
+            Joined(member, generation);
+            Say<SyncGroupRequest>(member);
+            Synced(member, 0);
+        }
+
+        Assert.Equal(Partitions(0), Owned(Say<JoinGroupRequest>(member)));
+    }
+
     [Theory]
     [InlineData(ErrorCode.UnknownMemberId, "")]
     [InlineData(ErrorCode.IllegalGeneration, "m")]

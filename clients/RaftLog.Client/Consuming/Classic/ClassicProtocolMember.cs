@@ -22,6 +22,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     private List<GroupSubscription> _members = [];
     private Dictionary<string, int> _sizes = [];
     private List<string> _missing = [];
+    private HashSet<GroupPartition> _claimed = [];
     private string _memberId = "";
     private int _generation = -1;
     private string? _assignor;
@@ -117,12 +118,9 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
             Target = GroupTarget.Nothing();
         }
 
-        var hasGivenUp = _holdings.Held.Any(p => !held.Contains(p));
         _holdings.Held = held;
         if (_phase == Phase.Releasing && ReferenceEquals(reached, Target) && held.Count == 0) _phase = Phase.Joining;
-
-        // What was kept from others until now is theirs in the next rebalance.
-        if (_phase == Phase.Stable && _isCooperative && hasGivenUp) _phase = Phase.Joining;
+        RejoinIfReleased();
     }
 
     public void Leave(bool isForGood)
@@ -134,7 +132,8 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     private JoinGroupRequest Join()
     {
         _hasNewTopics = false;
-        var subscription = GroupSubscription.Encode(_topics, _holdings.With(Target), _generation);
+        _claimed = _holdings.With(Target);
+        var subscription = GroupSubscription.Encode(_topics, _claimed, _generation);
         return new JoinGroupRequest
         {
             GroupId = settings.GroupId,
@@ -201,6 +200,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         _phase = Phase.Stable;
         var partitions = GroupAssignment.Decode(synced.Assignment);
         if (!partitions.SetEquals(Target.Partitions)) Target = new GroupTarget(partitions);
+        RejoinIfReleased();
 
         // A restarted static member gets its old assignment, although its pattern may match other topics now. Alone, it has no other member to notice that.
         if (settings is { Pattern: not null, InstanceId: not null } && !_assigns && _members.Count == 1)
@@ -243,6 +243,12 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 
         _phase = Phase.Releasing;
         Target = GroupTarget.Nothing();
+    }
+
+    /// <summary>The cooperative assignor gives no other member a partition that this one claimed in its join. Once it is released, another rebalance is due.</summary>
+    private void RejoinIfReleased()
+    {
+        if (_phase == Phase.Stable && _isCooperative && !_claimed.IsSubsetOf(_holdings.With(Target))) _phase = Phase.Joining;
     }
 
     private void Depart()
