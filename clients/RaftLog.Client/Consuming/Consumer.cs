@@ -146,35 +146,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         ArgumentNullException.ThrowIfNull(handler);
         options ??= new ProcessingOptions();
         options.Check();
-        using var reading = _flow.Begin();
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        using var call = _flow.BeginCall(); // the lanes take it along
-
-        // A hosted record is tried until it succeeds. When the reading fails, the next run does that: this one would never end.
-        var lanes = _isHosted
-            ? new WorkLanes<TKey, TValue>(handler, options, _flow.Pulse, stop, stop.Token) { OnRoom = _flow.Wake, OnFinished = OnFinished }
-            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, _flow.Pulse, stop, ct)
-            { OnRoom = _flow.Wake, IsExplicit = _isExplicit };
-        (_flow.Settle, _flow.OnResumed) = (lanes.SettleAsync, lanes.Wake);
-        Exception? failure;
-        try
-        {
-            await FeedAsync(lanes, options.Ordering, stop.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // A record has failed, or the program ends.
-        }
-        finally
-        {
-            failure = await lanes.EndAsync().ConfigureAwait(false);
-            (_flow.Settle, _flow.OnResumed) = (null, null);
-        }
-
-        if (_isExplicit && !_hasAcknowledged && failure is null && _flow.Owned.Values.Any(static p => p.Passage.HasUnfinished))
-            ConsumerLog.NothingAcknowledged(_log, _flow.Offsets.GroupId);
-        if (failure is not null) ExceptionDispatchInfo.Throw(failure);
-        ct.ThrowIfCancellationRequested();
+        while (true) await RunLanesAsync(handler, options, ct).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -268,6 +240,40 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// <summary>Ends without a word to the group, as the process may.</summary>
     internal Task AbandonAsync() => _flow.AbandonAsync();
 
+    /// <summary>Returns only if the lanes were drained for an undeserializable record that the consumer no longer has to report.</summary>
+    private async Task RunLanesAsync(Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, CancellationToken ct)
+    {
+        using var reading = _flow.Begin();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        using var call = _flow.BeginCall(); // the lanes take it along
+
+        // A hosted record is tried until it succeeds. When the reading fails, the next run does that: this one would never end.
+        var lanes = _isHosted
+            ? new WorkLanes<TKey, TValue>(handler, options, _flow.Pulse, stop, stop.Token) { OnRoom = _flow.Wake, OnFinished = OnFinished }
+            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, _flow.Pulse, stop, ct)
+            { OnRoom = _flow.Wake, IsExplicit = _isExplicit };
+        (_flow.Settle, _flow.OnResumed) = (lanes.SettleAsync, lanes.Wake);
+        Exception? failure;
+        try
+        {
+            await FeedAsync(lanes, options.Ordering, stop.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // A record has failed, or the program ends.
+        }
+        finally
+        {
+            failure = await lanes.EndAsync().ConfigureAwait(false);
+            (_flow.Settle, _flow.OnResumed) = (null, null);
+        }
+
+        if (_isExplicit && !_hasAcknowledged && failure is null && _flow.Owned.Values.Any(static p => p.Passage.HasUnfinished))
+            ConsumerLog.NothingAcknowledged(_log, _flow.Offsets.GroupId);
+        if (failure is not null) ExceptionDispatchInfo.Throw(failure);
+        ct.ThrowIfCancellationRequested();
+    }
+
     private async Task FeedAsync(WorkLanes<TKey, TValue> lanes, Ordering ordering, CancellationToken ct)
     {
         var decoder = NewDecoder(hashesKeys: true);
@@ -281,11 +287,14 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             {
                 if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
             }
-            catch
+            catch (Exception e)
             {
                 // The program may go on behind this record, so those before it are worked on first. One of them may fail.
                 await _flow.WaitAsync(lanes.DrainAsync(passage), ct).ConfigureAwait(false);
                 ct.ThrowIfCancellationRequested();
+
+                // A revocation drops the queued records, and a seek past this one would then commit them unprocessed.
+                if (passage.IsOver && e == failure) return;
                 throw;
             }
 

@@ -34,6 +34,30 @@ public abstract class ConsumerTroubleTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task A_poison_record_is_not_reported_while_earlier_ones_were_dropped_from_the_lanes()
+    {
+        await using var client = broker.Connect();
+        var topic = await FillAsync(client, 1, "one", "three", "4");
+        var words = new WordLength();
+        await using var consumer = client.CreateConsumer(Options(topic) with { ValueDeserializer = words });
+        var lengths = new ConcurrentQueue<int>();
+
+        await Assert.ThrowsAsync<RecordFormatException>(() => consumer.RunAsync(
+            async (record, ct) =>
+            {
+                await words.Refused.Task;
+                lengths.Enqueue(record.Value);
+
+                // A seek drops the queued records as a revocation does.
+                if (lengths.Count == 1) await consumer.SeekAsync(topic, Position.Earliest, ct);
+            },
+            new() { MaxConcurrency = 1 },
+            Ct));
+
+        Assert.Equal([3, 3, 5], lengths);
+    }
+
+    [Fact]
     public async Task Handlers_get_all_records_before_one_that_cannot_be_read()
     {
         await using var client = broker.Connect();
