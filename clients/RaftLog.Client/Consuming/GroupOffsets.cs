@@ -35,17 +35,13 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     internal async Task<List<OwnedPartition>> StartAsync(
         IReadOnlyCollection<GroupPartition> partitions, Position? startAt, Isolation isolation, CancellationToken ct)
     {
+        var ids = await TopicIdLookup.FindAsync(client, coordinator, partitions, ct).ConfigureAwait(false);
         var committed = await FetchAsync(partitions, ct).ConfigureAwait(false);
         var started = new List<OwnedPartition>(partitions.Count);
-        foreach (var topic in partitions.GroupBy(static p => p.Topic))
+        foreach (var partition in partitions)
         {
-            // Who leads them is asked soon, and only topics that somebody has looked up have leaders.
-            var view = await client.Metadata.GetTopicAsync(topic.Key, mayCreate: false, ct).ConfigureAwait(false);
-            foreach (var partition in topic)
-            {
-                var known = Math.Max(committed.GetValueOrDefault(partition.Name, OwnedPartition.UnknownOffset), OwnedPartition.UnknownOffset);
-                started.Add(new OwnedPartition(partition, partition.TopicId == Guid.Empty ? view.Id : partition.TopicId, known, known));
-            }
+            var known = Math.Max(committed.GetValueOrDefault(partition.Name, OwnedPartition.UnknownOffset), OwnedPartition.UnknownOffset);
+            started.Add(new OwnedPartition(partition, partition.TopicId == Guid.Empty ? ids[partition.Topic] : partition.TopicId, known, known));
         }
 
         if (startAt is null) return started;

@@ -127,7 +127,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         return (code == ErrorCode.None ? _view.Topics.GetValueOrDefault(name) : null, code);
     }
 
-    private static MetadataRequest RequestFor(IEnumerable<string> topics, bool mayCreate) =>
+    internal static MetadataRequest RequestFor(IEnumerable<string> topics, bool mayCreate) =>
         new() { AllowAutoTopicCreation = mayCreate, Topics = [.. topics.Select(static t => new MetadataRequest.Topic { Name = t })] };
 
     private void Take(MetadataResponse response)
