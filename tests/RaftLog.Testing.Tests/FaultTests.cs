@@ -82,6 +82,26 @@ public sealed class FaultTests
         Assert.Equal(["once", "after"], await broker.ReadAsync("orders"));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_written_batch_whose_retry_is_rejected_is_not_written_again_in_halves(int rejections)
+    {
+        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        await using var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.FromSeconds(10) });
+        broker.Faults.LoseNextAnswer("Produce");
+        broker.Faults.FailNext("Produce", "INVALID_TIMESTAMP", rejections);
+        await producer.EnqueueAsync("orders", "key", "a", ct: Cancel);
+        await producer.EnqueueAsync("orders", "key", "b", ct: Cancel);
+
+        await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Cancel));
+        await producer.EnqueueAsync("orders", "key", "c", ct: Cancel);
+        await producer.FlushAsync(Cancel);
+
+        Assert.Equal(["a", "b", "c"], await broker.ReadAsync("orders"));
+    }
+
     [Fact]
     public async Task An_answer_that_is_late_is_given_up()
     {

@@ -157,6 +157,7 @@ internal sealed partial class BatchSender
             return;
         }
 
+        if (batch.IsPartInDoubt && problem.Code == ErrorCode.OutOfOrderSequenceNumber) problem = PartitionLine.InDoubt;
         var elapsed = _time.GetElapsedTime(batch.OpenedAt, now);
         var failure = new RaftLogException($"Sending to {line.Partition}", problem, elapsed);
         if (!batch.IsOver)
@@ -165,7 +166,7 @@ internal sealed partial class BatchSender
             Report(batch, failure);
         }
 
-        line.Fail(batch, failure, now);
+        line.Fail(batch, failure, now, Report);
     }
 
     internal static Problem ProblemOf(Exception e) => e is CallFailedException call ? call.Problem : new Problem(ErrorCode.NetworkException, null, e.Message, e);

@@ -27,6 +27,9 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
     private static readonly Problem Disposed = new(ErrorCode.RequestTimedOut, Detail: "The producer was disposed before the records were acknowledged.",
         Remedy: "Give DisposeAsync more time with DisposeTimeout, or call FlushAsync before it.");
 
+    internal static readonly Problem InDoubt = new(ErrorCode.RequestTimedOut,
+        Detail: "The first attempt got no result, and the broker rejected the retry of the batch. The records may have been written all the same.");
+
     private readonly Lock _gate = new();
     private readonly Queue<ProducerBatch> _waiting = new();
 
@@ -145,6 +148,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
             _pause = times.Pause;
             if (!_isGivenUp) _problem = Waiting;
             for (var i = 0; !ReferenceEquals(_numbered[i], batch); i++) _numbered[i].PassedBy++;
+            if (batch.IsPartInDoubt) EndDoubt();
             Remove(batch); // so who learns of it finds the memory free
             if (batch.ReportWritten(baseOffset) && _spares.Count < UnderWayMax) _spares.Push(batch);
             if (_isGivenUp && _underWay == 0) DropOver(); // no sweep may come that frees their memory
@@ -164,6 +168,9 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
             // Only the first is judged: what a later one was told may be due to those before it.
             var isFirst = ReferenceEquals(batch, _numbered[0]);
             if (verdict == Verdict.Refused && isFirst) return true;
+
+            // The whole batch has probably taken these sequence numbers, so a new epoch would duplicate its records.
+            if (verdict == Verdict.OutOfOrder && isFirst && batch.IsPartInDoubt) return true;
             if (isFirst && !_needsEpoch) Pause(now);
             if (verdict == Verdict.OutOfOrder && isFirst) _needsEpoch = true;
             if (verdict == Verdict.Unknown) batch.MayBeWritten |= !_needsEpoch;
@@ -174,13 +181,21 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
     }
 
     /// <summary>Gives a refused batch up. Its numbers stay unused, so those behind it need an epoch of their own.</summary>
-    internal void Fail(ProducerBatch batch, RaftLogException failure, long now)
+    /// <remarks>Brokers validate a batch before they look for a duplicate, so a rejected retry does not prove that the first attempt failed.</remarks>
+    internal void Fail(ProducerBatch batch, RaftLogException failure, long now, Action<ProducerBatch, RaftLogException>? failed = null)
     {
         lock (_gate)
         {
             Remove(batch);
             batch.ReportFailed(failure);
-            _needsEpoch = true;
+            while (_numbered is [{ IsPartInDoubt: true } part, ..])
+            {
+                Remove(part);
+                if (!part.IsOver) ReportFailed(part, InDoubt, now, failed);
+            }
+
+            // Only the old sequence numbers can tell whether a later batch was written.
+            _needsEpoch |= !(batch.MayBeWritten && _numbered.Exists(static b => b is { IsOver: false, MayBeWritten: true }));
             _underWay--;
             RestartIfDrained(now);
         }
@@ -364,8 +379,14 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         foreach (var batch in _numbered)
         {
             batch.Number = null;
-            batch.MayBeWritten = false;
+            batch.MayBeWritten = batch.IsPartInDoubt = false;
         }
+    }
+
+    /// <summary>The partition has accepted the first part of a batch, so it did not have the whole.</summary>
+    private void EndDoubt()
+    {
+        foreach (var part in _numbered.Where(static b => b.IsPartInDoubt)) part.MayBeWritten = part.IsPartInDoubt = false;
     }
 
     private void Remove(ProducerBatch batch)
@@ -378,10 +399,15 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
     {
         var isSent = batch.Number is not null;
         var problem = isSent ? _problem with { Detail = $"{_problem.Detail ?? _problem.Code.DefaultMessage()} The records may have been written all the same." } : _problem;
+        ReportFailed(batch, problem, now, failed);
+    }
+
+    private void ReportFailed(ProducerBatch batch, Problem problem, long now, Action<ProducerBatch, RaftLogException>? failed)
+    {
         var elapsed = time.GetElapsedTime(batch.OpenedAt, now);
         ProducerTelemetry.Ended(partition, batch.Count, elapsed, problem.Code);
         var failure = new RaftLogException($"Sending to {partition}", problem, elapsed);
-        failed(batch, failure); // before anybody who waits goes on
+        failed?.Invoke(batch, failure); // before anybody who waits goes on
         batch.ReportFailed(failure);
     }
 }

@@ -46,6 +46,9 @@ internal sealed class ProducerBatch
     /// <summary>True after it was sent and no answer said whether it was written.</summary>
     internal bool MayBeWritten { get; set; }
 
+    /// <summary>True for a part of a batch that may have been written as a whole. The broker would not recognise the part as a duplicate.</summary>
+    internal bool IsPartInDoubt { get; set; }
+
     /// <summary>How many later batches were written before its own answer came.</summary>
     internal int PassedBy { get; set; }
 
@@ -176,6 +179,8 @@ internal sealed class ProducerBatch
             OpenedAt = OpenedAt,
             Count = count,
             IsOver = IsOver,
+            MayBeWritten = MayBeWritten,
+            IsPartInDoubt = MayBeWritten,
             Number = Number?.Plus(from),
             _bytes = builder.ToPayload(pool),
             _isSealed = true,

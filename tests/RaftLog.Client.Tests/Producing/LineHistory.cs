@@ -150,8 +150,9 @@ internal sealed class LineHistory
         }
         else if (_line.NotWritten(batch, verdict, new Problem(code), _now))
         {
-            if (batch.Count > 1) _line.Replace(batch, batch.Halve(RecordBatchOptions.Plain, _pool), _now);
-            else _line.Fail(batch, new RaftLogException("Sending", new Problem(code), TimeSpan.Zero), _now);
+            var problem = batch.IsPartInDoubt && verdict == Verdict.OutOfOrder ? PartitionLine.InDoubt : new Problem(code);
+            if (batch.Count > 1 && Judgement.IsAboutRecords(code)) _line.Replace(batch, batch.Halve(RecordBatchOptions.Plain, _pool), _now);
+            else _line.Fail(batch, new RaftLogException("Sending", problem, TimeSpan.Zero), _now);
         }
     }
 
@@ -168,6 +169,7 @@ internal sealed class LineHistory
             }
             catch (RaftLogException failure)
             {
+                if (failure.Message.Contains("the broker rejected the retry", StringComparison.Ordinal)) continue;
                 Assert.Equal(value < 0 && !mayExpire, failure.ErrorCode == ErrorCode.InvalidRecord && !mayExpire);
                 Assert.True(mayExpire || value < 0, failure.Message);
             }
