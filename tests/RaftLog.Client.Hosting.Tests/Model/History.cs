@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using RaftLog.Protocol;
 
 namespace RaftLog.Client.Hosting.Tests.Model;
 
@@ -57,7 +58,9 @@ internal sealed class History(VirtualClock clock)
             if (IsEnabled(logLevel)) history.Note(client, $"{formatter(state, exception)} {exception?.Message}");
 
             // A host retries after any exception, so its log is the only place where an undocumented one shows.
-            if (logLevel >= LogLevel.Warning && exception is not (null or RaftLogException or PlannedException))
+            // An injected INVALID_RECORD can hit a dead letter, which the host logs and retries.
+            var isRejectedDeadLetter = exception is InvalidOperationException { InnerException: RaftLogException { ErrorCode: ErrorCode.InvalidRecord } };
+            if (logLevel >= LogLevel.Warning && !isRejectedDeadLetter && exception is not (null or RaftLogException or PlannedException))
                 history.Fail(Check.OnlyDocumentedExceptions, $"{client} logged {exception}");
         }
 
