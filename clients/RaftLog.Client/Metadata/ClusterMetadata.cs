@@ -89,6 +89,21 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         return TryGetTopic(name, out var topic) && topic.MissingSince is null ? topic : await FindAsync(lookup, ct).ConfigureAwait(false);
     }
 
+    /// <summary>Asks one broker after the other for a partition that the cached topic lacks, because the metadata of some may lag.</summary>
+    /// <returns>The topic, which still lacks the partition if no broker knows it.</returns>
+    internal async ValueTask<TopicView> FindPartitionAsync(string name, int partition, TimeSpan limit, CancellationToken ct)
+    {
+        var topic = await GetCurrentTopicAsync(name, mayCreate: true, ct, limit).ConfigureAwait(false);
+        if (partition < topic.Partitions.Length) return topic;
+        await probes.AskUntilAsync<MetadataRequest, MetadataResponse>(_view, () => RequestFor([name], mayCreate: false), response =>
+        {
+            Take(response);
+            topic = _view.Topics.GetValueOrDefault(name) ?? topic;
+            return partition < topic.Partitions.Length;
+        }).WaitAsync(ct).ConfigureAwait(false);
+        return topic;
+    }
+
     /// <summary>The problem with a topic that the brokers do not know. The protocol's own text for it sounds like a request to the wrong broker.</summary>
     internal static Problem NoSuchTopic(string name) => new(ErrorCode.UnknownTopicOrPartition, Detail: $"Topic {name} does not exist.");
 

@@ -95,10 +95,13 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
     }
 
     /// <summary>A partition that the cached topic lacks may have been added by another client.</summary>
-    private ValueTask<TopicView> FindTopicAsync(string topic, Admission admission) =>
-        client.Metadata.TryGetTopic(topic, out var cached) && admission.Options.Partition >= cached.Partitions.Length
-            ? client.Metadata.GetCurrentTopicAsync(topic, mayCreate: true, admission.Token, settings.DeliveryTimeout)
-            : client.Metadata.GetTopicAsync(topic, mayCreate: true, admission.Token, settings.DeliveryTimeout);
+    private async ValueTask<TopicView> FindTopicAsync(string topic, Admission admission)
+    {
+        var view = await client.Metadata.GetTopicAsync(topic, mayCreate: true, admission.Token, settings.DeliveryTimeout).ConfigureAwait(false);
+        return admission.Options.Partition is { } partition && partition >= view.Partitions.Length
+            ? await client.Metadata.FindPartitionAsync(topic, partition, settings.DeliveryTimeout, admission.Token).ConfigureAwait(false)
+            : view;
+    }
 
     private async ValueTask<Delivery> AdmitAsync(TopicView topic, Admission admission)
     {
