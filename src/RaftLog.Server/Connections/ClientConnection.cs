@@ -18,6 +18,11 @@ internal sealed class ClientConnection
 {
     private const long None = 0;
 
+    /// <summary>The request memory that a connection gets without waiting, so that slow, large requests of others do not hold up its heartbeats.</summary>
+    private const int GuaranteedBytes = 4 << 10;
+
+    private static readonly TimeSpan ReportedMemoryWait = TimeSpan.FromSeconds(5);
+
     private readonly ConnectionContext _transport;
     private readonly ConnectionServices _services;
     private readonly PipeReader _input;
@@ -28,6 +33,7 @@ internal sealed class ClientConnection
     private long _lastActivityTimestamp;
     private long _frameStartedTimestamp;
     private long _requestsRead;
+    private long _dispatchedBytes;
     private (long FlushStarted, long SentBytes, long SeenAt) _sendProgress;
     private int _frameBytes;
     private int _frameChargedBytes;
@@ -91,6 +97,13 @@ internal sealed class ClientConnection
         _answers.EndMutes();
     }
 
+    /// <summary>Returns the memory of a dispatched request. Any thread.</summary>
+    internal void ReleaseRequestMemory(long bytes)
+    {
+        Interlocked.Add(ref _dispatchedBytes, -bytes);
+        _services.RequestMemory.Return(this, bytes);
+    }
+
     /// <summary>Hears the client again, whatever quota it is over.</summary>
     internal void EndMute() => _answers.EndMute();
 
@@ -131,6 +144,7 @@ internal sealed class ClientConnection
         {
             var allowed = options.FrameTimeout + TimeSpan.FromSeconds((double)Volatile.Read(ref _frameBytes) / options.FrameBytesPerSecondMin);
             if (!_answers.IsFull && !_awaitsMemory && HasPassed(frameStarted, allowed)) TimeOut("a request did not arrive in time");
+            else if (_awaitsMemory && HasPassed(frameStarted, ReportedMemoryWait)) Log.RequestMemoryExhausted(_services.Logger, options.RequestMemoryBytesMax);
         }
         else if (_answers.InFlight == 0 && HasPassed(Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _answers.LastHeldUpTimestamp), options.IdleTimeout))
         {
@@ -237,6 +251,7 @@ internal sealed class ClientConnection
         // A frame that has arrived as a whole is in memory already, so it is charged even beyond the budget. Then the next read waits.
         if (charged > _frameChargedBytes) _services.RequestMemory.Take(charged - _frameChargedBytes);
         _frameChargedBytes = 0;
+        Interlocked.Add(ref _dispatchedBytes, charged);
         Interlocked.Exchange(ref _frameStartedTimestamp, None);
         Interlocked.Exchange(ref _lastActivityTimestamp, _services.Time.GetTimestamp());
         Interlocked.Increment(ref _requestsRead);
@@ -260,7 +275,15 @@ internal sealed class ClientConnection
         var wanted = _frames.WantedBytes;
         var more = Math.Max(wanted - _frameChargedBytes, 0);
         var mayContinue = _frameChargedBytes > 0 || !_services.RequestMemory.IsExceeded;
-        if (!mayContinue || (more > 0 && !_services.RequestMemory.TryTake(this, more))) return PrepareLaterAsync(more);
+        if (Interlocked.Read(ref _dispatchedBytes) + wanted <= GuaranteedBytes)
+        {
+            if (more > 0) _services.RequestMemory.Take(more);
+        }
+        else if (!mayContinue || (more > 0 && !_services.RequestMemory.TryTake(this, more)))
+        {
+            return PrepareLaterAsync(more);
+        }
+
         Prepare(more);
         return Task.CompletedTask;
     }

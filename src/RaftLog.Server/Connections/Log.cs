@@ -54,4 +54,7 @@ internal static partial class Log
 
     [LoggerMessage(5030, LogLevel.Warning, "Response memory exhausted: closing {Client}, which is not reading its responses. If this is frequent, raise the memory budget.")]
     internal static partial void StalledReaderClosed(ILogger logger, ClientIdentity client);
+
+    [LoggerMessage(5031, LogLevel.Warning, "Requests are waiting for memory: others hold all {Bytes} bytes. Look for slow producers, or raise the memory budget and network.requestMemoryMax")]
+    internal static partial void RequestMemoryExhausted(ILogger logger, long bytes);
 }

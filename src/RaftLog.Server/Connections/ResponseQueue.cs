@@ -159,7 +159,7 @@ internal sealed class ResponseQueue : IResponseQueue
 
     private void MarkReady(RequestContext request)
     {
-        if (request.ChargedBytes > 0) _services.RequestMemory.Return(_connection, request.ChargedBytes);
+        if (request.ChargedBytes > 0) _connection.ReleaseRequestMemory(request.ChargedBytes);
         lock (_lock)
         {
             request.IsReady = true;

@@ -27,7 +27,7 @@ internal static class RequestDispatcher
             var isUnaware = connection.Client.Login is { IsRefusalUnheard: true } && header.RequestApiKey == ApiKey.Metadata && status == DecodeStatus.Done;
             if (!isUnaware && connection.Client.Login?.Judge(header.RequestApiKey) is { } refusal)
             {
-                services.RequestMemory.Return(connection, chargedBytes);
+                connection.ReleaseRequestMemory(chargedBytes);
                 return refusal;
             }
 
@@ -51,7 +51,7 @@ internal static class RequestDispatcher
             }
         }
 
-        services.RequestMemory.Return(connection, chargedBytes);
+        connection.ReleaseRequestMemory(chargedBytes);
         return Explain(status, header, connection.Client, frame.Memory.Span);
     }
 

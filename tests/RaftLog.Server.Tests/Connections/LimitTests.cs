@@ -154,6 +154,19 @@ public sealed class LimitTests
     }
 
     [Fact]
+    public async Task Small_requests_are_served_while_others_hold_all_request_memory()
+    {
+        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = new() { RequestMemoryBytesMax = 200_000 } });
+        broker.Connections.RequestMemory.Take(300_000);
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+
+        await client.SendAsync(Batches.Produce("t", 0, Batches.Of("x")), 9);
+
+        Assert.Equal(0, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
+    }
+
+    [Fact]
     public async Task A_stopping_broker_answers_long_polls_at_once_and_closes()
     {
         var authorizer = new RecordingAuthorizer();
