@@ -149,7 +149,7 @@ public sealed class BrokerServer : IAsyncDisposable
         var metrics = new BrokerMetrics(options.Metrics, Names.ForMetrics(), time);
         var loggers = new RepeatedLines(new RememberedLines(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History), time);
         var health = new BrokerHealth();
-        var limits = ResourceLimits.Detect(options.Memory, dependencies?.BrokersInProcess ?? 1);
+        var limits = ResourceLimits.Detect(options, dependencies?.BrokersInProcess ?? 1);
         var listensToPeers = !PeerListener.IsAlone(options) && dependencies?.OpenPeerNetwork is null;
         var assembling = Task.Run(() => new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers), CancellationToken.None);
         try

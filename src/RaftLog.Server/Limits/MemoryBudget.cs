@@ -16,12 +16,16 @@ namespace RaftLog.Server.Limits;
 /// the state of partitions and groups, and for garbage.
 /// </remarks>
 /// <param name="Bytes">The bound on resident memory; null for none.</param>
-internal readonly record struct MemoryBudget(long? Bytes)
+/// <param name="UsesTls">True when a client listener uses TLS.</param>
+internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
 {
     private const long MiB = 1 << 20;
 
     /// <summary>The objects of one connection, beside its blocks.</summary>
     private const int ConnectionOverheadBytes = 8 << 10;
+
+    /// <summary>The buffers of OpenSSL and SslStream for one busy connection.</summary>
+    private const int TlsOverheadBytes = 80 << 10;
 
     /// <summary>The live objects for one topic, partition or group of a request and its response.</summary>
     private const int RequestElementBytes = 1 << 10;
@@ -43,7 +47,8 @@ internal readonly record struct MemoryBudget(long? Bytes)
     internal long IdleBufferBytes => Bytes is null ? 8 * MiB : Share(2, 512 * MiB);
 
     /// <summary>A paused connection holds one or two blocks of input, and an idle one none.</summary>
-    internal int Connections => (int)Math.Min(Share(3, long.MaxValue) / ((2 * Sockets.BlockBytes) + ConnectionOverheadBytes), int.MaxValue);
+    internal int Connections =>
+        (int)Math.Min(Share(3, long.MaxValue) / ((2 * Sockets.BlockBytes) + ConnectionOverheadBytes + (UsesTls ? TlsOverheadBytes : 0)), int.MaxValue);
 
     internal SocketBuffers Sockets
     {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Server.Configuration;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server.Limits;
@@ -13,11 +14,12 @@ internal sealed record ResourceLimits(FileBudget Files, MemoryBudget Memory)
     internal ConnectionLimit PeerConnections => OfFiles(Files.PeerConnections);
 
     /// <summary>Raises the soft limit on open files, and divides the process's limits between its brokers.</summary>
-    internal static ResourceLimits Detect(long? configuredMemory, int brokersInProcess)
+    internal static ResourceLimits Detect(BrokerOptions options, int brokersInProcess)
     {
         var files = (int)Math.Min(OpenFileLimit.Raise() ?? ulong.MaxValue, FileBudget.LimitMax);
-        long?[] memory = [configuredMemory, ContainerMemory.ReadLimit() / brokersInProcess];
-        return new ResourceLimits(new FileBudget(files / brokersInProcess), new MemoryBudget(memory.Min()));
+        long?[] memory = [options.Memory, ContainerMemory.ReadLimit() / brokersInProcess];
+        var usesTls = options.Listeners.Any(static listener => listener.Security.IsEncrypted());
+        return new ResourceLimits(new FileBudget(files / brokersInProcess), new MemoryBudget(memory.Min(), usesTls));
     }
 
     internal void Report(ILogger logger)

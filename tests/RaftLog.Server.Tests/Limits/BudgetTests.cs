@@ -38,4 +38,8 @@ public sealed class BudgetTests
 
         Assert.Equal((1000, 16 << 20), (options.RequestBytesMax, options.RequestMemoryBytesMax));
     }
+
+    [Fact]
+    public void Busy_TLS_connections_of_100_KiB_each_fit_within_a_third_of_the_budget() =>
+        Assert.InRange(new MemoryBudget(1 << 30, UsesTls: true).Connections, 1000, (1 << 30) / 3 / (100 << 10));
 }
