@@ -32,6 +32,9 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// <summary>The newest format level that this broker can run; its release's, except in tests of upgrades.</summary>
     public int FormatLevelMax { get; init; } = ClusterFeatures.FormatLevelMax;
 
+    /// <summary>The number of replicas on a broker above which new partitions are rejected; null for no limit. Coordinators can always create their topics.</summary>
+    public int? ReplicasPerBrokerMax { get; init; }
+
     /// <summary>The metadata with everything replayed so far.</summary>
     public MetadataImage Image { get; private set; } = MetadataImage.Empty;
 
@@ -105,7 +108,7 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// config comes with a suggestion.
     /// </summary>
     public Decision<ImmutableArray<CreateTopicResult>> DecideCreateTopics(ImmutableArray<NewTopic> topics, bool validateOnly, TopicVeto? veto = null) =>
-        new TopicCreation(Image, lookup, veto).Decide(topics, validateOnly);
+        new TopicCreation(Image, lookup, new ReplicaLimit(Image, ReplicasPerBrokerMax), veto).Decide(topics, validateOnly);
 
     /// <summary>
     /// Creates topics a client asked the metadata of, with all defaults. UNKNOWN_TOPIC_OR_PARTITION for each when
@@ -114,7 +117,7 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// <param name="topics">Names and the ids they get.</param>
     /// <param name="seedBrokers">The number of seed brokers, which bounds the replicas of coordinators' topics.</param>
     public Decision<ImmutableArray<CreateTopicResult>> DecideAutoCreateTopics(ImmutableArray<NewTopic> topics, int seedBrokers) =>
-        AutoCreation.Decide(Image, lookup, topics, seedBrokers);
+        AutoCreation.Decide(Image, lookup, topics, seedBrokers, new ReplicaLimit(Image, ReplicasPerBrokerMax));
 
     /// <summary>
     /// Creates a coordinator's topic when it is first needed, whatever <c>auto.create.topics.enable</c> says. INVALID_REPLICATION_FACTOR
@@ -129,7 +132,8 @@ public sealed class MetadataMachine(ConfigLookup lookup)
 
     /// <summary>CreatePartitions. One result per distinct topic, in the order of the request.</summary>
     public Decision<ImmutableArray<CreatePartitionsResult>> DecideCreatePartitions(
-        ImmutableArray<PartitionGrowth> topics, bool validateOnly, TopicVeto? veto = null) => PartitionAddition.Decide(Image, topics, validateOnly, veto);
+        ImmutableArray<PartitionGrowth> topics, bool validateOnly, TopicVeto? veto = null) =>
+        PartitionAddition.Decide(Image, topics, validateOnly, new ReplicaLimit(Image, ReplicasPerBrokerMax), veto);
 
     /// <summary>
     /// What <paramref name="reporter"/> says of partitions that it leads. Rows that are late or say nothing new change nothing; a move whose

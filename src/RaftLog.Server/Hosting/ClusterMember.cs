@@ -49,7 +49,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         {
             OwnDefaults = ConfigsInForce.DefaultsOf(node.Options),
         };
-        _state = new MetadataState(new MetadataMachine(configs) { FormatLevelMax = node.FormatLevelMax });
+        _state = new MetadataState(new MetadataMachine(configs) { FormatLevelMax = node.FormatLevelMax, ReplicasPerBrokerMax = node.Limits.Memory.Replicas });
         _applier = new PartitionApplier(node.Host, configs, new ReplicaIdentity(self.Node, self.NodeUuid), node.Time, _logger) { KeyMapBytesMax = node.Limits.Memory.KeyMapBytes };
         _state.Advanced += _applier.Post;
         Member[] voters = [.. formation.Voters.Select(static v => new Member(v.Node, v.NodeUuid))];

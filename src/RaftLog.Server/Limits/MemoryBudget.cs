@@ -30,6 +30,11 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
     /// <summary>The live objects for one topic, partition or group of a request and its response.</summary>
     private const int RequestElementBytes = 1 << 10;
 
+    /// <summary>The state of one idle replica.</summary>
+    private const int ReplicaBytes = 16 << 10;
+
+    internal int? Replicas => Bytes is null ? null : (int)Share(2 * ReplicaBytes, int.MaxValue);
+
     internal long TailCacheBytes => Share(16, 16 * MiB);
 
     internal int KeyMapBytes => (int)Share(16, int.MaxValue);

@@ -9,7 +9,7 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal static class AutoCreation
 {
     public static Decision<ImmutableArray<CreateTopicResult>> Decide(
-        MetadataImage image, ConfigLookup lookup, ImmutableArray<NewTopic> topics, int seedBrokers)
+        MetadataImage image, ConfigLookup lookup, ImmutableArray<NewTopic> topics, int seedBrokers, ReplicaLimit limit)
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         var results = ImmutableArray.CreateBuilder<CreateTopicResult>(topics.Length);
@@ -17,7 +17,7 @@ internal static class AutoCreation
         var after = image;
         foreach (var topic in topics.DistinctBy(static topic => topic.Name, StringComparer.Ordinal))
         {
-            var result = CreateOne(after, lookup, topic, seedBrokers, enabled);
+            var result = CreateOne(after, lookup, topic, seedBrokers, limit, enabled);
             after = MetadataReplay.Apply(after, result.Records);
             records.AddRange(result.Records);
             results.Add(result.Result);
@@ -33,7 +33,7 @@ internal static class AutoCreation
             : new TopicCreation(image, lookup).DecideInternal(name, id, seedBrokers);
 
     private static Decision<CreateTopicResult> CreateOne(
-        MetadataImage image, ConfigLookup lookup, NewTopic topic, int seedBrokers, bool enabled)
+        MetadataImage image, ConfigLookup lookup, NewTopic topic, int seedBrokers, ReplicaLimit limit, bool enabled)
     {
         if (image.TryGetTopic(topic.Name, out var existing)) return new([], Existing(existing));
         if (!enabled)
@@ -48,7 +48,7 @@ internal static class AutoCreation
 
         if (TopicNames.IsInternal(topic.Name)) return DecideInternal(image, lookup, topic.Name, topic.Id, seedBrokers);
         var plain = new NewTopic { Name = topic.Name, Id = topic.Id };
-        var (records, results) = new TopicCreation(image, lookup).Decide([plain], validateOnly: false);
+        var (records, results) = new TopicCreation(image, lookup, limit).Decide([plain], validateOnly: false);
         return new(records, results[0]);
     }
 

@@ -8,7 +8,7 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal static class PartitionAddition
 {
     public static Decision<ImmutableArray<CreatePartitionsResult>> Decide(
-        MetadataImage image, ImmutableArray<PartitionGrowth> topics, bool validateOnly, TopicVeto? veto = null)
+        MetadataImage image, ImmutableArray<PartitionGrowth> topics, bool validateOnly, ReplicaLimit limit, TopicVeto? veto = null)
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         var results = ImmutableArray.CreateBuilder<CreatePartitionsResult>(topics.Length);
@@ -24,6 +24,7 @@ internal static class PartitionAddition
 
             CreatePartitionsResult Grow(AddPartitionsRecord record)
             {
+                if (limit.TryAdd(record.Partitions) is { } tooMany) return Refuse(growth, ErrorCode.PolicyViolation, tooMany);
                 if (veto?.Invoke(growth.Topic, record.Partitions.Length) is var (error, text)) return Refuse(growth, error, text);
                 records.Add(record with
                 {

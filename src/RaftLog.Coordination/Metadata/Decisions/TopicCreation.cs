@@ -8,7 +8,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>CreateTopics (key 19) and topics created on demand. Checks in Kafka's order, and answers in its words.</summary>
-internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, TopicVeto? veto = null)
+internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, ReplicaLimit? limit = null, TopicVeto? veto = null)
 {
     /// <summary>Kafka's bound on what one request may create; it also bounds the size of an entry.</summary>
     public const int PartitionsPerRequestMax = 10_000;
@@ -87,6 +87,7 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, To
 
         if (CheckConfigs(topic) is { } wrongConfig) return Failed(topic, ErrorCode.InvalidConfig, wrongConfig);
         if (Place(topic, out var partitions) is { } misplaced) return misplaced;
+        if (limit?.TryAdd(partitions) is { } tooMany) return Failed(topic, ErrorCode.PolicyViolation, tooMany);
         return veto?.Invoke(topic.Name, partitions.Length) is var (error, text) ? Failed(topic, error, text) : Created(topic, partitions);
     }
 
