@@ -29,6 +29,7 @@ public sealed class BrokerServer : IAsyncDisposable
     {
         (_node, _member, _endpoints, _health, _lines) = (node, member, endpoints, health, lines);
         _logger = lines.CreateLogger("RaftLog.Server");
+        _ = Task.Run(NativeLibraries.Preload);
         _reclaimer = new MemoryReclaimer(node.Payloads, node.Limits.Memory, node.OwnsProcess, _logger);
     }
 
