@@ -142,7 +142,8 @@ internal sealed class BrokerCare : IIoJob, IDisposable
             else Log.DiskReserveReached(_logger, space.Free, freeMin);
         }
 
-        if (_space.AcceptsProduces) _host.RetryAfterDiskFull();
+        // Also while produces are rejected: a stalled follower has to catch up before it can apply the trim that frees more.
+        if (space.Free >= freeMin / 4) _host.RetryAfterDiskFull();
     }
 
     private void WatchClock()

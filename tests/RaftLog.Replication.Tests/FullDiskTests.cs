@@ -53,6 +53,24 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    public async Task Stalled_writes_resume_with_less_free_space_than_produces_need()
+    {
+        using var broker = new Broker(_disk);
+        var partition = broker.Open();
+        for (var i = 0; i < 30; i++) Produce(broker, partition);
+        _disk.Inject(new SimulatedFault(DiskOperation.Write, Times: int.MaxValue) { Failure = DiskFailure.Full });
+        Produce(broker, partition, bytes: 10);
+        Assert.Equal(PartitionHealth.DiskFull, partition.Status.Health);
+        _disk.HealFaults();
+        _disk.CapacityBytes = _disk.UsedBytes + BatchBytes;
+
+        await broker.Host.CareNowAsync();
+        broker.Flushes.FlushAll();
+
+        Assert.Equal((PartitionHealth.Healthy, DiskFailure.Full), (partition.Status.Health, partition.StorageShortage));
+    }
+
+    [Fact]
     public async Task A_burst_between_two_polls_stops_before_the_disk_is_full()
     {
         using var broker = new Broker(_disk);

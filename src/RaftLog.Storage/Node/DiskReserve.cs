@@ -40,7 +40,7 @@ public sealed class DiskReserve
     /// <summary>True when the reserve can cover a write of this size. Does not block.</summary>
     public bool CanRelease(long bytes, ReservePriority priority) => priority switch
     {
-        ReservePriority.Records => Bytes - bytes - OverheadBytes >= Volatile.Read(ref _largestBytes) / 2,
+        ReservePriority.Records => Bytes - bytes - OverheadBytes >= Math.Max(TargetBytes, Volatile.Read(ref _largestBytes)) / 2,
         ReservePriority.Command => Bytes - bytes - OverheadBytes >= Volatile.Read(ref _largestBytes) / 8,
         _ => Bytes > 0,
     };
