@@ -189,7 +189,7 @@ public sealed class Cleaner : IIoJob
             case RewriteStatus.More: break;
             case RewriteStatus.Done: Finish(work); break;
             case RewriteStatus.Overtaken: EndWork(); break;
-            case RewriteStatus.NoRoom: GiveUp(work.Owner, "the disk has no room for a new segment"); break;
+            case RewriteStatus.NoRoom: GiveUp(work.Owner, "there is no disk space (ENOSPC) or file descriptor (EMFILE) for a new segment"); break;
             default: throw new InvariantBrokenException($"Unknown outcome {status} of a rewrite.");
         }
     }

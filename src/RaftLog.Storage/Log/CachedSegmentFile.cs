@@ -156,11 +156,19 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
     {
         IDiskFile file;
         bool wasEvicted;
-        lock (_gate)
+        try
         {
-            ObjectDisposedException.ThrowIf(_isDisposed, this);
-            wasEvicted = IsEvicted;
-            file = AddUser();
+            lock (_gate)
+            {
+                ObjectDisposedException.ThrowIf(_isDisposed, this);
+                wasEvicted = IsEvicted;
+                file = AddUser();
+            }
+        }
+        catch (DiskException e) when (e.Failure == DiskFailure.Resources)
+        {
+            cache.Shrink();
+            throw;
         }
 
         if (wasEvicted) cache.EvictExcess();

@@ -17,12 +17,16 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     /// <summary>The number of idle files that are searched for one that can be closed without an fsync.</summary>
     private const int CandidatesMax = 16;
 
+    /// <summary>After EMFILE the cache grows back by one file for this many evictions.</summary>
+    private const int EvictionsPerRegainedFile = 64;
+
     // Never held across I/O, and never while taking a file's lock.
     private readonly Lock _gate = new();
     private readonly LinkedList<CachedSegmentFile> _openByLastUse = [];
     private readonly Dictionary<string, List<CachedSegmentFile>> _byTopFolder = new(StringComparer.Ordinal);
     private readonly List<string> _changingPaths = [];
     private long _evictions;
+    private int _withheld;
 
     /// <summary>The number of segment files that have a descriptor.</summary>
     public int OpenCount
@@ -39,10 +43,18 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     /// <inheritdoc/>
     public IDiskFile Open(string path, DiskOpenMode mode)
     {
-        if (!DiskPath.Check(path).EndsWith(SegmentNames.LogSuffix, StringComparison.Ordinal)) return disk.Open(path, mode);
-        var file = new CachedSegmentFile(this, disk, path, isWritable: mode != DiskOpenMode.Read);
-        file.Open(mode);
-        return file;
+        try
+        {
+            if (!DiskPath.Check(path).EndsWith(SegmentNames.LogSuffix, StringComparison.Ordinal)) return disk.Open(path, mode);
+            var file = new CachedSegmentFile(this, disk, path, isWritable: mode != DiskOpenMode.Read);
+            file.Open(mode);
+            return file;
+        }
+        catch (DiskException e) when (e.Failure == DiskFailure.Resources)
+        {
+            Shrink();
+            throw;
+        }
     }
 
     /// <inheritdoc/>
@@ -120,15 +132,23 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     {
         while (TakeVictim() is { } victim)
         {
-            if (victim.TryEvict()) Interlocked.Increment(ref _evictions);
+            if (!victim.TryEvict() || Interlocked.Increment(ref _evictions) % EvictionsPerRegainedFile != 0) continue;
+            lock (_gate) _withheld = Math.Max(0, _withheld - 1);
         }
+    }
+
+    /// <summary>Gives up half of the descriptors, because the process has run out of them. The caller holds no file's lock.</summary>
+    internal void Shrink()
+    {
+        lock (_gate) _withheld = Math.Max(0, capacity - Math.Max(1, _openByLastUse.Count / 2));
+        EvictExcess();
     }
 
     private CachedSegmentFile? TakeVictim()
     {
         lock (_gate)
         {
-            if (_openByLastUse.Count <= capacity) return null;
+            if (_openByLastUse.Count <= capacity - _withheld) return null;
             var idle = _openByLastUse.Where(static file => !file.IsInUse).Take(CandidatesMax).ToList();
             var victim = idle.Find(static file => !file.IsDirty) ?? idle.FirstOrDefault();
             if (victim is not null) _openByLastUse.Remove(victim.Node);

@@ -115,6 +115,21 @@ public sealed class SegmentHandleCacheTests
         Assert.Equal(written, new LogHarness(_disk).Contents());
     }
 
+    [Fact]
+    public void The_cache_halves_when_descriptors_run_out_and_grows_back_with_use()
+    {
+        var cache = new SegmentHandleCache(_disk, capacity: 8);
+        var files = Enumerable.Range(0, 8).Select(i => cache.Open($"p/{i}.log", DiskOpenMode.CreateNew)).ToList();
+        _disk.Inject(new SimulatedFault(DiskOperation.Open) { Failure = DiskFailure.Resources });
+
+        Assert.Throws<DiskException>(() => cache.Open("p/other", DiskOpenMode.CreateNew));
+
+        Assert.Equal(4, cache.OpenCount);
+        for (var i = 0; i < 1000; i++) files[i % files.Count].Write([1], 0);
+        Assert.Equal(8, cache.OpenCount);
+        files.ForEach(static file => file.Dispose());
+    }
+
     private IDiskFile Create(string path, byte value)
     {
         var file = _cache.Open(path, DiskOpenMode.CreateNew);
