@@ -17,6 +17,9 @@ internal sealed class MemoryReclaimer : IDisposable
     private const long BusyBytesMin = 256 << 10;
     private const int QuietIntervalsMin = 3;
 
+    /// <summary>A collection is repeated once after this many quiet intervals: memory that was still in use, such as compaction's key map, is garbage by then.</summary>
+    private const int SettledIntervals = 15;
+
     /// <summary>A compacting collection stops all threads. With more small objects than this, the pause would come near the election timeout.</summary>
     private const long CompactedBytesMax = 64 << 20;
 
@@ -33,6 +36,7 @@ internal sealed class MemoryReclaimer : IDisposable
     private long _pooledPeak;
     private long _usedInWindow;
     private int _intervals;
+    private bool _isRepeatDue;
 
     /// <param name="buffers">The record buffers.</param>
     /// <param name="budget">The broker's budget.</param>
@@ -57,7 +61,10 @@ internal sealed class MemoryReclaimer : IDisposable
         var growth = resident - _residentAfterCollection;
         var hasBecomeQuiet = _quietIntervals == QuietIntervalsMin && growth > ReclaimedBytesMin;
         var isNearBudget = resident > _budget / 8 * 7 && growth > resident / 16;
-        if (hasShrunk || hasBecomeQuiet || isNearBudget) Collect();
+        var hasSettled = _isRepeatDue && _quietIntervals >= SettledIntervals;
+        if (!hasShrunk && !hasBecomeQuiet && !isNearBudget && !hasSettled) return;
+        (_isRepeatDue, _quietIntervals) = (!hasSettled, 0);
+        Collect();
     }
 
     /// <summary>At the end of each window, drops the buffers beyond the most that were in use during it.</summary>
