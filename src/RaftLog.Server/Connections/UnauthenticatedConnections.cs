@@ -6,12 +6,17 @@ namespace RaftLog.Server.Connections;
 /// The connections in a TLS handshake or a SASL exchange. Beyond the limit the oldest is closed: rejecting the newest would let idle connections lock out
 /// every client. Any thread.
 /// </summary>
+/// <remarks>
+/// When many clients reconnect at once, each would be closed before it has finished. So up to half of the limit goes to connections that arrive at
+/// the limit and are then exempt. Only their timeout closes them.
+/// </remarks>
 internal sealed class UnauthenticatedConnections(int countMax)
 {
     internal const string Limit = "unauthenticatedConnectionsMax";
 
     private readonly Lock _lock = new();
     private readonly LinkedList<ConnectionContext> _connections = [];
+    private readonly LinkedList<ConnectionContext> _exempt = [];
 
     /// <summary>Adds a connection.</summary>
     /// <param name="connection">The new connection.</param>
@@ -21,18 +26,15 @@ internal sealed class UnauthenticatedConnections(int countMax)
     {
         lock (_lock)
         {
-            oldest = _connections.Count >= countMax ? _connections.First?.Value : null;
+            oldest = _connections.Count + _exempt.Count >= countMax ? _connections.First?.Value : null;
             if (oldest is not null) _connections.RemoveFirst();
-            return _connections.AddLast(connection);
+            return (oldest is not null && _exempt.Count < countMax / 2 ? _exempt : _connections).AddLast(connection);
         }
     }
 
     /// <summary>The connection has authenticated or ended. May be called again, and with null.</summary>
     internal void Remove(LinkedListNode<ConnectionContext>? entry)
     {
-        lock (_lock)
-        {
-            if (entry?.List is not null) _connections.Remove(entry);
-        }
+        lock (_lock) entry?.List?.Remove(entry);
     }
 }

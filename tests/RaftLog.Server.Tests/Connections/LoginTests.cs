@@ -176,6 +176,23 @@ public sealed class LoginTests
     }
 
     [Fact]
+    public async Task Some_clients_authenticate_however_many_connect_after_them()
+    {
+        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, Connections = new() { UnauthenticatedConnectionsMax = 2 } });
+        var clients = new List<RawClient>();
+        for (var i = 0; i < 10; i++)
+        {
+            clients.Add(await broker.ConnectAsync());
+            await clients[i].AskAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+        }
+
+        await clients[2].LogInAsync("admin", "first-secret");
+
+        Assert.Single((await clients[2].AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Brokers);
+        clients.ForEach(static client => client.Dispose());
+    }
+
+    [Fact]
     public async Task Unauthenticated_clients_neither_use_nor_wait_for_the_request_budget()
     {
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, Connections = new() { RequestMemoryBytesMax = 1000 } });
