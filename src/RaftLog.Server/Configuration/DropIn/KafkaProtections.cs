@@ -32,7 +32,7 @@ internal static class KafkaProtections
         {
             // A config for the controller's listener is judged with cluster.listener.
             var own = options.Listeners.Select(static listener => $"{ListenerPrefix}{KafkaEnvironment.Fold(listener.Name)}.").Append("");
-            if (Array.Find(All, protection => own.Any(prefix => config == prefix + protection.Config)) is not { } found) continue;
+            if (Array.Find(All, protection => own.Any(prefix => KafkaNameOf(config) == prefix + protection.Config)) is not { } found) continue;
             if (found.Applies?.Invoke(options, variable) ?? true)
                 errors.Add(variable.Origin, "", $"is a protection that this broker cannot take from the variable; remove it: {found.Advice}");
         }
@@ -40,6 +40,14 @@ internal static class KafkaProtections
 
     /// <summary>For a value of <c>ssl.enabled.protocols</c>.</summary>
     internal static bool AllowsTls12(KafkaVariable protocols) => protocols.Items().Contains("TLSv1.2", StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Bitnami's image has <c>KAFKA_TLS_CLIENT_AUTH</c> and <c>KAFKA_TLS_[LISTENER]_CLIENT_AUTH</c>.</summary>
+    private static string KafkaNameOf(string config) => config.Split('.') switch
+    {
+        ["tls", "client", "auth"] => "ssl.client.auth",
+        ["tls", .. var listener, "client", "auth"] => $"{ListenerPrefix}{string.Join('.', listener)}.ssl.client.auth",
+        _ => config,
+    };
 
     private static bool Is(KafkaVariable variable, string value) => variable.Value.Equals(value, StringComparison.OrdinalIgnoreCase);
 
