@@ -108,6 +108,19 @@ public class AccessRuleTests
         Assert.Equal("Cannot remove more than 10000 acls in a single delete operation.", deletion.Result.Single().Message);
     }
 
+    [Theory]
+    [InlineData(AclPattern.Any, ErrorCode.None)]
+    [InlineData(AclPattern.Match, ErrorCode.InvalidRequest)]
+    public void Thousands_of_filters_are_accepted_only_with_exact_names(AclPattern pattern, ErrorCode expected)
+    {
+        var names = Enumerable.Range(0, 4000).Select(static i => $"t{i}").ToList();
+        Create([.. names.Select(static name => Rule with { Name = name })]);
+
+        var deletion = _controller.Machine.DecideDeleteRules([.. names.Select(name => All with { Pattern = pattern, Name = name })]);
+
+        Assert.All(deletion.Result, result => Assert.Equal(expected, result.Error));
+    }
+
     [Fact]
     public void Repeated_filters_do_not_multiply_the_response_without_limit()
     {

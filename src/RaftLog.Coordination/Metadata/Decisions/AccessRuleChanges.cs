@@ -11,8 +11,8 @@ internal static class AccessRuleChanges
     /// <summary>How many rules one request may create or delete: they are one entry of the log.</summary>
     private const int RulesPerRequestMax = 10_000;
 
-    /// <summary>Each filter of a deletion is compared with each ACL.</summary>
-    private const long ComparisonsMax = 100_000_000;
+    /// <summary>Comparisons of a filter with an ACL. They run on the controller's pump, and take about 0.2 s.</summary>
+    private const long ComparisonsMax = 10_000_000;
 
     /// <summary>The response lists an ACL once for each filter that matches it.</summary>
     private const int MatchesMax = 5 * RulesPerRequestMax;
@@ -40,16 +40,17 @@ internal static class AccessRuleChanges
     /// <summary>One result for each filter. A rule that several of them mean is in the result of each.</summary>
     public static Decision<ImmutableArray<DeleteRulesResult>> Delete(MetadataImage image, ImmutableArray<AccessRuleFilter> filters)
     {
-        if ((long)filters.Length * image.AccessRules.Count > ComparisonsMax)
-            return RejectAll($"Cannot apply more than {ComparisonsMax / image.AccessRules.Count} filters in a single delete operation.");
         var (rules, matches) = (image.AccessRules.ToArray(), 0);
+        var byName = rules.ToLookup(static rule => rule.Name, StringComparer.Ordinal);
+        if (filters.Sum(filter => (long)Candidates(filter).Count()) > ComparisonsMax)
+            return RejectAll($"Cannot apply more than {ComparisonsMax / rules.Length} such filters in a single delete operation.");
         var results = ImmutableArray.CreateBuilder<DeleteRulesResult>(filters.Length);
         var gone = new SortedSet<AccessRule>(AccessRule.Order);
         foreach (var filter in filters)
         {
             var result = filter.Problem is { } problem
                 ? new DeleteRulesResult([], ErrorCode.InvalidRequest, problem)
-                : new DeleteRulesResult([.. rules.Where(filter.Includes)]);
+                : new DeleteRulesResult([.. Candidates(filter).Where(filter.Includes)]);
             matches += result.Deleted.Length;
             if (matches > MatchesMax) return RejectAll($"The filters have more than {MatchesMax} matches together. Use fewer or narrower filters.");
             gone.UnionWith(result.Deleted);
@@ -60,6 +61,8 @@ internal static class AccessRuleChanges
 
         // A part of it would be easily missed.
         return RejectAll($"Cannot remove more than {RulesPerRequestMax} acls in a single delete operation.");
+
+        IEnumerable<AccessRule> Candidates(AccessRuleFilter filter) => filter is { Name: { } name, Pattern: not AclPattern.Match } ? byName[name] : rules;
 
         Decision<ImmutableArray<DeleteRulesResult>> RejectAll(string message) =>
             new([], [.. Enumerable.Repeat(new DeleteRulesResult([], ErrorCode.InvalidRequest, message), filters.Length)]);
