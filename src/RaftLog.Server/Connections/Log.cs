@@ -16,7 +16,7 @@ internal static partial class Log
     [LoggerMessage(5002, LogLevel.Warning, "Refused a connection from {Address} on listener {Listener}: as many are open as network.{Limit} allows, which is {Allowed}.")]
     internal static partial void ConnectionRefused(ILogger logger, IPEndPoint address, string listener, string limit, int allowed);
 
-    [LoggerMessage(5015, LogLevel.Warning, "Too many unauthenticated connections: closed the oldest, from {Address}. network.unauthenticatedConnectionsMax is {Allowed}.")]
+    [LoggerMessage(5015, LogLevel.Warning, "Too many unauthenticated connections: closed the oldest, from {Address}. The limit is {Allowed} (network.unauthenticatedConnectionsMax, memory, open files).")]
     internal static partial void OldestUnauthenticatedClosed(ILogger logger, EndPoint? address, int allowed);
 
     [LoggerMessage(5004, LogLevel.Warning, "Closed {Client} on listener {Listener}: it sent {Problem}.")]
