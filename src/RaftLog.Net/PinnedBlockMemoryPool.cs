@@ -58,6 +58,12 @@ public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMem
         return (block ?? new Block(this)).Start();
     }
 
+    /// <summary>Leaves the idle blocks to the garbage collector. They are pinned, so each keeps the free space around it resident.</summary>
+    public void Trim()
+    {
+        lock (_lock) _idle.Clear();
+    }
+
     /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Net;
 using RaftLog.Protocol;
 using RaftLog.Replication.Time;
 using RaftLog.Server.AdminApi;
@@ -58,6 +60,8 @@ internal sealed class Endpoints : IAsyncDisposable
     internal IReadOnlyList<IPEndPoint> Kafka { get; }
 
     internal IPEndPoint Admin { get; }
+
+    internal PinnedBlockMemoryPool SocketBlocks => _app.Services.GetRequiredService<PinnedBlockMemoryPool>();
 
     /// <summary>Who gets into the admin endpoint.</summary>
     internal required AdminAccess AdminAccess { get; init; }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Net;
 using RaftLog.Primitives;
 
 namespace RaftLog.Server.Limits;
@@ -26,6 +27,7 @@ internal sealed class MemoryReclaimer : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly PayloadPool _buffers;
+    private readonly PinnedBlockMemoryPool _socketBlocks;
     private readonly long? _budget;
     private readonly bool _ownsProcess;
     private readonly ILogger _logger;
@@ -39,12 +41,13 @@ internal sealed class MemoryReclaimer : IDisposable
     private bool _isRepeatDue;
 
     /// <param name="buffers">The record buffers.</param>
+    /// <param name="socketBlocks">The buffers of socket pipes.</param>
     /// <param name="budget">The broker's budget.</param>
     /// <param name="ownsProcess">False inside an application, whose garbage collector the broker leaves alone.</param>
     /// <param name="logger">Gets a warning when the budget is exceeded.</param>
-    internal MemoryReclaimer(PayloadPool buffers, MemoryBudget budget, bool ownsProcess, ILogger logger)
+    internal MemoryReclaimer(PayloadPool buffers, PinnedBlockMemoryPool socketBlocks, MemoryBudget budget, bool ownsProcess, ILogger logger)
     {
-        (_buffers, _budget, _ownsProcess, _logger) = (buffers, budget.Bytes, ownsProcess, logger);
+        (_buffers, _socketBlocks, _budget, _ownsProcess, _logger) = (buffers, socketBlocks, budget.Bytes, ownsProcess, logger);
         _timer = TimeProvider.System.CreateTimer(static state => ((MemoryReclaimer)state!).Run(), this, Interval, Interval);
     }
 
@@ -84,6 +87,7 @@ internal sealed class MemoryReclaimer : IDisposable
     private void Collect()
     {
         _buffers.Trim(keptBytes: 0);
+        _socketBlocks.Trim();
         _pooledPeak = 0;
         var compacts = GC.GetGCMemoryInfo().GenerationInfo[GC.MaxGeneration].SizeAfterBytes <= CompactedBytesMax;
         GC.Collect(GC.MaxGeneration, compacts ? GCCollectionMode.Aggressive : GCCollectionMode.Forced, blocking: compacts, compacting: compacts);
