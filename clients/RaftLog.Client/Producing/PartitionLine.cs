@@ -407,7 +407,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         var elapsed = time.GetElapsedTime(batch.OpenedAt, now);
         ProducerTelemetry.Ended(partition, batch.Count, elapsed, problem.Code);
         var failure = new RaftLogException($"Sending to {partition}", problem, elapsed);
-        failed?.Invoke(batch, failure); // before anybody who waits goes on
+        failed?.Invoke(batch, failure); // before the pending sends complete
         batch.ReportFailed(failure);
     }
 }

@@ -67,7 +67,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
                 Server.ConsumerGroups.Log.StoredPatternRejected(Services.Logger, LoggedId.Of(request.GroupId), problem);
             if (!context.IsAnswered) new HeartbeatCall(this, context, request, lookup with { Result = result }).Post();
         }
-#pragma warning disable CA1031 // The request's one seam, see RequestDispatcher.
+#pragma warning disable CA1031 // This runs outside RequestDispatcher, so any exception has to become an error response here.
         catch (Exception e)
 #pragma warning restore CA1031
         {
