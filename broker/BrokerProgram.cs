@@ -53,7 +53,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
                     commandLine.ConfigFile, ReadEnvironment(), commandLine.Settings, new KafkaConfigRules());
                 return configuration.IsValid
                     ? await RunBrokerAsync(configuration, stop)
-                    : await RefuseAsync(configuration.Errors.Select(e => e.ToString()), "reference: docs/configuration.md");
+                    : await RefuseAsync(configuration.Errors.Select(e => e.ToString()), "reference: docs/reference/configuration.md");
         }
     }
 

@@ -4,7 +4,7 @@ namespace RaftLog.Tests;
 
 /// <summary>
 /// Leaves a test out of <c>dotnet test</c>; <c>dotnet test -p:Tier=all</c> and <c>.ci/run full</c> run it. Only for tests that are slow by
-/// nature (docs/testing.md).
+/// nature (docs/internals/testing/README.md).
 /// </summary>
 /// <param name="reason">The part of the test that cannot be made fast.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]

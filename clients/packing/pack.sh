@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes what people install (docs/installing.md), and SHA256SUMS of it.
+# Makes what people install (docs/operating/installing.md), and SHA256SUMS of it.
 #   clients/packing/pack.sh [--arm64] [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]
 # Without a kind it makes all four. --broker and --cli name executables that `dotnet publish` has made; the others are published here.
 # --arm64 makes packages for that processor on x64, where the kinds are archive and deb.

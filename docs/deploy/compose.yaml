@@ -1,4 +1,4 @@
-# Three brokers on one machine, with the image of docs/installing.md:
+# Three brokers on one machine, with the image of docs/operating/installing.md:
 #   docker compose -f docs/deploy/compose.yaml up --wait
 # Clients on the machine begin at localhost:19092, 29092 or 39092, and those in this project's containers at raftlog-1:9092.
 # The console is at http://localhost:9641. Nothing here asks for a login, so ports are published on loopback only.

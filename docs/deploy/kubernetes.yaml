@@ -1,4 +1,4 @@
-# Three brokers on Kubernetes 1.28 or later. Push the image of docs/installing.md to your registry, and make the secret that the brokers share:
+# Three brokers on Kubernetes 1.28 or later. Push the image of docs/operating/installing.md to your registry, and make the secret that the brokers share:
 #   kubectl create secret generic raftlog --from-literal=cluster.secret="$(openssl rand -hex 32)"
 
 apiVersion: v1

@@ -7,7 +7,7 @@ using RaftLog.PeerProtocol.Connections;
 namespace RaftLog.PeerProtocol;
 
 /// <summary>
-/// The peer protocol over TCP (docs/replication-protocol.md). For each direction between two brokers there are two connections, dialled by
+/// The peer protocol over TCP (docs/internals/replication-protocol.md). For each direction between two brokers there are two connections, dialled by
 /// who sends: an urgent one for votes, heartbeats, acknowledgements and entries from memory, and a bulk one for snapshots, entries read
 /// from disk and requests. Any thread, unless said otherwise.
 /// </summary>

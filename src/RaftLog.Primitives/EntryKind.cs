@@ -1,7 +1,7 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// What a log entry's payload is (docs/log-format.md). The numbers are on disk and on the peer wire: they are
+/// What a log entry's payload is (docs/internals/log-format.md). The numbers are on disk and on the peer wire: they are
 /// never reused. An unknown kind stops the replica; it is never skipped.
 /// </summary>
 public enum EntryKind : byte

@@ -4,7 +4,7 @@ namespace RaftLog.Primitives;
 
 /// <summary>
 /// A position in a partition as Kafka clients see it: one per record, the first is 0. Never mixed with
-/// <see cref="LogIndex"/>; every entry header states both (docs/offsets.md).
+/// <see cref="LogIndex"/>; every entry header states both (docs/internals/offsets.md).
 /// </summary>
 public readonly record struct Offset(long Value) : IComparable<Offset>
 {

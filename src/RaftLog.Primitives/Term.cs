@@ -3,7 +3,7 @@ using System.Globalization;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A Raft term. The same number is the partition's leader epoch on Kafka surfaces (docs/offsets.md); 0 means that no
+/// A Raft term. The same number is the partition's leader epoch on Kafka surfaces (docs/internals/offsets.md); 0 means that no
 /// leader has been elected yet, -1 that there is no term to speak of.
 /// </summary>
 public readonly record struct Term(int Value) : IComparable<Term>

@@ -8,7 +8,7 @@ namespace RaftLog.Records;
 /// compressed batches are streamed and nothing of them is kept. Allocates nothing for uncompressed batches, throws for no input.
 /// </summary>
 /// <remarks>
-/// Stricter than Kafka (docs/kafka-compatibility.md, Requests): Kafka rebuilds a batch whose inner offsets are not consecutive, and this
+/// Stricter than Kafka (docs/reference/kafka-compatibility.md, Requests): Kafka rebuilds a batch whose inner offsets are not consecutive, and this
 /// refuses it. No client that speaks format 2 sends one.
 /// </remarks>
 public static class BatchValidator

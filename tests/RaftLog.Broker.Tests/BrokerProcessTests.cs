@@ -28,7 +28,7 @@ public sealed class BrokerProcessTests : IDisposable
         await broker.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(2, broker.ExitCode);
-        Assert.Equal("broker.yaml:3:3: node.datDir: unknown key; did you mean 'dataDir'?\nreference: docs/configuration.md\n", stderr);
+        Assert.Equal("broker.yaml:3:3: node.datDir: unknown key; did you mean 'dataDir'?\nreference: docs/reference/configuration.md\n", stderr);
         Assert.Equal(["broker.yaml"], _folder.EnumerateFileSystemInfos().Select(f => f.Name));
     }
 

@@ -48,7 +48,7 @@ public sealed class BrokerProgramTests : IDisposable
         Assert.Null(_started);
         Assert.Empty(_stdout.ToString());
         Assert.Equal(
-            "--set node.idd=3: unknown key; did you mean 'id'?\n--set admin.port=x: 'x' is not a whole number from 0 to 65535\nreference: docs/configuration.md\n",
+            "--set node.idd=3: unknown key; did you mean 'id'?\n--set admin.port=x: 'x' is not a whole number from 0 to 65535\nreference: docs/reference/configuration.md\n",
             _stderr.ToString());
     }
 

@@ -44,7 +44,7 @@ internal static class FileDamage
         File.WriteAllBytes(file, bytes);
     }
 
-    /// <summary>The same for a segment (docs/log-format.md, Segment files).</summary>
+    /// <summary>The same for a segment (docs/internals/log-format.md, Segment files).</summary>
     internal static void ReversionSegment(string file) => Reversion(file, versionAt: 12, crcAt: 8, from: 12, to: 128);
 
     private static uint Crc32C(ReadOnlySpan<byte> bytes)

@@ -9,7 +9,7 @@ using RaftLog.Chaos.Transactions;
 
 const string Suites = "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
 
-// Real processes under real faults; docs/testing-chaos.md lists the suites and their arguments. Usage:
+// Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- compare-replicas DATADIR DATADIR...
 // BROKER is the broker's executable (`dotnet publish broker -c Release -o DIR` makes one).
@@ -135,10 +135,10 @@ try
             await new GrowthSuite(broker, verdict).RunAsync();
             break;
         case "operations":
-            await new OperationsSuite(args[1], args.Length > 2 ? args[2] : "docs/operations.md", Number(3, 1), verdict).RunAsync();
+            await new OperationsSuite(args[1], args.Length > 2 ? args[2] : "docs/operating/runbook.md", Number(3, 1), verdict).RunAsync();
             break;
         case "securing":
-            await new SecuringSuite(args[1], "docs/operations.md", "docs/securing.md", Number(2, 1), verdict).RunAsync();
+            await new SecuringSuite(args[1], "docs/operating/runbook.md", "docs/operating/security/securing-a-live-cluster.md", Number(2, 1), verdict).RunAsync();
             break;
         case "clients":
             await new ClientsSuite(broker, Number(2, 5), verdict).RunAsync();

@@ -1,7 +1,7 @@
 using RaftLog.Fuzz;
 using RaftLog.Fuzz.Targets;
 
-// Feeds mutated requests, responses, batches and files to everything that reads bytes it did not write. See docs/testing-fuzzing.md.
+// Feeds mutated requests, responses, batches and files to everything that reads bytes it did not write. See docs/internals/testing/fuzzing.md.
 if (FuzzOptions.TryParse(args) is not { } options)
 {
     Console.Error.WriteLine(FuzzOptions.Usage);

@@ -9,7 +9,7 @@ public sealed partial class TrapTableTests
     public void Every_trap_has_a_row_and_every_test_named_there_exists()
     {
         var root = Root();
-        var rows = File.ReadAllLines(Path.Combine(root, "docs", "testing-traps.md")).Where(line => Row().IsMatch(line)).ToList();
+        var rows = File.ReadAllLines(Path.Combine(root, "docs", "internals", "testing", "raft-traps.md")).Where(line => Row().IsMatch(line)).ToList();
         var sources = string.Join('\n', Directory.EnumerateFiles(Path.Combine(root, "tests"), "*Tests.cs", SearchOption.AllDirectories).Select(File.ReadAllText));
 
         Assert.Equal(Enumerable.Range(1, 36), rows.Select(row => int.Parse(Row().Match(row).Groups[1].Value, System.Globalization.CultureInfo.InvariantCulture)));
@@ -25,7 +25,7 @@ public sealed partial class TrapTableTests
     public void Every_test_that_the_table_of_pitfalls_names_exists()
     {
         var root = Root();
-        var names = TestName().Matches(File.ReadAllText(Path.Combine(root, "docs", "kafka-pitfalls.md"))).Select(match => match.Groups[1].Value).ToList();
+        var names = TestName().Matches(File.ReadAllText(Path.Combine(root, "docs", "internals", "kafka-pitfalls.md"))).Select(match => match.Groups[1].Value).ToList();
         var sources = string.Join('\n', Directory.EnumerateFiles(Path.Combine(root, "tests"), "*Tests.cs", SearchOption.AllDirectories).Select(File.ReadAllText));
 
         Assert.True(names.Count > 20, $"only {names.Count} tests are named");

@@ -3,7 +3,7 @@ using RaftLog.Simulator.Scope;
 
 namespace RaftLog.Replication.Tests;
 
-/// <summary>A short run of the simulator; docs/testing-simulator.md says how to run more of it.</summary>
+/// <summary>A short run of the simulator; docs/internals/testing/simulator.md says how to run more of it.</summary>
 public sealed class SimulatorTests
 {
     [Fact]

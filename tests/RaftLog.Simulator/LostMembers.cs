@@ -8,7 +8,7 @@ namespace RaftLog.Simulator;
 /// </summary>
 /// <remarks>
 /// A group of one or two voters has no minority to spare. There a log may decay in places, as long as its end is sound and nobody else needs those places:
-/// its replica goes on voting and storing, and the group goes on (docs/damage.md).
+/// its replica goes on voting and storing, and the group goes on (docs/operating/corruption.md).
 /// </remarks>
 /// <param name="nodes">The machines with copies.</param>
 /// <param name="witness">The machine with witnesses; null when there is none.</param>

@@ -1,6 +1,6 @@
 using RaftLog.Simulator;
 
-// Whole clusters on one thread each, every one from one seed; docs/testing-simulator.md says what they prove.
+// Whole clusters on one thread each, every one from one seed; docs/internals/testing/simulator.md says what they prove.
 try
 {
     return args switch

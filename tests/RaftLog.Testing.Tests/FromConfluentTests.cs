@@ -3,7 +3,7 @@ using RaftLog.Client;
 
 namespace RaftLog.Testing.Tests;
 
-/// <summary>The code of docs/from-confluent-kafka.md, line by line, as it is compiled and run here.</summary>
+/// <summary>The code of docs/clients/from-confluent-kafka.md, line by line, as it is compiled and run here.</summary>
 public sealed class FromConfluentTests
 {
     [Fact]
@@ -83,5 +83,5 @@ public sealed class FromConfluentTests
 
     [Fact]
     public void The_page_shows_no_other_code() =>
-        ReadmeCode.AssertRuns("docs/from-confluent-kafka.md", "tests/RaftLog.Testing.Tests/FromConfluentTests.cs");
+        ReadmeCode.AssertRuns("docs/clients/from-confluent-kafka.md", "tests/RaftLog.Testing.Tests/FromConfluentTests.cs");
 }

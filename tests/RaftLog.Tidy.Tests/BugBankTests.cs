@@ -2,7 +2,7 @@ using RaftLog.BugBank;
 
 namespace RaftLog.Tidy.Tests;
 
-/// <summary>The bugs of the bank fit the product as it is (docs/testing-bug-bank.md).</summary>
+/// <summary>The bugs of the bank fit the product as it is (docs/internals/testing/bug-bank.md).</summary>
 public class BugBankTests
 {
     private const string Source = "class Rule\n{\n    bool Wins(int votes) => votes > Half\n        && !IsOld;\n    bool Loses() => !IsOld;\n}\n";
@@ -12,7 +12,7 @@ public class BugBankTests
     {
         var problems = new Planter(Repository.Root, ProductSources.Read(Repository.Root), Bank.Bugs).Problems;
 
-        Assert.True(problems.Count == 0, $"A rule has changed that a planted bug breaks; docs/testing-bug-bank.md says how to mend it.\n{string.Join('\n', problems)}");
+        Assert.True(problems.Count == 0, $"A rule has changed that a planted bug breaks; docs/internals/testing/bug-bank.md says how to mend it.\n{string.Join('\n', problems)}");
     }
 
     [Fact]
@@ -25,7 +25,7 @@ public class BugBankTests
 
     [Fact]
     public void The_documentation_counts_the_bugs() =>
-        Assert.Contains($"\nThe swarm finds {Bank.Bugs.Count(bug => bug.FoundBy is null)} of the {Bank.Bugs.Count} bugs", Repository.Read("docs/testing-bug-bank.md"), StringComparison.Ordinal);
+        Assert.Contains($"\nThe swarm finds {Bank.Bugs.Count(bug => bug.FoundBy is null)} of the {Bank.Bugs.Count} bugs", Repository.Read("docs/internals/testing/bug-bank.md"), StringComparison.Ordinal);
 
     [Fact]
     public void A_bug_is_planted_wherever_its_code_is_and_however_that_is_wrapped()

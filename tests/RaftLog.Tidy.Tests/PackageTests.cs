@@ -3,7 +3,7 @@ using System.Xml.Linq;
 
 namespace RaftLog.Tidy.Tests;
 
-/// <summary>What a packing does not find out by itself (docs/adr/0018-packages.md).</summary>
+/// <summary>What a packing does not find out by itself (docs/internals/adr/0018-packages.md).</summary>
 public partial class PackageTests
 {
     private static readonly string[] Packages = [.. Repository.Files(".csproj").Where(static p => Repository.Read(p).Contains("<IsPackable>true<", StringComparison.Ordinal))];

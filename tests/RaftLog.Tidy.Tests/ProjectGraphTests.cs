@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace RaftLog.Tidy.Tests;
 
-/// <summary>Arrows between projects point one way (docs/adr/0001-house.md).</summary>
+/// <summary>Arrows between projects point one way (docs/internals/adr/0001-house.md).</summary>
 public class ProjectGraphTests
 {
     private static readonly Dictionary<string, string[]> Allowed = new()
@@ -35,7 +35,7 @@ public class ProjectGraphTests
         foreach (var path in Repository.Files(".csproj").Where(IsLibrary))
         {
             var project = Name(path);
-            Assert.True(Allowed.ContainsKey(project), $"{path} is not in the graph: add it here and to docs/adr/0001-house.md.");
+            Assert.True(Allowed.ContainsKey(project), $"{path} is not in the graph: add it here and to docs/internals/adr/0001-house.md.");
             wrong.AddRange(References(path).Except(Allowed[project]).Select(r => $"{project} -> {r}"));
         }
 

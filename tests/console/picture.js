@@ -1,4 +1,4 @@
-// Makes docs/console.png: the overview of three brokers after a minute of a small shop's traffic.
+// Makes docs/operating/console.png: the overview of three brokers after a minute of a small shop's traffic.
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { launch, openTab, settled } from './browser.js';
@@ -47,5 +47,5 @@ for (const started = Date.now(); Date.now() - started < 68_000; await pause(100)
     await eventually(() => producer.sendBatch({ topicMessages }));
 }
 await settled(tab);
-await tab.screenshot({ path: resolve(import.meta.dirname, '../../docs/console.png') });
+await tab.screenshot({ path: resolve(import.meta.dirname, '../../docs/operating/console.png') });
 process.exit(0);

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The packages for arm64, made on x64 and run under emulation: records of every codec go in, and are there after a restart.
 #   tests/programs/arm64.sh [BROKER CLI]
-# Both are native executables for arm64. Without them they are published, which takes ten minutes and the tools that docs/installing.md names.
+# Both are native executables for arm64. Without them they are published, which takes ten minutes and the tools that docs/operating/installing.md names.
 # Takes qemu-user, and fetches the libraries for arm64 from where apt has its packages. Nothing is installed into this machine.
 set -u
 . "$(dirname "$0")/common.sh" raftlog-broker

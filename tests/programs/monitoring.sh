@@ -34,7 +34,7 @@ variables_have_values() {
 rules_select_something() { ask rules | jq -r '.data.groups[].rules[].query' | selectors | has_series; }
 rules_are_sound() { ask rules | jq -e '[.data.groups[].rules[] | select(.health != "ok" or (.annotations | .summary == null or .description == null))] | debug | length == 0'; }
 each_rule_has_a_test() { diff <(sed -n 's/.*- alert: //p' "$monitoring/alerts.yaml") <(sed -n 's/.*alertname="\([^"]*\)".*/\1/p' "$here/alerts.test.yaml"); }
-page_names_what_is_there() { grep -oE '`kafka_[a-z_]+`' "$docs/monitoring.md" | tr -d '`' | sort -u | has_series; }
+page_names_what_is_there() { grep -oE '`kafka_[a-z_]+`' "$docs/operating/monitoring.md" | tr -d '`' | sort -u | has_series; }
 
 # alerts_are NAME...: these, and no other, fire or wait for their time. How full and how slow this machine's disk is, is not up to the test.
 alerts_are() {

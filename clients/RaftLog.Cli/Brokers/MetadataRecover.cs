@@ -11,7 +11,7 @@ internal sealed class MetadataRecover : Verb
         : base(
             "recover",
             "Continue the cluster metadata from one data directory, after the majority of its voters is lost.\n"
-            + "Metadata changes that this directory lacks are lost. Run it on one directory only: see docs/lost-majority.md.",
+            + "Metadata changes that this directory lacks are lost. Run it on one directory only: see docs/operating/lost-majority.md.",
             "raftlog broker metadata recover .raftlog/node-1 --dry-run",
             "raftlog broker metadata recover .raftlog/node-1") =>
         Add(_folder);

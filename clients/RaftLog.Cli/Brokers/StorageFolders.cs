@@ -41,7 +41,7 @@ internal static class StorageFolders
             ExitCode.Failed,
             $"{folder} is damaged in {Wording.Count(damage.Count, "place")}.",
             $"{damage[0]}",
-            "Keep a copy. A broker mends a damaged log from the other replicas; without any, see docs/damage.md.");
+            "Keep a copy. A broker mends a damaged log from the other replicas; without any, see docs/operating/corruption.md.");
     }
 
     private static bool IsDataDirectory(string folder) => File.Exists(Path.Combine(folder, DataDirectory.MetaPath)) || File.Exists(Path.Combine(folder, StateJournal.Path));

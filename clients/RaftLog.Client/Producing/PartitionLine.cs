@@ -8,7 +8,7 @@ namespace RaftLog.Client.Producing;
 /// callers say what time it is. Thread-safe: callers append, the sender does all else.
 /// </summary>
 /// <remarks>
-/// <para>docs/adr/0014-client.md states the rules. What they rest on:</para>
+/// <para>docs/internals/adr/0014-client.md states the rules. What they rest on:</para>
 /// <list type="number">
 /// <item>A partition takes the numbers of an epoch without a gap. So if one batch is not written, none behind it is.</item>
 /// <item>A number stays with its batch for as long as a copy of it may be on its way to a broker. Otherwise the partition would take two batches for one.</item>

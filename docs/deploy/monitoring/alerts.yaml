@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. One job is one cluster, and its name begins with "raftlog". docs/monitoring.md says how to load them.
+# Alert rules for Prometheus. One job is one cluster, and its name begins with "raftlog". docs/operating/monitoring.md says how to load them.
 groups:
   - name: raftlog-clients
     rules:
@@ -32,7 +32,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Some partitions of {{ $labels.job }} have no leader, and can be neither written nor read.
-          description: /readyz?verbose names them. Bring back their brokers; if those are lost for good, follow docs/lost-majority.md.
+          description: /readyz?verbose names them. Bring back their brokers; if those are lost for good, follow docs/operating/lost-majority.md.
 
       - alert: RaftLogPartitionsUnderMinInSync
         expr: sum by (job) (raftlog_partitions_under_min_isr) > 0
@@ -74,7 +74,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Replicas on {{ $labels.instance }} have failed or are damaged.
-          description: /readyz?verbose names them, and the log says why. Check the disk, and follow docs/damage.md.
+          description: /readyz?verbose names them, and the log says why. Check the disk, and follow docs/operating/corruption.md.
 
       - alert: RaftLogElectionStorm
         expr: increase(raftlog_raft_leader_changes_total[15m]) > 3 * sum without (role) (raftlog_raft_groups)
@@ -144,7 +144,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A transaction that {{ $labels.instance }} coordinates has been open for 20 minutes, and consumers with read_committed wait for it.
-          description: Find and end it as docs/transactions.md says.
+          description: Find and end it as docs/concepts/transactions.md says.
 
       - alert: RaftLogPartitionHeldBack
         expr: >-

@@ -6,7 +6,7 @@ using RaftLog.Records;
 namespace RaftLog.PeerProtocol.Handshake;
 
 /// <summary>
-/// Handshake messages (docs/replication-protocol.md), little-endian, uuids big-endian:
+/// Handshake messages (docs/internals/replication-protocol.md), little-endian, uuids big-endian:
 /// <code>
 ///  0             8        10     12           16
 ///  +-------------+--------+------+------------+------

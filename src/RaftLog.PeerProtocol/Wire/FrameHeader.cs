@@ -5,7 +5,7 @@ using RaftLog.Records;
 namespace RaftLog.PeerProtocol.Wire;
 
 /// <summary>
-/// What precedes every body (docs/replication-protocol.md), little-endian:
+/// What precedes every body (docs/internals/replication-protocol.md), little-endian:
 /// <code>
 ///  0          4      5       6      8              12             16
 ///  +----------+------+-------+------+--------------+--------------+-------

@@ -4,7 +4,7 @@ using RaftLog.Records;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// What the transactions in a log mean for its readers: how far it is stable, and what was aborted (docs/offsets.md). Which are open is in the
+/// What the transactions in a log mean for its readers: how far it is stable, and what was aborted (docs/internals/offsets.md). Which are open is in the
 /// <see cref="ProducerTable"/>. For the pump only.
 /// </summary>
 /// <remarks>Replay judges nothing: the leader did before it appended, and every marker in the log ends what its producer has open.</remarks>

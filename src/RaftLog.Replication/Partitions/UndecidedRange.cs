@@ -6,7 +6,7 @@ namespace RaftLog.Replication.Partitions;
 
 /// <summary>
 /// Records before a place where a log did not read back when it was replayed. Transactions were open there, and their markers may be among what is lost, so
-/// for read_committed the damage begins with the first of them (docs/damage.md).
+/// for read_committed the damage begins with the first of them (docs/operating/corruption.md).
 /// </summary>
 /// <param name="FirstOffset">Where the earliest of those transactions begins (inclusive).</param>
 /// <param name="EndOffset">The first offset that did not read back.</param>

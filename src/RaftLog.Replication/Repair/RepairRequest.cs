@@ -3,7 +3,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.Replication.Repair;
 
-/// <summary>The fields of a <see cref="RaftMessageKind.RepairRequest"/> (docs/replication-protocol.md, Repair).</summary>
+/// <summary>The fields of a <see cref="RaftMessageKind.RepairRequest"/> (docs/internals/replication-protocol.md, Repair).</summary>
 /// <param name="From">The first entry wanted.</param>
 /// <param name="Last">The last entry wanted. The response may end earlier.</param>
 /// <param name="Anchor">An entry after the range that the source must have too, which makes both logs equal up to there; null if the terms in the range are certain.</param>

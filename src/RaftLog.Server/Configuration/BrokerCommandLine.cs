@@ -21,7 +21,7 @@ public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IRea
 
         Environment: RAFTLOG__LISTENERS__0__PORT=19092 sets listeners.0.port.
         Exit codes: 0 stopped when asked to, 1 could not start or failed, 2 wrong arguments or configuration.
-        All keys: docs/configuration.md
+        All keys: docs/reference/configuration.md
         """;
 
     private static readonly string[] Names = ["--config", "--set", "--help", "--version"];

@@ -8,7 +8,7 @@ namespace RaftLog.Server.Configuration;
 /// <summary>What people and editors read about the keys, made from the table that binds them.</summary>
 internal static class ConfigurationReference
 {
-    /// <summary>The table of <c>docs/configuration.md</c>: every key with its default, its bounds and what it does.</summary>
+    /// <summary>The table of <c>docs/reference/configuration.md</c>: every key with its default, its bounds and what it does.</summary>
     public static string Markdown()
     {
         var text = new StringBuilder();

@@ -1,7 +1,7 @@
 namespace RaftLog.Server.Coordinators;
 
 /// <summary>
-/// What is posted to a shard, in order. The thread that finds the shard free drains the mailbox; others only post their work (docs/groups.md, The
+/// What is posted to a shard, in order. The thread that finds the shard free drains the mailbox; others only post their work (docs/internals/group-coordinator.md, The
 /// shell).
 /// </summary>
 /// <remarks>Its bound is that of its posters: requests in flight per connection, and one completion, load and timer of the shard's own each.</remarks>

@@ -54,7 +54,7 @@ internal static partial class Log
     [LoggerMessage(4016, LogLevel.Warning, "The controller does not let this broker into the cluster: {Error} {Message}. This broker keeps trying")]
     internal static partial void RegistrationRefused(ILogger logger, ErrorCode error, string message);
 
-    [LoggerMessage(4017, LogLevel.Warning, "No controller is reached ({Error}); retrying. Start a majority of the metadata voters. If voters are lost permanently, use 'raftlog broker metadata recover': see docs/lost-majority.md")]
+    [LoggerMessage(4017, LogLevel.Warning, "No controller is reached ({Error}); retrying. Start a majority of the metadata voters. If voters are lost permanently, use 'raftlog broker metadata recover': see docs/operating/lost-majority.md")]
     internal static partial void NoController(ILogger logger, ErrorCode error);
 
     [LoggerMessage(4018, LogLevel.Warning, "The controller refused what this broker reports of partition {Group} (topic id and number): {Reason}. Clients may be told outdated replicas until the next report")]

@@ -3,7 +3,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Limits;
 
-/// <summary>The bounds that follow from the size of the data volume (docs/limits.md).</summary>
+/// <summary>The bounds that follow from the size of the data volume (docs/operating/limits.md).</summary>
 /// <param name="ReserveBytes">The size of the <see cref="DiskReserve"/>.</param>
 /// <param name="UncommittedBytes">The bound on records in flight, which are still written after produces have stopped.</param>
 internal readonly record struct DiskBudget(long ReserveBytes, long UncommittedBytes)

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace RaftLog.Server.Limits;
 
-/// <summary>Divides the open file limit between segment files and sockets (docs/limits.md).</summary>
+/// <summary>Divides the open file limit between segment files and sockets (docs/operating/limits.md).</summary>
 /// <param name="Limit">The broker's part of <c>RLIMIT_NOFILE</c>.</param>
 internal readonly record struct FileBudget(int Limit)
 {

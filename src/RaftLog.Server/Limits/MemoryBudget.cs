@@ -9,7 +9,7 @@ using RaftLog.Server.Fetching;
 namespace RaftLog.Server.Limits;
 
 /// <summary>
-/// Divides the broker's memory between its pools, queues and caches (docs/limits.md). A share only ever lowers a default or a configured value.
+/// Divides the broker's memory between its pools, queues and caches (docs/operating/limits.md). A share only ever lowers a default or a configured value.
 /// </summary>
 /// <remarks>
 /// The shares overlap, because one batch can be part of a request, the uncommitted backlog, the tail cache and a peer's queue. They leave about a third for

@@ -8,7 +8,7 @@ namespace RaftLog.Server.Producing;
 
 /// <summary>
 /// Checks a produced batch against its topic and turns it into what a partition appends, changed in place only where the topic demands it
-/// (docs/architecture.md, The life of a produce).
+/// (docs/internals/architecture.md, The life of a produce).
 /// </summary>
 internal static class BatchAdmission
 {

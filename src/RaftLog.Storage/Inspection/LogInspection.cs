@@ -6,7 +6,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Inspection;
 
 /// <summary>
-/// Reads all files of one log, and tells damage from what a crash leaves by the rules of recovery (docs/log-format.md, "Order of changes" and "Torn tail or
+/// Reads all files of one log, and tells damage from what a crash leaves by the rules of recovery (docs/internals/log-format.md, "Order of changes" and "Torn tail or
 /// corruption"). Used once.
 /// </summary>
 internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool, RecoveryCheckpoint checkpoint, Func<StoredEntry, ReadOnlySpan<byte>, bool> visit)

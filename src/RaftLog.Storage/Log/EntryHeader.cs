@@ -4,7 +4,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>The 64 bytes in front of every payload on disk (docs/log-format.md, Entries), little-endian:</summary>
+/// <summary>The 64 bytes in front of every payload on disk (docs/internals/log-format.md, Entries), little-endian:</summary>
 /// <remarks>
 /// <code>
 ///  0        4        8  9  10  12       16               24               32

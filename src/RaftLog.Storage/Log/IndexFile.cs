@@ -6,7 +6,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The <c>.index</c> file of a segment (docs/log-format.md, Index files): rows to start reading from, and what a scan of the
+/// The <c>.index</c> file of a segment (docs/internals/log-format.md, Index files): rows to start reading from, and what a scan of the
 /// covered part would find.
 /// Written whole under a temporary name and renamed, after the covered part was synced: so it also proves that this part was synced.
 /// </summary>

@@ -6,7 +6,7 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>
 /// Reads the last segment of a log to its end, and cuts off what was never synced whole. What had been synced and does not read back is damage, or is
-/// passed over (docs/log-format.md, Torn tail or corruption).
+/// passed over (docs/internals/log-format.md, Torn tail or corruption).
 /// </summary>
 internal sealed class LastSegmentRecovery(
     SegmentFiles files, Segment segment, LogOptions options, LogCheckpoint? checkpoint, PayloadPool pool, DamageTolerance tolerance)

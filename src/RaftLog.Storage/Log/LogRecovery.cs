@@ -8,7 +8,7 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>
 /// Opens a log's folder after a clean stop, a kill or a power cut: finishes or undoes what was under way, checks what can be checked
-/// without reading sealed segments, scans the end of the last one, and says what it found (docs/log-format.md, Order of changes).
+/// without reading sealed segments, scans the end of the last one, and says what it found (docs/internals/log-format.md, Order of changes).
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The open file is handed over with what was found, or closed at the end of Run.")]
 internal sealed class LogRecovery(

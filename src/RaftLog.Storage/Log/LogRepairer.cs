@@ -4,7 +4,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Finds the corrupt ranges of a log and replaces their segments (docs/log-format.md, Rewritten segments). It also works on a log that was closed with
+/// Finds the corrupt ranges of a log and replaces their segments (docs/internals/log-format.md, Rewritten segments). It also works on a log that was closed with
 /// <see cref="CloseLog"/>. Calls block unless stated otherwise.
 /// </summary>
 public sealed class LogRepairer

@@ -5,7 +5,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// What compaction needs of a log: to read its closed segments, and to put shorter ones in their place (docs/log-format.md, Rewritten segments). What stays
+/// What compaction needs of a log: to read its closed segments, and to put shorter ones in their place (docs/internals/log-format.md, Rewritten segments). What stays
 /// is the caller's decision. Any thread but the pump, unless a member says otherwise.
 /// </summary>
 /// <remarks>Locks are taken in this order: <see cref="StepGate"/>, the log's flush gate, the gate of its state.</remarks>

@@ -7,7 +7,7 @@ namespace RaftLog.Storage.Log;
 /// <summary>
 /// A group's state as of one index: what the entries up to there amount to. Taken at each roll (then the log may start after
 /// it), sent by
-/// InstallSnapshot. The encoded form is the same on disk and on the wire (docs/log-format.md, Snapshots).
+/// InstallSnapshot. The encoded form is the same on disk and on the wire (docs/internals/log-format.md, Snapshots).
 /// </summary>
 /// <remarks>
 /// <code>

@@ -5,7 +5,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>The first 128 bytes of a segment file (docs/log-format.md, Segment files), little-endian but for the uuid:</summary>
+/// <summary>The first 128 bytes of a segment file (docs/internals/log-format.md, Segment files), little-endian but for the uuid:</summary>
 /// <remarks>
 /// <code>
 ///    0  magic "RLSEGMNT"           8  crc-32c of 12..127     12  version (u16)      14  header length (u16)

@@ -8,7 +8,7 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>
 /// The log's files as the flusher changes them. Each change is ordered so that a crash at any point leaves either the old or the new
-/// log, or one recovery can tell from both (docs/log-format.md, Order of changes). The writer's own; what readers see is
+/// log, or one recovery can tell from both (docs/internals/log-format.md, Order of changes). The writer's own; what readers see is
 /// published under the gate.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "SegmentFiles owns the active file; this only writes to it.")]

@@ -6,7 +6,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The <c>.timeindex</c> file of a segment (docs/log-format.md, Index files), always read whole since a wrong row would skip
+/// The <c>.timeindex</c> file of a segment (docs/internals/log-format.md, Index files), always read whole since a wrong row would skip
 /// records:
 /// </summary>
 /// <remarks>

@@ -6,7 +6,7 @@ namespace RaftLog.Storage.Log;
 /// <summary>
 /// Decides what a bad entry at the end of the last segment means. Pages that were never synced reach the disk in any order, so bad bytes with
 /// sound entries behind them are legal after a power cut. They are corruption only when one of those entries states that the bad one had been
-/// synced before it was written (docs/log-format.md, Torn tail or corruption).
+/// synced before it was written (docs/internals/log-format.md, Torn tail or corruption).
 /// </summary>
 internal static class TornTailScan
 {

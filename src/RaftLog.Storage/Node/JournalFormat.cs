@@ -25,7 +25,7 @@ internal readonly record struct JournalPlace(uint Slot, uint PreviousCrc, uint S
 
 /// <summary>
 /// Reads and writes the 64-byte slots of <c>state.journal</c>, all numbers little-endian, uuids in big-endian byte order
-/// (docs/log-format.md, "State journal").
+/// (docs/internals/log-format.md, "State journal").
 /// </summary>
 /// <remarks>
 /// <code>

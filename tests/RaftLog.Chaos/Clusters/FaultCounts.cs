@@ -28,7 +28,7 @@ internal sealed record FaultCounts
     internal static FaultCounts Short { get; } =
         new() { Kills = 10, Pauses = 3, Partitions = 5, Moves = 2, Reassignments = 3, Restores = 3, WholeKills = 2, PowerCuts = 2 };
 
-    /// <summary>The long run of docs/testing-chaos.md; takes about 45 minutes.</summary>
+    /// <summary>The long run of docs/internals/testing/chaos.md; takes about 45 minutes.</summary>
     internal static FaultCounts Long { get; } =
         new() { Kills = 200, Pauses = 80, Partitions = 80, Moves = 20, Reassignments = 18, Restores = 12, WholeKills = 30, PowerCuts = 30 };
 

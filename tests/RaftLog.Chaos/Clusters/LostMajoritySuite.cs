@@ -4,7 +4,7 @@ namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
 /// Two of a partition's three brokers are lost for good, while the metadata live on elsewhere. Kafka's own tool has the third go on alone
-/// (docs/lost-majority.md). The partition gets its replicas back on empty brokers, and a lost disk that returns does no harm.
+/// (docs/operating/lost-majority.md). The partition gets its replicas back on empty brokers, and a lost disk that returns does no harm.
 /// </summary>
 internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -55,7 +55,7 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
         if (verdict.HasFailed) cluster.KeepWork();
     }
 
-    /// <summary>As docs/lost-majority.md says: until the brokers count as lost, the tool is told to come again.</summary>
+    /// <summary>As docs/operating/lost-majority.md says: until the brokers count as lost, the tool is told to come again.</summary>
     private async Task ElectAsync(ChaosCluster cluster)
     {
         using var shell = new Shell(new Dictionary<string, string> { ["PATH"] = $"{cluster.Work}:{Environment.GetEnvironmentVariable("PATH")}" });

@@ -45,7 +45,7 @@ internal sealed class OperatorFaults(ChaosCluster cluster, ClusterView view, str
         await FinishAsync(plans, victim + 1, original);
     }
 
-    /// <summary>Stops all brokers, replaces each data directory by a copy, and starts them ("Backup" in docs/operations.md).</summary>
+    /// <summary>Stops all brokers, replaces each data directory by a copy, and starts them ("Backup" in docs/operating/runbook.md).</summary>
     /// <param name="number">Chooses the variant: after reassignments, during reassignments, or while reassignments wait for a stopped broker.</param>
     /// <param name="victim">The broker that stops first in the last variant.</param>
     internal async Task RestoreAsync(int number, int victim)

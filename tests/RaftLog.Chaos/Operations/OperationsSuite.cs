@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace RaftLog.Chaos.Operations;
 
 /// <summary>
-/// The commands of docs/operations.md, run as they are written, while idempotent producers and a consumer group are at work. From the section on that
+/// The commands of docs/operating/runbook.md, run as they are written, while idempotent producers and a consumer group are at work. From the section on that
 /// makes the cluster one of three, each of its brokers is killed once after every section, and the others have to go on.
 /// </summary>
 /// <param name="broker">The executable.</param>

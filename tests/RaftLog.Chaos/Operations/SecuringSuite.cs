@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace RaftLog.Chaos.Operations;
 
 /// <summary>
-/// The commands of docs/securing.md, run as they are written on the cluster that docs/operations.md makes, while clients are at work: first those that
+/// The commands of docs/operating/security/securing-a-live-cluster.md, run as they are written on the cluster that docs/operating/runbook.md makes, while clients are at work: first those that
 /// nobody asks who they are, from the section on that lets them move also those that log in, and in the end only these.
 /// </summary>
 /// <param name="broker">The executable.</param>

@@ -5,7 +5,7 @@ using RaftLog.Records;
 namespace RaftLog.Chaos.Replicas;
 
 /// <summary>
-/// Reads a replica's segments as docs/log-format.md describes them, without the broker's own code and without touching a byte: so it also checks
+/// Reads a replica's segments as docs/internals/log-format.md describes them, without the broker's own code and without touching a byte: so it also checks
 /// that document, and works on the files of a broker that runs.
 /// </summary>
 internal static class ReplicaFiles

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace RaftLog.Client.Hosting.Tests.Model;
 
-/// <summary>Drives the client with seeded operations and faults, and checks it against a model (docs/testing-client.md).</summary>
+/// <summary>Drives the client with seeded operations and faults, and checks it against a model (docs/internals/testing/client.md).</summary>
 public sealed class ClientModelTests
 {
     /// <summary>Runs mostly wait, so several clusters work at once.</summary>

@@ -71,7 +71,7 @@ internal sealed class History(VirtualClock clock)
     }
 }
 
-/// <summary>The properties that a run checks (docs/testing-client.md).</summary>
+/// <summary>The properties that a run checks (docs/internals/testing/client.md).</summary>
 internal enum Check
 {
     NoRecordSkipped,

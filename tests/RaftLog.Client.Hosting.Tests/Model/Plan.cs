@@ -94,7 +94,7 @@ internal sealed class Plan
             case < 84: _operations.Add(new MoveLeader(_random.Next(8))); break;
             case < 88: _operations.Add(new AddPartition()); break;
 
-            // Transactions commit offsets by topic name, so they cannot be safe across a recreation (docs/adr/0014-client.md).
+            // Transactions commit offsets by topic name, so they cannot be safe across a recreation (docs/internals/adr/0014-client.md).
             case < 92 when !Workload.HasTransactions: AddSettled(new RecreateTopic(Unnoticed: OneIn(2))); break;
             case < 97: _operations.Add(new Heal()); break;
             default: _operations.Add(new Converge()); break;

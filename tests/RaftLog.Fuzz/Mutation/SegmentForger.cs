@@ -4,7 +4,7 @@ using RaftLog.Records;
 namespace RaftLog.Fuzz.Mutation;
 
 /// <summary>
-/// Makes the checksums of changed log files right again (docs/log-format.md), so that what lies behind them is reached. Written from
+/// Makes the checksums of changed log files right again (docs/internals/log-format.md), so that what lies behind them is reached. Written from
 /// the document, not with the engine's own code.
 /// </summary>
 internal static class SegmentForger

@@ -5,7 +5,7 @@ using RaftLog.PeerProtocol.Tests.Wire;
 
 namespace RaftLog.PeerProtocol.Tests.Handshake;
 
-/// <summary>The handshake's bytes and proofs are those of docs/replication-protocol.md.</summary>
+/// <summary>The handshake's bytes and proofs are those of docs/internals/replication-protocol.md.</summary>
 public class HandshakeGoldenTests
 {
     private static readonly byte[] Secret = Encoding.ASCII.GetBytes("0123456789abcdef");

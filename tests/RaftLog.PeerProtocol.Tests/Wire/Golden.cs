@@ -1,7 +1,7 @@
 namespace RaftLog.PeerProtocol.Tests.Wire;
 
 /// <summary>
-/// The bytes of docs/replication-protocol.md, written by hand from its rulers: they were made by another program than the one they test.
+/// The bytes of docs/internals/replication-protocol.md, written by hand from its rulers: they were made by another program than the one they test.
 /// </summary>
 internal static class Golden
 {

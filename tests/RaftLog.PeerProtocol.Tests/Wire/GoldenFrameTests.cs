@@ -3,7 +3,7 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Tests.Wire;
 
-/// <summary>Every frame is written and read as docs/replication-protocol.md says, bit by bit.</summary>
+/// <summary>Every frame is written and read as docs/internals/replication-protocol.md says, bit by bit.</summary>
 public class GoldenFrameTests
 {
     private static RaftMessage Vote => new()

@@ -6,7 +6,7 @@ using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Damaged logs that cannot be used stay closed until they are repaired or refilled (docs/damage.md).</summary>
+/// <summary>Damaged logs that cannot be used stay closed until they are repaired or refilled (docs/operating/corruption.md).</summary>
 public sealed class ClosedLogTests
 {
     /// <summary>By the voters that its log still knows, the others are a majority. That does not make them hold what it holds.</summary>

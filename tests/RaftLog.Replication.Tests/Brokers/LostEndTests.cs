@@ -6,7 +6,7 @@ using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Replicas whose logs end before what they had acknowledged (docs/damage.md).</summary>
+/// <summary>Replicas whose logs end before what they had acknowledged (docs/operating/corruption.md).</summary>
 public sealed class LostEndTests
 {
     /// <summary>Of a segment: no entry is left.</summary>

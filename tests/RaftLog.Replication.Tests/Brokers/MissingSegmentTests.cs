@@ -5,7 +5,7 @@ using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Logs that lack their oldest segment (docs/damage.md).</summary>
+/// <summary>Logs that lack their oldest segment (docs/operating/corruption.md).</summary>
 public sealed class MissingSegmentTests
 {
     [Theory]

@@ -6,7 +6,7 @@ using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>The disk does not give back the end of a log, and nothing says what it held (docs/damage.md).</summary>
+/// <summary>The disk does not give back the end of a log, and nothing says what it held (docs/operating/corruption.md).</summary>
 public sealed class UnreadableEndTests
 {
     [Fact]

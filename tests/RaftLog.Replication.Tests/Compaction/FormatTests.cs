@@ -2,7 +2,7 @@ using RaftLog.Replication.Compaction;
 
 namespace RaftLog.Replication.Tests.Compaction;
 
-/// <summary>The bytes of docs/log-format.md.</summary>
+/// <summary>The bytes of docs/internals/log-format.md.</summary>
 public sealed class FormatTests
 {
     private static readonly byte[] Order = Convert.FromHexString("0201" + "C801" + "14" + "02" + "64D00F" + "04" + "0A04");

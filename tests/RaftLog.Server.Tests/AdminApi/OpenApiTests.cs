@@ -23,7 +23,7 @@ public sealed partial class OpenApiTests(SharedCluster cluster)
     [Fact]
     public void The_manual_lists_the_same_routes()
     {
-        var listed = RouteRow().Matches(File.ReadAllText(Path.Combine(Root, "docs", "admin-api.md"))).Select(static row => row.Groups[1].Value);
+        var listed = RouteRow().Matches(File.ReadAllText(Path.Combine(Root, "docs", "reference", "admin-api.md"))).Select(static row => row.Groups[1].Value);
 
         Assert.Equal(ApiRoutes.All.Select(static route => $"{route.Method} {route.Path}"), listed);
     }

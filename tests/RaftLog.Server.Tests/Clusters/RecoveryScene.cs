@@ -10,7 +10,7 @@ using RaftLog.Simulation;
 
 namespace RaftLog.Server.Tests.Clusters;
 
-/// <summary>A cluster of three seeds whose disks can be copied, and the operator's steps in docs/lost-majority.md.</summary>
+/// <summary>A cluster of three seeds whose disks can be copied, and the operator's steps in docs/operating/lost-majority.md.</summary>
 internal sealed class RecoveryScene : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<int, SimulatedDisk> _disks = [];

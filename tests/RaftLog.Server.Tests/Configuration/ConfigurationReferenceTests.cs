@@ -12,7 +12,7 @@ public class ConfigurationReferenceTests
     [Fact]
     public void Reference_lists_every_key_with_its_default()
     {
-        var path = Path.Combine(RepositoryRoot(), "docs", "configuration.md");
+        var path = Path.Combine(RepositoryRoot(), "docs", "reference", "configuration.md");
         var text = File.ReadAllText(path);
         var start = text.IndexOf(BlockStart, StringComparison.Ordinal) + BlockStart.Length;
         var end = text.IndexOf(BlockEnd, StringComparison.Ordinal);

@@ -25,7 +25,7 @@ public class DeploymentSamplesTests
     public void What_the_page_on_configuration_shows_is_valid_for_each_broker()
     {
         const string Begin = "\n```yaml\n";
-        var page = File.ReadAllText(Path.Combine(ConfigurationReferenceTests.RepositoryRoot(), "docs", "configuration.md"));
+        var page = File.ReadAllText(Path.Combine(ConfigurationReferenceTests.RepositoryRoot(), "docs", "reference", "configuration.md"));
         var samples = page.Split(Begin).Skip(1).Select(static text => text[..text.IndexOf("\n```", StringComparison.Ordinal)]).ToList();
 
         Assert.NotEmpty(samples);

@@ -122,7 +122,7 @@ public sealed class ApiTableTests
     {
         await using var broker = await TestBroker.StartAsync();
         var expected = Render(broker.Connections.Apis);
-        var path = FindUpwards("docs/kafka-compatibility.md");
+        var path = FindUpwards("docs/reference/kafka-compatibility.md");
         var text = await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken);
         var start = text.IndexOf(TableStart, StringComparison.Ordinal) + TableStart.Length;
         var end = text.IndexOf(TableEnd, StringComparison.Ordinal);

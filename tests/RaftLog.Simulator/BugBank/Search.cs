@@ -31,7 +31,7 @@ internal static class Search
     }
 
     private static PlantedBug Named(string name) =>
-        Bank.Bugs.FirstOrDefault(bug => bug.Name == name) ?? throw new UsageException($"--bug {name}: there is no such bug; docs/testing-bug-bank.md says where they are listed");
+        Bank.Bugs.FirstOrDefault(bug => bug.Name == name) ?? throw new UsageException($"--bug {name}: there is no such bug; docs/internals/testing/bug-bank.md says where they are listed");
 
     private static bool Find(PlantedBug bug, long budget, Arguments arguments)
     {

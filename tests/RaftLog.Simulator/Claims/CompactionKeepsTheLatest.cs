@@ -41,7 +41,7 @@ internal sealed class CompactionKeepsTheLatest(World world)
     /// <summary>Committed entries are lost, and with them those that others had gone for.</summary>
     internal void GiveUp() => _hasLost = true;
 
-    /// <summary>A leader that lacks tombstones or orders passes that on to those it fills (docs/damage.md).</summary>
+    /// <summary>A leader that lacks tombstones or orders passes that on to those it fills (docs/operating/corruption.md).</summary>
     internal void LedByDamaged() => _wasLedByDamaged = true;
 
     /// <summary>True when all records of a batch are, unchanged, of the batch that was committed there.</summary>

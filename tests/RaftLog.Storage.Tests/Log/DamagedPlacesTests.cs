@@ -7,7 +7,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// Whatever is damaged, and wherever, a log goes on to do all that is asked of it: only what is damaged cannot be read (docs/damage.md). Each test
+/// Whatever is damaged, and wherever, a log goes on to do all that is asked of it: only what is damaged cannot be read (docs/operating/corruption.md). Each test
 /// goes through every kind of damage at the first, a middle and the last entry of each of three segments, with and without the index files.
 /// </summary>
 public class DamagedPlacesTests

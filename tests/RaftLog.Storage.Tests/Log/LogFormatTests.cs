@@ -3,7 +3,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// The bytes on disk, as docs/log-format.md draws them. They were checked with a reader written apart from this one (another
+/// The bytes on disk, as docs/internals/log-format.md draws them. They were checked with a reader written apart from this one (another
 /// language, a
 /// bitwise CRC), and may change only with the format version.
 /// </summary>

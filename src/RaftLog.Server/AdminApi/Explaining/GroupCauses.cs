@@ -52,7 +52,7 @@ internal static class GroupCauses
 
     private static Cause Unreadable(GroupCase group, Position position) => new(
         Severity.Error, "damaged", $"The record at offset {position.Next} of {position.Name} cannot be read from the disk.", [$"The lag there is {RecordCount(position.Lag)}."],
-        "Where another replica has it, that one takes over. Otherwise move the group past the offsets that the broker's log names; see damage.md in the manual.",
+        "Where another replica has it, that one takes over. Otherwise move the group past the offsets that the broker's log names; see docs/operating/corruption.md.",
         $"raftlog group describe {Word(group.Group.Id)}", position.Partition?.Leader);
 
     /// <summary>Partitions that stand because nobody has them, or nobody has them for long.</summary>

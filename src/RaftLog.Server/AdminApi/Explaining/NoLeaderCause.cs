@@ -56,7 +56,7 @@ internal sealed class NoLeaderCause
 
     private string Advice(List<ReplicaLog> logs, List<ReplicaIdentity> unable)
     {
-        const string Unclean = "an unclean election, which may lose records: see lost-majority.md in the manual.";
+        const string Unclean = "an unclean election, which may lose records: see docs/operating/lost-majority.md.";
         var absent = unable.FindAll(voter => !_partition.IsLost(voter));
         for (var count = 1; count <= absent.Count; count++)
         {

@@ -13,7 +13,7 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// <summary>ConsumerGroupHeartbeat (key 68), versions 0-1.</summary>
 /// <remarks>
 /// Joins, stays in and leaves a consumer group (KIP-848). v1 regular expressions, and member ids are the clients' own (KIP-1082). Divergences
-/// from Kafka: see docs/kafka-compatibility.md, Groups.
+/// from Kafka: see docs/reference/kafka-compatibility.md, Groups.
 /// </remarks>
 internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
     : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(services)

@@ -9,7 +9,7 @@ internal static partial class RecoveryLog
     [LoggerMessage(4080, LogLevel.Warning, "Metadata recovery detected: broker {Peer} reports term {Term}, and the metadata log here is of term {OwnTerm}. This broker stops using its metadata log and rejoins the cluster")]
     internal static partial void Superseded(ILogger logger, int peer, Term term, Term ownTerm);
 
-    [LoggerMessage(4081, LogLevel.Warning, "Waiting for the controller of the recovered metadata. Start the broker that was recovered. If it is lost too, repeat the recovery: see docs/lost-majority.md")]
+    [LoggerMessage(4081, LogLevel.Warning, "Waiting for the controller of the recovered metadata. Start the broker that was recovered. If it is lost too, repeat the recovery: see docs/operating/lost-majority.md")]
     internal static partial void AwaitsRecoveredController(ILogger logger);
 
     [LoggerMessage(4082, LogLevel.Warning, "Metadata log quarantined: the log from before the recovery is in the folder 'quarantine'. The controller now sends the recovered metadata")]

@@ -4,7 +4,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Observability.KafkaNames;
 
-/// <summary>The series of kafka_exporter and of the JMX exporter (docs/monitoring.md), made of what a scrape reads for our own.</summary>
+/// <summary>The series of kafka_exporter and of the JMX exporter (docs/operating/monitoring.md), made of what a scrape reads for our own.</summary>
 /// <remarks>
 /// kafka_exporter is one process that speaks for a whole cluster, and its dashboards add up whatever they find. So each of its series comes from one
 /// broker only: the controller, the partition's leader or the group's coordinator. Nothing here is counted while requests are served.
