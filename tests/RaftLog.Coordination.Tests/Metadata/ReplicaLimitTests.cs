@@ -21,10 +21,10 @@ public sealed class ReplicaLimitTests
 
         Assert.Equal(ErrorCode.PolicyViolation, machine.DecideCreatePartitions([new() { Topic = "t", Count = 11 }], validateOnly: false).Result[0].Error);
         Assert.Equal(ErrorCode.PolicyViolation, machine.DecideAutoCreateTopics([Topic("a", 1)], seedBrokers: 1).Result[0].Error);
-        Assert.Equal(ErrorCode.None, machine.DecideCreateInternalTopic(TopicNames.TransactionState, Guid.NewGuid(), seedBrokers: 1).Result.Error);
+        Assert.Equal(ErrorCode.None, machine.DecideCreateInternalTopic(TopicNames.TransactionState, Controller.Id(1000), seedBrokers: 1).Result.Error);
     }
 
-    private static NewTopic Topic(string name, int partitions) => new() { Name = name, Id = Guid.NewGuid(), Partitions = partitions };
+    private static NewTopic Topic(string name, int partitions) => new() { Name = name, Id = Controller.Id(name[0]), Partitions = partitions };
 
     private static MetadataMachine WithTenReplicas(int max)
     {
