@@ -30,6 +30,9 @@ internal sealed class OwnedPartition
 
     internal Passage Passage => _passage;
 
+    /// <summary>True once delivery has stopped because the partition is revoked or lost. A seek ends a <see cref="Passage"/> too, but replaces it first.</summary>
+    internal bool IsEnding => _passage is { IsOver: true } ended && ended == _passage;
+
     /// <summary>True when the program wants none of its records for now.</summary>
     internal bool IsPaused
     {

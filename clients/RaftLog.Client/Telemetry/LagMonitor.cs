@@ -20,8 +20,12 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     internal async Task<IReadOnlyDictionary<TopicPartition, PartitionLag>> GetAsync(CancellationToken ct)
     {
         OwnedPartition[] partitions = [.. flow.Owned.Values.Where(flow.HasPosition)];
-        await RefreshAsync(partitions, ct).ConfigureAwait(false);
-        return partitions.Where(flow.HasPosition).ToDictionary(static p => p.Id.Name, LagOf);
+        var refreshed = Array.FindAll(partitions, static p => !p.IsEnding);
+        await RefreshAsync(refreshed, ct).ConfigureAwait(false);
+
+        // A revocation cancels the lookup before the partition loses its position.
+        var cancelled = refreshed.Where(static p => p.IsEnding);
+        return partitions.Except(cancelled).Where(flow.HasPosition).ToDictionary(static p => p.Id.Name, LagOf);
     }
 
     /// <summary>
@@ -77,7 +81,7 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     /// <summary>Stops waiting for partitions that are revoked meanwhile, as those of a deleted topic are.</summary>
     private async Task RefreshTopicAsync(IGrouping<string, OwnedPartition> topic, CancellationToken ct)
     {
-        while (topic.Where(static p => !p.Passage.IsOver).ToList() is { Count: > 0 } owned)
+        while (topic.Where(static p => !p.IsEnding).ToList() is { Count: > 0 } owned)
         {
             using var either = CancellationTokenSource.CreateLinkedTokenSource([ct, .. owned.Select(static p => p.Passage.Ending)]);
             try
