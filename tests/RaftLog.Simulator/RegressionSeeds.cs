@@ -43,5 +43,8 @@ internal static class RegressionSeeds
 
         // A restored disk has forgotten a candidacy that nobody heard of, is refilled in the term before, and votes for another candidate.
         (7008427, 2000),
+
+        // After a restart, a delayed message commits the log only up to an index before a trim that has already deleted segments.
+        (9102607, 2000), (9108299, 2000),
     ];
 }

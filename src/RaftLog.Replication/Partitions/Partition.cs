@@ -320,7 +320,7 @@ public sealed class Partition : IReplicaListener
         _hasMoved = true;
         _produces.Committed(index);
         _trims.DropSegments();
-        Replica.Repair.MissingSegments.Check(_state.LogStartOffset);
+        Replica.Repair.MissingSegments.Check(_state.PendingLogStartOffset);
         Compaction.Committed();
     }
 

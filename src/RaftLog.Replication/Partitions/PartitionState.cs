@@ -50,6 +50,9 @@ internal sealed class PartitionState : IReplicatedState
     /// <summary>The first readable offset by committed trims; the log itself may start later or earlier.</summary>
     internal Offset LogStartOffset { get; private set; }
 
+    /// <summary>The log start offset once every trim in the log is committed.</summary>
+    internal Offset PendingLogStartOffset => Offset.Max(LogStartOffset, _appendedStart);
+
     /// <inheritdoc/>
     public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
     {

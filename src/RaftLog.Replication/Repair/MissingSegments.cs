@@ -28,6 +28,7 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
         && replica.CommitIndex >= _log.FirstIndex - 1 && _log.TermAt(replica.CommitIndex) == replica.Node.Term;
 
     /// <summary>After each commit. While segments are missing it keeps asking, because a replica that has them may return or become leader.</summary>
+    /// <param name="logStartOffset">Includes uncommitted trims: after a restart, the commit index may lie before a trim that has already deleted segments.</param>
     internal void Check(Offset logStartOffset)
     {
         _logStartOffset = logStartOffset;
