@@ -10,6 +10,10 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
 
     /// <summary>No message comes later than this: after several elections.</summary>
     private const double LatestMs = 6000;
+
+    /// <summary>Each report makes every group resend, so unbounded reports would multiply. The real transport reports once per outage.</summary>
+    private const int PendingLossReportsMax = 8;
+    private readonly Dictionary<(int Sender, int Incarnation, NodeId Peer), int> _lossReports = [];
     private readonly HashSet<(int From, int To)> _cuts = [];
     private readonly (double Rate, long Until)[] _weather = new (double, long)[(int)FaultKind.Reordering + 1];
 
@@ -160,7 +164,14 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
 
     private int Lose(Node sender, NodeId peer)
     {
-        if (world.Random.Chance(0.2)) world.At(sender, World.Ms(1), () => sender.Host?.PeerUnreachable(peer));
+        var link = (sender.Id, sender.Incarnation, peer);
+        if (!world.Random.Chance(0.2) || _lossReports.GetValueOrDefault(link) == PendingLossReportsMax) return 0;
+        _lossReports[link] = _lossReports.GetValueOrDefault(link) + 1;
+        world.At(sender, World.Ms(1), () =>
+        {
+            _lossReports[link]--;
+            sender.Host?.PeerUnreachable(peer);
+        });
         return 0;
     }
 

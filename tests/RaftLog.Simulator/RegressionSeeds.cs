@@ -46,5 +46,8 @@ internal static class RegressionSeeds
 
         // After a restart, a delayed message commits the log only up to an index before a trim that has already deleted segments.
         (9102607, 2000), (9108299, 2000),
+
+        // Reports of lost messages multiply while a leader is cut off.
+        (9102288, 2000),
     ];
 }
