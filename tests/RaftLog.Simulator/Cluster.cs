@@ -321,7 +321,8 @@ public sealed partial class Cluster
         if (Converge(settled) is { } problem && (!ElectUncleanly() || (problem = Converge(settled)) is not null)) throw new ViolationException("ClusterRecovers", problem);
 
         // One whose log is damaged hands over as soon as another keeps up.
-        var leaders = _groups.Select((_, group) => _clients.Leader(group) is { } leader && leader.IsDamageExpected[group] ? "" : _convergence.LeaderOf(group)).ToList();
+        bool MayHandOver(int group) => _clients.Leader(group) is { } leader && (leader.IsDamageExpected[group] || _invariants.MayHaveLostTrim(leader, group));
+        var leaders = _groups.Select((_, group) => MayHandOver(group) ? "" : _convergence.LeaderOf(group)).ToList();
         RunUntil(5 * ElectionTimeoutMs, () => false);
         for (var group = 0; group < _groups.Count; group++)
         {

@@ -19,6 +19,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
 
     private readonly Dictionary<(int Node, int Group), Seen> _seen = [];
     private readonly HashSet<int> _behindWitness = [];
+    private readonly HashSet<int> _lostEntries = [];
     private readonly HashSet<(int Node, int Group)> _full = [];
 
     internal OneGrantPerTerm Grants { get; } = new();
@@ -51,6 +52,9 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         for (var i = 0; i < node.Partitions.Length; i++) Check(node, node.Partitions[i], i);
         for (var i = 0; node.IsWitness && i < node.Replicas.Length; i++) CheckWitness(node, node.Replicas[i], i);
     }
+
+    /// <summary>If the lost entries include a trim, a replica that had applied it lacks records. It hands over to one that has them, and is refilled.</summary>
+    internal bool MayHaveLostTrim(Node node, int group) => _lostEntries.Contains(group) && node.Replicas[group].Repair.MissingSegments.StartsLate;
 
     /// <summary>A topic may ask for more replicas than the majority that commits.</summary>
     internal void AcknowledgedOnEnough(int group, LogIndex index, Offset offset)
@@ -96,6 +100,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     {
         var group = partition.Replica;
         Compaction?.FollowOrigin(node, at, swarm.MemoryGroups[at]);
+        if (group.Care.Damage is { Kind: DamageKind.MissingStart } && !node.IsDamageExpected[at] && MayHaveLostTrim(node, at)) node.ExpectRefill(at);
         if (group.Health != PartitionHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health)) throw new ViolationException("NoReplicaFails", $"node {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}");
         if (group.Health > PartitionHealth.Failed) return;
         if (group.Health == PartitionHealth.Healthy && _full.Remove((node.Id, at))) world.Statistics.Sometimes("room again");
@@ -233,7 +238,12 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
                 throw new ViolationException("BestRemainingLogLeads", $"node {node.Id} leads {group.Id} without committed entries that node {voter.Id} has");
         }
 
-        if (committed.MayHaveLost(group) > 0) world.Statistics.Sometimes("unacknowledged loss reported");
+        if (committed.MayHaveLost(group) > 0)
+        {
+            world.Statistics.Sometimes("unacknowledged loss reported");
+            _lostEntries.Add(at);
+        }
+
         HighWatermarks.Forget(group.Id);
         LossReported?.Invoke(at, group.Store.EndOffset, Committed[group.Id].LastIndex);
     }

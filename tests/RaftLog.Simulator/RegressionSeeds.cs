@@ -49,5 +49,8 @@ internal static class RegressionSeeds
 
         // Reports of lost messages multiply while a leader is cut off.
         (9102288, 2000),
+
+        // In memory mode, power cuts lose a trim that some replicas have applied, and another replica still has the records.
+        (9106771, 2000), (9100049, 2000),
     ];
 }

@@ -23,8 +23,11 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     private ITimer? _retry;
     private bool _isReported;
 
+    /// <summary>True when no trim in the log accounts for its first offset, as of the last commit.</summary>
+    internal bool StartsLate => _logStartOffset < _log.FirstOffset;
+
     /// <summary>The term must have a commit: a follower that was filled from a snapshot may not have received the trim before that.</summary>
-    private bool AreMissing => _logStartOffset < _log.FirstOffset && replica.Health < PartitionHealth.Failed
+    private bool AreMissing => StartsLate && replica.Health < PartitionHealth.Failed
         && replica.CommitIndex >= _log.FirstIndex - 1 && _log.TermAt(replica.CommitIndex) == replica.Node.Term;
 
     /// <summary>After each commit. While segments are missing it keeps asking, because a replica that has them may return or become leader.</summary>
