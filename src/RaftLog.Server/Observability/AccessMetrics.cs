@@ -8,7 +8,7 @@ public sealed class AccessMetrics
     private readonly Counter _missing;
 
     internal AccessMetrics(MetricFactory factory) => _missing = factory.CreateCounter("raftlog_kafka_missing_permissions_total",
-        "Operations of clients that security.authorizer: acl would have refused and observe allowed. The log names clients and resources.", "operation", "resource");
+        "Authorization denials that security.authorizer: observe logged but did not enforce. The log names the clients and resources.", "operation", "resource");
 
     /// <summary>An operation was allowed that would have been refused.</summary>
     /// <param name="operation">Kafka's name for the operation.</param>

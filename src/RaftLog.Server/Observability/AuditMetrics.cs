@@ -9,7 +9,7 @@ public sealed class AuditMetrics
 
     internal AuditMetrics(MetricFactory factory) =>
         _dropped = factory.CreateCounter("raftlog_audit_events_dropped_total",
-            "Events that are in the log and not in the topic of security.audit.topic, because it could not be written for too long.");
+            "Audit events that were logged but not written to security.audit.topic, because that topic was unavailable for too long.");
 
     /// <summary>An event is not in the topic.</summary>
     public void Drop() => _dropped.Inc();

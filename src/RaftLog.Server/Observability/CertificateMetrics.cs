@@ -9,7 +9,7 @@ public sealed class CertificateMetrics
 
     internal CertificateMetrics(MetricFactory factory) =>
         _expiry = factory.CreateGauge("raftlog_certificate_expiry_timestamp_seconds",
-            "When the first certificate between this broker's own and its authority's expires, as Unix time. From then on nobody believes this broker: renew it 30 days before.",
+            "Earliest expiry in this broker's certificate chain, as Unix time. Renew the certificate 30 days earlier.",
             "section");
 
     /// <summary>When those of each section expire.</summary>

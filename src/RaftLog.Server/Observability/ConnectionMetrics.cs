@@ -22,14 +22,14 @@ public sealed class ConnectionMetrics
         _opened = factory.CreateCounter("raftlog_kafka_connections_opened_total",
             "Client connections accepted, by listener. A high rate means clients that connect for every request.", "listener");
         _refused = factory.CreateCounter("raftlog_kafka_connections_refused_total",
-            "Client connections closed at once because of a limit: connectionsMax or connectionsPerIpMax.", "listener", "limit");
+            "Client connections rejected by a connection limit, such as connectionsMax or connectionsPerIpMax.", "listener", "limit");
         _aborted = factory.CreateCounter("raftlog_kafka_connections_aborted_total",
-            "Client connections closed by the broker for a cause: protocol (bytes that are not Kafka's), idle, "
-            + "request_failed (an error that only closing can tell, as with acks=0), login (one that failed), "
+            "Client connections closed by the broker, by reason: protocol (a protocol violation), idle, "
+            + "request_failed (an error without a response, as with acks=0), login (failed authentication), "
             + "stalled_reader (an unread response held memory that others needed), "
             + "stale_metadata (the broker has no controller, and sent the client to another broker), internal (the log says more).", "listener", "cause");
         _software = factory.CreateGauge("raftlog_kafka_client_software",
-            "Open connections by the client library that says to be behind them (KIP-511); libraries beyond 64 count as 'other'.", "name", "version");
+            "Open connections by the client library that they report (KIP-511). Libraries beyond the first 64 count as 'other'.", "name", "version");
     }
 
     /// <summary>A listener is about to accept connections. Alerts on what it refuses and aborts need series that begin at 0.</summary>

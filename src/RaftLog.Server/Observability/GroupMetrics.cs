@@ -46,13 +46,13 @@ public sealed class GroupMetrics : IGroupObserver
         _commits = factory.CreateCounter("raftlog_group_offset_commits_total", "Offsets committed by consumers, one per partition.");
         _removals = factory.CreateCounter("raftlog_group_offsets_removed_total", "Committed offsets that expired or were deleted.");
         _rebalances = factory.CreateCounter("raftlog_group_rebalances_total",
-            "Rebalances begun, by what caused them. Consumers read nothing, or less, until each is over.", "group", "reason");
+            "Rebalances started, by cause. Consumption pauses or slows during a rebalance.", "group", "reason");
         _groups = factory.CreateGauge("raftlog_groups", "Groups this broker coordinates, by state.", "state");
         _members = new ShownSeries(factory.CreateGauge("raftlog_group_members", "Members of the group.", "group"));
         _lag = new ShownSeries(factory.CreateGauge("raftlog_group_lag",
-            "Records between what the group committed and the partition's end, shown by the group's coordinator.", "group", "topic", "partition"));
+            "Consumer lag: the partition's end offset minus the committed offset. Exported by the group's coordinator.", "group", "topic", "partition"));
         _lagMax = new ShownSeries(factory.CreateGauge("raftlog_group_lag_max", "The largest lag of the group's partitions.", "group"));
-        _left = factory.CreateGauge("raftlog_groups_without_series", "Groups that have no series of their own because there are too many.");
+        _left = factory.CreateGauge("raftlog_groups_without_series", "Groups whose series were dropped at the cardinality limit.");
         registry.AddBeforeCollectCallback(CollectAsync);
     }
 

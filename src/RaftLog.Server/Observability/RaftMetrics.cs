@@ -15,16 +15,16 @@ public sealed class RaftMetrics
     internal RaftMetrics(MetricFactory factory)
     {
         _leaderChanges = factory.CreateCounter("raftlog_raft_leader_changes_total",
-            "Times a group on this broker got another leader. Steady growth means brokers or disks that stall.");
-        var elections = factory.CreateCounter("raftlog_raft_elections_total", "Elections in which a replica of this broker was a candidate, by how they ended.", "result");
+            "Leader changes of the Raft groups on this broker. Steady growth indicates stalling brokers or disks.");
+        var elections = factory.CreateCounter("raftlog_raft_elections_total", "Elections in which a replica of this broker was a candidate, by outcome.", "result");
         _won = elections.WithLabels("won");
         _lost = elections.WithLabels("lost");
         _commitLatency = factory.CreateHistogram("raftlog_raft_commit_latency_seconds",
             "Time from an entry being proposed on this broker to its commit: what acks=all waits for.",
             new HistogramConfiguration { Buckets = BrokerMetrics.DurationBuckets });
         _snapshotsSent = factory.CreateCounter("raftlog_raft_snapshot_sent_total",
-            "Snapshots sent to followers whose next entry is gone: they were away for longer than the log is kept, or are new.");
-        _snapshotsReceived = factory.CreateCounter("raftlog_raft_snapshot_received_total", "Snapshots that took the place of a log on this broker.");
+            "Snapshots sent to followers that are new, or that need entries which were already deleted.");
+        _snapshotsReceived = factory.CreateCounter("raftlog_raft_snapshot_received_total", "Snapshots installed on this broker, each replacing a replica's log.");
     }
 
     /// <summary>What was counted of elections so far.</summary>

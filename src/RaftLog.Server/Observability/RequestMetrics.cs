@@ -18,17 +18,17 @@ public sealed class RequestMetrics
     {
         _names = names;
         _requests = factory.CreateCounter("raftlog_kafka_requests_total",
-            "Kafka requests answered, by API and by whether the answer carried an error.", "api", "result");
+            "Completed Kafka requests, by API and by whether the response carried an error.", "api", "result");
         _errors = factory.CreateCounter("raftlog_kafka_request_errors_total",
-            "Answers to Kafka requests that carried an error, by API and Kafka's name for it. Of several in one answer the first counts.", "api", "error");
+            "Kafka responses with an error, by API and error name. Only the first error of a response counts.", "api", "error");
         _durations = factory.CreateHistogram("raftlog_kafka_request_duration_seconds",
-            "Time from the last byte of a Kafka request to its answer being written, waits for data or replicas included.", Buckets("api"));
+            "Time from the last byte of a Kafka request until its response is written, including waits for data or replicas.", Buckets("api"));
         _phases = factory.CreateHistogram("raftlog_kafka_request_phase_seconds",
-            "Where the time of Kafka requests goes: local (decoding and the handler's own work), wait (for a commit, for data), send (the answer's turn and writing it).",
+            "Request time by phase: local (decoding and handling), wait (for a commit or for data), send (queueing and writing the response).",
             Buckets("api", "phase"));
 
         _throttled = factory.CreateCounter("raftlog_kafka_throttled_seconds_total",
-            "Time for which clients over a quota were not heard, or their connections not accepted, by quota.", "quota");
+            "Time for which requests or new connections were throttled, by quota.", "quota");
 
         _apis = new ApiSeries?[names.Apis.Count == 0 ? 0 : names.Apis.Keys.Max() + 1];
         foreach (var (key, name) in names.Apis) _apis[key] = new ApiSeries(this, name);

@@ -35,22 +35,22 @@ public sealed class StateMetrics
         _kafkaNames = kafkaNames;
         _topicSize = factory.CreateGauge("raftlog_topic_size_bytes", "Bytes of the topic's logs on this broker.", "topic");
         _leaderless = factory.CreateGauge("raftlog_partitions_leaderless",
-            "Replicas on this broker whose partition has no known leader: clients cannot use those partitions. Should be 0.");
+            "Replicas on this broker whose partition is offline because it has no known leader. Should be 0.");
         _underReplicated = factory.CreateGauge("raftlog_partitions_under_replicated",
             "Partitions led by this broker with fewer in-sync replicas than replicas. Should be 0 unless a broker is down.");
         _underMinIsr = factory.CreateGauge("raftlog_partitions_under_min_isr",
             "Partitions led by this broker with fewer in-sync replicas than min.insync.replicas: acks=all produces to them fail. Should be 0.");
         _failed = factory.CreateGauge("raftlog_partitions_failed",
-            "Replicas on this broker that serve nothing because their disk or their log failed, or because their files cannot be opened; /readyz?verbose and the log say which. Should be 0.");
+            "Replicas on this broker that are offline after a disk or log failure, or whose files cannot be opened. /readyz?verbose and the log name them. Should be 0.");
         _refilling = factory.CreateGauge("raftlog_partitions_refilling",
-            "Replicas on this broker that may lack records they once had, until their leader has filled them again. Should be 0.");
+            "Recovering replicas on this broker: they may have lost records, and wait for their leader to resend them. Should be 0.");
         _damaged = factory.CreateGauge("raftlog_partitions_damaged",
-            "Replicas on this broker that are in use although some of their records do not read back; the log says which. Should be 0.");
-        _diskFull = factory.CreateGauge("raftlog_disk_full", "1 while produces are refused because the filesystem of the data directory is full, or has less room than the reserve. Should be 0.", "path");
+            "Replicas on this broker that are in use but have corrupt records. The log names them. Should be 0.");
+        _diskFull = factory.CreateGauge("raftlog_disk_full", "1 while produce requests are rejected because the data directory's filesystem is full or below its free-space minimum. Should be 0.", "path");
         _diskFree = factory.CreateGauge("raftlog_disk_free_bytes", "Bytes that can still be written to the filesystem of the data directory.", "path");
         _diskTotal = factory.CreateGauge("raftlog_disk_total_bytes", "Size of the filesystem of the data directory.", "path");
-        _segments = factory.CreateGauge("raftlog_storage_segments", "Segment files on this broker; each is an open file.");
-        var groups = factory.CreateGauge("raftlog_raft_groups", "Raft groups with a replica on this broker, that of the cluster's metadata included, by that replica's role.", "role");
+        _segments = factory.CreateGauge("raftlog_storage_segments", "Segment files on this broker.");
+        var groups = factory.CreateGauge("raftlog_raft_groups", "Raft groups with a replica on this broker, including the metadata group, by the replica's role.", "role");
         _roles = [.. RoleNames.Select(role => groups.WithLabels(role))];
         _cluster = new ClusterGauges(factory);
         _partitions = perPartition ? new PartitionGauges(factory) : null;
@@ -143,10 +143,10 @@ public sealed class StateMetrics
         private static readonly string[] Labels = ["topic", "partition"];
 
         private readonly Gauge _logStart = factory.CreateGauge("raftlog_partition_log_start_offset", "First offset that can be read.", Labels);
-        private readonly Gauge _highWatermark = factory.CreateGauge("raftlog_partition_high_watermark_offset", "End of what is committed; consumers read up to here.", Labels);
+        private readonly Gauge _highWatermark = factory.CreateGauge("raftlog_partition_high_watermark_offset", "End offset of the committed records; consumers read up to here.", Labels);
         private readonly Gauge _lastStable = factory.CreateGauge("raftlog_partition_last_stable_offset", "Start of the oldest open transaction, or else the high watermark; consumers with read_committed read up to here.", Labels);
         private readonly Gauge _logEnd = factory.CreateGauge("raftlog_partition_log_end_offset", "Offset the next record will get.", Labels);
-        private readonly Gauge _inSync = factory.CreateGauge("raftlog_partition_in_sync_replicas", "Replicas near the log end, known where the partition is led.", Labels);
+        private readonly Gauge _inSync = factory.CreateGauge("raftlog_partition_in_sync_replicas", "Size of the ISR, known on the partition's leader.", Labels);
         private readonly Gauge _leader = factory.CreateGauge("raftlog_partition_leader", "Node id of the leader; -1 when none is known.", Labels);
         private readonly Dictionary<(string Topic, int Partition), Series> _series = [];
         private int _scrape;

@@ -14,8 +14,8 @@ public sealed class StorageMetrics
         var buckets = new HistogramConfiguration { Buckets = BrokerMetrics.DurationBuckets };
         _append = factory.CreateHistogram("raftlog_storage_append_duration_seconds", "Time of one write of log entries to the operating system.", buckets);
         _fsync = factory.CreateHistogram("raftlog_storage_fsync_duration_seconds",
-            "Time of one sync of a file (log segment, vote journal, snapshot) to the disk. With quorum-fsync every acknowledged write waits for one: its p99 bounds yours.", buckets);
-        _fsyncs = factory.CreateCounter("raftlog_storage_fsyncs_total", "Syncs of files to the disk.");
+            "Duration of one fsync of a segment, vote journal or snapshot. With quorum-fsync, every acknowledged write waits for one.", buckets);
+        _fsyncs = factory.CreateCounter("raftlog_storage_fsyncs_total", "Completed fsyncs.");
     }
 
     /// <summary>How many syncs there were, and how long they took together.</summary>

@@ -24,9 +24,9 @@ internal sealed class TransactionMetrics
             [TransactionEndCause.TimedOut] = ended.WithLabels("timed_out"),
             [TransactionEndCause.Fenced] = ended.WithLabels("fenced"),
         };
-        _retries = factory.CreateCounter("raftlog_transaction_marker_retries_total", "Attempts after which a partition still lacked the marker of a transaction.");
+        _retries = factory.CreateCounter("raftlog_transaction_marker_retries_total", "Attempts to write a transaction marker that had to be retried.");
         _completion = factory.CreateHistogram("raftlog_transaction_completion_duration_seconds",
-            "From the end of a transaction until all its partitions have committed their markers.",
+            "Time from the end of a transaction until all its partitions have committed their markers.",
             new HistogramConfiguration { Buckets = BrokerMetrics.DurationBuckets, SuppressInitialValue = true });
         _ids = factory.CreateGauge("raftlog_transactional_ids", "Transactional ids that this broker coordinates.");
         _open = factory.CreateGauge("raftlog_transactions_open", "Transactions that are ongoing or lack markers.");
