@@ -53,7 +53,7 @@ internal static class TopicDeletion
         if (name is not null && id != Guid.Empty) return Refuse(ErrorCode.InvalidRequest, "You may not specify both topic name and topic id.");
         if (name is not null && repeatedNames.Contains(name)) return Refuse(ErrorCode.InvalidRequest, MetadataTexts.DuplicateTopicName);
         if (name is null && repeatedIds.Contains(asked)) return Refuse(ErrorCode.InvalidRequest, "Duplicate topic id.");
-        if (!settings.DeleteTopicEnable) return Refuse(ErrorCode.TopicDeletionDisabled, "Topic deletion is disabled.");
+        if (!settings.DeleteTopicEnable) return Refuse(ErrorCode.TopicDeletionDisabled, "Topic deletion is disabled. Set deleteTopics: true in broker.yaml to allow it.");
         TopicImage? found;
         if (name is not null)
         {

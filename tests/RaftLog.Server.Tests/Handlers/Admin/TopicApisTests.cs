@@ -205,7 +205,7 @@ public sealed class TopicApisTests
         var row = Assert.Single((await DeleteAsync(bench, new() { TopicNames = ["a"], TimeoutMs = 1000 }, version)).Responses);
 
         Assert.Equal(error, row.ErrorCode);
-        Assert.Equal(version >= 5 ? "Topic deletion is disabled." : null, row.ErrorMessage);
+        Assert.Equal(version >= 5 ? "Topic deletion is disabled. Set deleteTopics: true in broker.yaml to allow it." : null, row.ErrorMessage);
     }
 
     [Fact]
