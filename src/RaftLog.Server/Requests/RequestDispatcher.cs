@@ -118,7 +118,7 @@ internal static class RequestDispatcher
         {
             // Everything before it is still answered; the place it took closes the connection.
             context.CloseConnection();
-            if (status == DecodeStatus.TooManyElements) return new Refusal($"a {header.RequestApiKey} request that is too large", $": {problem}");
+            if (status == DecodeStatus.TooManyElements) return new Refusal($"a {header.RequestApiKey} request that is too large", $": {problem?.TrimEnd('.')}");
             return new Refusal($"a malformed {header.RequestApiKey} request of version {header.RequestApiVersion}", $": {problem}");
         }
 
