@@ -124,4 +124,16 @@ public class ProduceTests(LiveCluster live)
         await scene.CreateAsync(scene.Payments);
         return scene;
     }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_timeout_shows_the_error_that_was_being_retried()
+    {
+        await using var full = await LiveCluster.StartAsync(1);
+        var scene = new Scene(full);
+        await scene.DoAsync("topic create payments");
+        await full.Cluster[1].Faults.FillDiskAsync();
+
+        (await scene.RunAsync("produce payments --timeout 5s", "x")).Fails(ExitCode.TimedOut, "KAFKA_STORAGE_ERROR");
+    }
 }

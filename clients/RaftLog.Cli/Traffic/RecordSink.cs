@@ -36,6 +36,9 @@ internal sealed class RecordSink
         var isWhole = sending.IsCompletedSuccessfully && sink._failure is null;
         sink.Print(run, topic, isWhole);
         if (isWhole) return;
+
+        // --timeout or Ctrl-C alone would hide the error that the producer kept retrying, such as a full disk.
+        if (run.Token.IsCancellationRequested && sink._failure is { ErrorCode: not ErrorCode.RequestTimedOut } retried) run.Terminal.Show(retried.Message);
         run.Token.ThrowIfCancellationRequested();
         if (sink._failure is not null) throw sink._failure;
         await sending;
