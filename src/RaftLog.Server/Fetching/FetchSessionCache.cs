@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -66,10 +67,20 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         }
 
         _partitions += session.Targets.Count - before;
+        if (_partitions > options.SessionPartitionsMax || HasOversizedName(request))
+        {
+            // As after an eviction, the client continues with a full fetch.
+            Remove(session);
+            return FetchPlan.Failed(ErrorCode.FetchSessionIdNotFound);
+        }
+
         session.Advance();
         Use(session);
         return FetchPlan.Incremental([.. session.Targets], session);
     }
+
+    /// <summary>A session retains its topic names, also those that no topic can have.</summary>
+    private static bool HasOversizedName(FetchRequest request) => request.Topics.Exists(static topic => topic.Topic.Length > TopicNames.LengthMax);
 
     private static void Forget(FetchSession session, FetchRequest request)
     {
@@ -86,7 +97,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     private FetchSession? TryOpen(FetchRequest request, bool usesTopicIds)
     {
         var partitions = request.Topics.Sum(static topic => topic.Partitions.Count);
-        if (partitions == 0 || !TryMakeRoom(partitions)) return null;
+        if (partitions == 0 || HasOversizedName(request) || !TryMakeRoom(partitions)) return null;
         int id;
         do id = RandomNumberGenerator.GetInt32(1, int.MaxValue);
         while (_sessions.ContainsKey(id));

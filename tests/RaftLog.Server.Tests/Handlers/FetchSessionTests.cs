@@ -147,6 +147,23 @@ public sealed class FetchSessionTests
         Assert.Equal(0, cache.Count);
     }
 
+    [Theory]
+    [InlineData(1, 1, 1)]
+    [InlineData(2, 1, 0)]
+    [InlineData(1, 250, 0)]
+    public void An_incremental_fetch_cannot_grow_a_session_beyond_the_limits(int addedPartitions, int nameLength, int sessionsLeft)
+    {
+        var cache = new FetchSessionCache(new FetchOptions { SessionPartitionsMax = 3 }, TimeProvider.System);
+        var session = cache.Plan(Request(0, 0, 0, 1), 11).Session!;
+        cache.Return(session);
+        var growth = Request(session.Id, 1, [.. Enumerable.Range(2, addedPartitions)]);
+        growth.Topics[0].Topic = new string('x', nameLength);
+
+        cache.Plan(growth, 11);
+
+        Assert.Equal(sessionsLeft, cache.Count);
+    }
+
     private static FetchRequest Request(int sessionId, int epoch, params int[] partitions) => new()
     {
         MaxWaitMs = 0,
