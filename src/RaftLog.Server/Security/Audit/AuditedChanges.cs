@@ -53,9 +53,7 @@ internal static class AuditedChanges
             $"{(AclResource)c.ResourceType} {c.ResourceName}", Rule(c.Principal, c.Host, c.Operation, c.PermissionType, c.ResourcePatternType), result.ErrorCode)),
         (_, DeleteAclsResponse a) => a.FilterResults.SelectMany(static f => f.ErrorCode != ErrorCode.None ? [new Row("", "", f.ErrorCode)] : f.MatchingAcls.Select(static c => new Row(
             $"{(AclResource)c.ResourceType} {c.ResourceName}", Rule(c.Principal, c.Host, c.Operation, c.PermissionType, c.PatternType), c.ErrorCode))),
-        (AlterClientQuotasRequest r, AlterClientQuotasResponse a) => r.Entries.Zip(a.Entries, static (e, result) => new Row(
-            Joined(e.Entity.Select(static part => $"{part.EntityType} {part.EntityName ?? "(default)"}")),
-            Joined(e.Ops.Select(static op => op.Remove ? $"delete {op.Key}" : string.Create(CultureInfo.InvariantCulture, $"set {op.Key}={op.Value}"))), result.ErrorCode)),
+        (AlterClientQuotasRequest r, AlterClientQuotasResponse a) => Quotas(r, a),
         (UpdateFeaturesRequest r, UpdateFeaturesResponse a) => r.FeatureUpdates.Select(f => new Row($"feature {f.Feature}", $"to level {f.MaxVersionLevel}",
             a.ErrorCode != ErrorCode.None ? a.ErrorCode : a.Results.Find(x => x.Feature == f.Feature)?.ErrorCode ?? ErrorCode.None)),
         (UnregisterBrokerRequest r, UnregisterBrokerResponse a) => [new Row($"broker {r.BrokerId}", "", a.ErrorCode)],
@@ -76,6 +74,20 @@ internal static class AuditedChanges
     {
         var asked = request.Topics.ToLookup(static topic => topic.Name);
         return response.Topics.Select(topic => new Row(Topic(topic.Name), SizeOf(asked[topic.Name].FirstOrDefault()), topic.ErrorCode));
+    }
+
+    /// <summary>The response has one entry per entity, and may order both the entities and their parts differently.</summary>
+    private static IEnumerable<Row> Quotas(AlterClientQuotasRequest request, AlterClientQuotasResponse response)
+    {
+        var errors = response.Entries.ToLookup(static e => KeyOf(e.Entity.Select(static p => (p.EntityType, p.EntityName))), static e => e.ErrorCode);
+        return request.Entries.Select(e => new Row(
+            Joined(e.Entity.Select(static part => $"{part.EntityType} {part.EntityName ?? "(default)"}")),
+            Joined(e.Ops.Select(static op => op.Remove ? $"delete {op.Key}" : string.Create(CultureInfo.InvariantCulture, $"set {op.Key}={op.Value}"))),
+            errors[KeyOf(e.Entity.Select(static p => (p.EntityType, p.EntityName)))].FirstOrDefault()));
+
+        // The lengths keep one entity's name from imitating another entity.
+        static string KeyOf(IEnumerable<(string Type, string? Name)> parts) =>
+            string.Concat(parts.Select(static p => $"{p.Type.Length}:{p.Type}{p.Name?.Length}:{p.Name}").Order(StringComparer.Ordinal));
     }
 
     private static IEnumerable<Row> Grown(CreatePartitionsRequest request, CreatePartitionsResponse response)
