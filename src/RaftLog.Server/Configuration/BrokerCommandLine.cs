@@ -49,7 +49,7 @@ public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IRea
                     else return Wrong("--config is given twice");
                     break;
                 default:
-                    return Wrong($"unknown argument '{arguments[i]}'" + (Suggestion.For(name, Names) is { } near ? $"; did you mean '{near}'?" : ""));
+                    return Wrong($"unknown argument '{WithoutValue(arguments[i])}'" + (Suggestion.For(name, Names) is { } near ? $"; did you mean '{near}'?" : ""));
             }
         }
 
@@ -61,6 +61,9 @@ public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IRea
         var equals = argument.IndexOf('=');
         return equals < 0 || !argument.StartsWith("--", StringComparison.Ordinal) ? (argument, null) : (argument[..equals], argument[(equals + 1)..]);
     }
+
+    /// <summary>The value of a misspelled or misplaced setting may be a secret.</summary>
+    private static string WithoutValue(string argument) => argument.Split('=', 2) is [var name, _] ? $"{name}=..." : argument;
 
     private static BrokerCommandLine Wrong(string problem) => new(BrokerVerb.Run, null, [], problem);
 }
