@@ -70,19 +70,20 @@ public sealed class DirectoryAge
     {
         lock (_gate)
         {
-            var before = _current;
             IsForgetful |= wentBack || Doubt is not null;
-            Interlocked.Exchange(ref _current, Math.Max(_current, above) + 1);
+            var next = Math.Max(_current, above) + 1;
             try
             {
-                Write();
+                Write(next);
             }
             catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
             {
                 // A broker starts on a full disk. At worst a peer remembers more than this file says: then replicas are checked in vain.
-                if (mayWait) Interlocked.Exchange(ref _current, before);
+                if (mayWait) next = _current;
             }
 
+            // Handshakes read it without the lock, so it is published only now.
+            Interlocked.Exchange(ref _current, next);
             Doubt = null;
             return _current;
         }
@@ -96,7 +97,7 @@ public sealed class DirectoryAge
         {
             if (!IsForgetful) return;
             IsForgetful = false;
-            Write();
+            Write(_current);
         }
     }
 
@@ -132,7 +133,7 @@ public sealed class DirectoryAge
             });
             try
             {
-                Write();
+                Write(_current);
             }
             catch (DiskException)
             {
@@ -156,11 +157,11 @@ public sealed class DirectoryAge
             Doubt = $"its file {Path} is not the one that the broker wrote, but a copy";
     }
 
-    private void Write() => AtomicFile.Write(_disk, Path, this, static (age, identity) => age.Encode(identity));
+    private void Write(long generation) => AtomicFile.Write(_disk, Path, generation, (next, identity) => Encode(next, identity));
 
-    private byte[] Encode(FileIdentity? identity)
+    private byte[] Encode(long generation, FileIdentity? identity)
     {
         CanTellCopies = identity is not null;
-        return new AgeFile { Age = _current, IsForgetful = IsForgetful, Inode = identity?.Inode, BornAt = identity?.BornAt, Peers = [.. _peers] }.Encode();
+        return new AgeFile { Age = generation, IsForgetful = IsForgetful, Inode = identity?.Inode, BornAt = identity?.BornAt, Peers = [.. _peers] }.Encode();
     }
 }
