@@ -61,7 +61,6 @@ internal sealed class SegmentStore(
         (_content, _file) = (content, active);
         WrittenIndex = SyncedIndex = content.LastIndex;
         NoteSynced();
-        NoteSynced();
     }
 
     /// <summary>Makes the folder and the first segment of a log that has never been written.</summary>
