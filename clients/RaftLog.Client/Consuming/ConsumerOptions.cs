@@ -151,7 +151,7 @@ public sealed record ConsumerOptions<TKey, TValue>
         return new ConsumerSettings
         {
             Group = AlterGroup(group with { SessionTimeout = SessionTimeout, Pattern = pattern }),
-            Partitions = Partitions is null ? null : [.. Partitions.Distinct()],
+            Partitions = Partitions is { Count: > 0 } ? [.. Partitions.Distinct()] : null,
             Limits = new FetchLimits(FetchWaitMax, FetchBytesMax, PartitionBytesMax, Isolation),
             AckMode = AckMode,
             StartAt = StartAt,

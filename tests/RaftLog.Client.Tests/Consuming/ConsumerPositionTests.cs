@@ -32,6 +32,16 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task An_empty_partition_list_does_not_replace_the_subscription()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [7]);
+        await using var consumer = client.CreateConsumer(Options(topic) with { Topics = [topic], Partitions = [] });
+
+        Assert.Equal(7, (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Value);
+    }
+
+    [Fact]
     public async Task With_explicit_acks_the_position_is_the_first_unacknowledged_record()
     {
         await using var client = broker.Connect();
