@@ -31,7 +31,16 @@ internal sealed class MemoryBudget(long bytesMax)
         }
 
         await using var _ = ct.UnsafeRegister(static (state, token) => ((Waiter)state!).TrySetCanceled(token), waiter).ConfigureAwait(false);
-        await waiter.Task.ConfigureAwait(false);
+        try
+        {
+            await waiter.Task.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // Smaller requests behind this one may fit already.
+            Return(0);
+            throw;
+        }
     }
 
     internal void Return(long bytes)
