@@ -35,7 +35,11 @@ public static class RecordSearch
     /// <param name="batch">One whole batch whose frame has been checked.</param>
     /// <param name="decompressedBytesMax">Cap on what the records may come to.</param>
     /// <param name="found">The record; null when the batch is empty or malformed.</param>
-    public static RecordFault FindMaxTimestamp(ReadOnlySpan<byte> batch, int decompressedBytesMax, out FoundRecord? found)
+    public static RecordFault FindMaxTimestamp(ReadOnlySpan<byte> batch, int decompressedBytesMax, out FoundRecord? found) =>
+        FindMaxTimestamp(batch, new Offset(long.MinValue), decompressedBytesMax, out found);
+
+    /// <summary>Finds the record with the largest timestamp at or after the offset <paramref name="from"/>.</summary>
+    public static RecordFault FindMaxTimestamp(ReadOnlySpan<byte> batch, Offset from, int decompressedBytesMax, out FoundRecord? found)
     {
         var header = new RecordBatchHeader(batch);
         found = null;
@@ -43,7 +47,7 @@ public static class RecordSearch
         while (records.MoveNext())
         {
             var timestamp = TimestampOf(header, records.TimestampDelta);
-            if (found is null || timestamp > found.Value.TimestampMs)
+            if (header.BaseOffset + records.OffsetDelta >= from && (found is null || timestamp > found.Value.TimestampMs))
                 found = new FoundRecord(header.BaseOffset + records.OffsetDelta, timestamp);
         }
 

@@ -93,11 +93,12 @@ internal sealed class Broker : IDisposable
 
     /// <summary>A batch of <paramref name="records"/> records; with a producer when an id is given.</summary>
     internal ProducedBatch Batch(
-        int records = 1, long producerId = -1, short epoch = -1, int sequence = -1, int valueBytes = 100, long timestampMs = 1_700_000_000_000)
+        int records = 1, long producerId = -1, short epoch = -1, int sequence = -1, int valueBytes = 100, long timestampMs = 1_700_000_000_000,
+        long stepMs = 1)
     {
         var builder = new RecordBatchBuilder(new RecordBatchOptions { ProducerId = producerId, ProducerEpoch = epoch, BaseSequence = sequence });
         var value = new byte[valueBytes];
-        for (var i = 0; i < records; i++) builder.Append(timestampMs + i, "key"u8, value);
+        for (var i = 0; i < records; i++) builder.Append(timestampMs + (i * stepMs), "key"u8, value);
         return new ProducedBatch
         {
             Payload = builder.ToPayload(Payloads),

@@ -391,6 +391,20 @@ public class RecoveryTests
         Assert.Equal((5L, -1L), Found(partition.FindMaxTimestamp(partition.Status.HighWatermark)));
     }
 
+    [Fact]
+    public void The_latest_timestamp_ignores_the_trimmed_part_of_a_batch()
+    {
+        using var broker = new Broker(new MemoryDisk());
+        var partition = broker.Open();
+        partition.Produce(broker.Batch(records: 3, timestampMs: 90, stepMs: -10), AckLevel.Quorum, new Answers(), 0);
+        broker.Flushes.FlushAll();
+
+        _ = partition.TrimAsync(new Offset(1));
+        broker.Flushes.FlushAll();
+
+        Assert.Equal((1L, 80L), Found(partition.FindMaxTimestamp(partition.Status.HighWatermark)));
+    }
+
     private static bool IsOnRecordAsMemory(SimulatedDisk disk)
     {
         var crashed = disk.Clone();

@@ -120,8 +120,9 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
             var batch = batches.Batches[0].Span;
             var max = new RecordBatchHeader(batch).MaxTimestamp;
             var isBetter = best is not { } known || max > known.TimestampMs || (max == known.TimestampMs && from < known.Offset);
-            if (isBetter && RecordSearch.FindMaxTimestamp(batch, DecompressedBytesMax, out var found) == RecordFault.None
-                && found is { } record && (best is not { } old || record.TimestampMs > old.TimestampMs || record.Offset < old.Offset))
+            if (isBetter && RecordSearch.FindMaxTimestamp(batch, from, DecompressedBytesMax, out var found) == RecordFault.None
+                && found is { } record && (best is not { } old || record.TimestampMs > old.TimestampMs
+                    || (record.TimestampMs == old.TimestampMs && record.Offset < old.Offset)))
             {
                 best = Describe(batch, record);
             }
