@@ -30,7 +30,7 @@ public sealed class BrokerServer : IAsyncDisposable
         (_node, _member, _endpoints, _health, _lines) = (node, member, endpoints, health, lines);
         _logger = lines.CreateLogger("RaftLog.Server");
         _ = Task.Run(NativeLibraries.Preload);
-        _reclaimer = new MemoryReclaimer(node.Payloads, endpoints.SocketBlocks, node.Limits.Memory, node.OwnsProcess, _logger);
+        _reclaimer = new MemoryReclaimer(node.Payloads, node.TailCache, endpoints.SocketBlocks, node.Limits.Memory, node.OwnsProcess, _logger);
     }
 
     /// <summary>The metadata as this broker sees them, for tests in the same process.</summary>

@@ -35,7 +35,7 @@ internal sealed class BrokerNode
         Logger = loggers.CreateLogger("RaftLog.Server");
         var memory = limits.Memory;
         Payloads = new PayloadPool(memory.IdleBufferBytes);
-        var tailCache = new TailCacheBudget(memory.TailCacheBytes);
+        TailCache = new TailCacheBudget(memory.TailCacheBytes);
         _sessions = dependencies.Sessions ?? new SessionOptions();
         FormatLevelMax = dependencies.FormatLevelMax;
         OwnsProcess = dependencies.OwnsProcess;
@@ -57,7 +57,7 @@ internal sealed class BrokerNode
             Flusher = storage.Flusher,
             Io = storage.Io,
             Payloads = Payloads,
-            TailBudget = tailCache,
+            TailBudget = TailCache,
             Transport = (IPeerTransport?)_network ?? new NoPeers(),
             Random = new SystemRandom(),
             Time = time,
@@ -83,7 +83,7 @@ internal sealed class BrokerNode
         Blocking = new BlockingThreads(storage.Io);
         metrics.Resources.SetMemoryBudget(memory.Bytes);
         metrics.Resources.WatchMemory("records", () => Payloads.AllocatedBytes);
-        metrics.Resources.WatchMemory("tail_cache", () => tailCache.Bytes, memory.TailCacheBytes);
+        metrics.Resources.WatchMemory("tail_cache", () => TailCache.Bytes, memory.TailCacheBytes);
     }
 
     internal BrokerOptions Options { get; }
@@ -123,6 +123,8 @@ internal sealed class BrokerNode
     internal BlockingThreads Blocking { get; }
 
     internal PayloadPool Payloads { get; }
+
+    internal TailCacheBudget TailCache { get; }
 
     /// <summary>What other brokers may ask this one.</summary>
     internal PeerCallDispatcher Calls { get; } = new();

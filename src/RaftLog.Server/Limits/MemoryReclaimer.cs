@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Net;
 using RaftLog.Primitives;
+using RaftLog.Storage.Log;
 
 namespace RaftLog.Server.Limits;
 
@@ -27,6 +28,7 @@ internal sealed class MemoryReclaimer : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly PayloadPool _buffers;
+    private readonly TailCacheBudget _tailCache;
     private readonly PinnedBlockMemoryPool _socketBlocks;
     private readonly long? _budget;
     private readonly bool _ownsProcess;
@@ -41,13 +43,16 @@ internal sealed class MemoryReclaimer : IDisposable
     private bool _isRepeatDue;
 
     /// <param name="buffers">The record buffers.</param>
+    /// <param name="tailCache">The cache of recently appended entries.</param>
     /// <param name="socketBlocks">The buffers of socket pipes.</param>
     /// <param name="budget">The broker's budget.</param>
     /// <param name="ownsProcess">False inside an application, whose garbage collector the broker leaves alone.</param>
     /// <param name="logger">Gets a warning when the budget is exceeded.</param>
-    internal MemoryReclaimer(PayloadPool buffers, PinnedBlockMemoryPool socketBlocks, MemoryBudget budget, bool ownsProcess, ILogger logger)
+    internal MemoryReclaimer(
+        PayloadPool buffers, TailCacheBudget tailCache, PinnedBlockMemoryPool socketBlocks, MemoryBudget budget, bool ownsProcess, ILogger logger)
     {
         (_buffers, _socketBlocks, _budget, _ownsProcess, _logger) = (buffers, socketBlocks, budget.Bytes, ownsProcess, logger);
+        _tailCache = tailCache;
         _timer = TimeProvider.System.CreateTimer(static state => ((MemoryReclaimer)state!).Run(), this, Interval, Interval);
     }
 
@@ -67,6 +72,9 @@ internal sealed class MemoryReclaimer : IDisposable
         var hasSettled = _isRepeatDue && _quietIntervals >= SettledIntervals;
         if (!hasShrunk && !hasBecomeQuiet && !isNearBudget && !hasSettled) return;
         (_isRepeatDue, _quietIntervals) = (!hasSettled, 0);
+
+        // After a burst the cached entries are scattered, and each keeps a whole slab alive. Late readers use the page cache.
+        if (hasSettled) _tailCache.EvictDownTo(0);
         Collect();
     }
 

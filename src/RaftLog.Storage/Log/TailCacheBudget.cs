@@ -31,9 +31,12 @@ public sealed class TailCacheBudget(long bytesMax)
     }
 
     /// <summary>Evicts while over the bound; also called once entries have been written and may go. No lock may be held.</summary>
-    internal void EvictOldest()
+    internal void EvictOldest() => EvictDownTo(bytesMax);
+
+    /// <summary>Evicts the oldest written entries until at most <paramref name="bytes"/> remain. No lock may be held.</summary>
+    public void EvictDownTo(long bytes)
     {
-        while ((Bytes > bytesMax || Volatile.Read(ref _tickets) > TicketsMax) && _byAge.TryDequeue(out var oldest))
+        while ((Bytes > bytes || Volatile.Read(ref _tickets) > TicketsMax) && _byAge.TryDequeue(out var oldest))
         {
             Interlocked.Decrement(ref _tickets);
             if (oldest.Owner.Log?.EvictTailBelow(oldest.End) ?? true) continue;

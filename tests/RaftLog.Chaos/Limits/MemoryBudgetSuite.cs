@@ -18,8 +18,8 @@ internal sealed partial class MemoryBudgetSuite(IReadOnlyList<string> broker, in
     private const int BatchesInFlight = 8;
     private const int KeysPerBatch = 40_000;
 
-    /// <summary>64 MiB for the runtime, and the slabs that a full tail cache of 16 MiB keeps in use.</summary>
-    private const long IdleBytesMax = 96 << 20;
+    /// <summary>64 MiB for the runtime, and a margin for what the allocators retain.</summary>
+    private const long IdleBytesMax = 80 << 20;
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(1);
 
     private readonly ChaosCluster _cluster = new(broker, brokers, $"memory={budgetMiB}MiB", "logging.level=warn");
