@@ -358,7 +358,8 @@ internal sealed class PartitionApplier
     {
         foreach (var group in Unopened.All.Select(static each => each.Group).ToList())
         {
-            if (Find(image, group) is not { } found || !(IsMine(found.Partition) || _witnesses.IsMine(found.Partition))) Unopened.Remove(group);
+            var isWanted = Find(image, group) is var (topic, partition) && (IsMine(partition) ? !IsOutdated(topic, partition) : _witnesses.IsMine(partition));
+            if (!isWanted) Unopened.Remove(group);
         }
 
         var withWitnesses = new Dictionary<Guid, TopicImage>();
