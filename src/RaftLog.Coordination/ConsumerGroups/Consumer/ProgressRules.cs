@@ -120,7 +120,7 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
             .OrderByDescending(static votes => votes.Count())
             .ThenBy(static votes => votes.Key, StringComparer.Ordinal)
             .FirstOrDefault();
-        return favourite?.Key ?? offered[0];
+        return favourite?.Key ?? offered.FirstOrDefault("uniform");
     }
 
     private static MemberAssignment Anew(MemberAssignment current) => MemberAssignment.None with { Assigned = current.Assigned };
