@@ -1,8 +1,8 @@
 namespace RaftLog.Coordination;
 
 /// <summary>
-/// Who asked. The machine hands it back with the answer, at once or much later (a join waits for the other members), and looks at it
-/// no further.
+/// An opaque request handle. The state machine returns it with the response, either immediately or in a later decision (for example, JoinGroup waits
+/// for the other members).
 /// </summary>
 public interface ITicket
 {

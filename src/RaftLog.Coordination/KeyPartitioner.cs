@@ -1,9 +1,11 @@
 namespace RaftLog.Coordination;
 
-/// <summary>Which partition of its internal topic a group or a transactional id lives in; clients do not compute it, tools do (KP-55).</summary>
+/// <summary>
+/// Maps a group id or transactional id to a partition of its internal topic. Clients do not compute this mapping, but tools do (KP-55).
+/// </summary>
 public static class KeyPartitioner
 {
-    /// <summary>Java's hash of the id's UTF-16 units, its absolute value (0 for the one number that has none), modulo the partitions.</summary>
+    /// <summary>The absolute value of Java's <c>String.hashCode</c> (0 for <c>int.MinValue</c>), modulo the partition count.</summary>
     public static int PartitionOf(string key, int partitions)
     {
         ArgumentNullException.ThrowIfNull(key);

@@ -1,10 +1,10 @@
 namespace RaftLog.Coordination;
 
-/// <summary>When something is decided, on both of the broker's clocks.</summary>
-/// <param name="UnixMs">Milliseconds since 1970: what is written into records and compared across brokers. May jump.</param>
-/// <param name="UptimeMs">Milliseconds of a clock that never jumps: what timers run on.</param>
+/// <summary>The time of a decision, on both the wall clock and the monotonic clock.</summary>
+/// <param name="UnixMs">Wall-clock time in Unix ms, which is written to records and compared across brokers. May jump.</param>
+/// <param name="UptimeMs">Monotonic time in ms, used for timers.</param>
 public readonly record struct Moment(long UnixMs, long UptimeMs)
 {
-    /// <summary>False after the first clock has jumped against the second: nothing is deleted for its age then.</summary>
+    /// <summary>False after the wall clock has jumped relative to the monotonic clock. Age-based expiry is then suspended.</summary>
     public bool IsDateTrusted { get; init; } = true;
 }

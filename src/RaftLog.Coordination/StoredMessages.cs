@@ -16,7 +16,7 @@ namespace RaftLog.Coordination;
 /// </summary>
 internal static class StoredMessages
 {
-    /// <summary>Bytes that objects made of one record may take per byte, and at least: it was stored by us or by Kafka.</summary>
+    /// <summary>The parser's memory budget per input byte, plus a fixed minimum. Generous, because RaftLog or Kafka wrote the record.</summary>
     private const int MemoryPerByte = 64;
 
     private const int MemoryAtLeast = 1 << 16;
@@ -31,7 +31,7 @@ internal static class StoredMessages
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>A value behind its version; null when the version is later than what this release knows.</summary>
+    /// <summary>Parses a version-prefixed value. Returns null if the version is unknown to this release.</summary>
     internal static T? ReadVersioned<T>(byte[] value) where T : class, IWireMessage<T>
     {
         if (value.Length < sizeof(short)) throw new MalformedMessageException("A stored value is shorter than its version.");

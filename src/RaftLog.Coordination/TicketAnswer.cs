@@ -1,9 +1,8 @@
 namespace RaftLog.Coordination;
 
-/// <summary>An answer and whose it is.</summary>
-/// <param name="Ticket">Who asked.</param>
+/// <summary>A response and the request it belongs to.</summary>
+/// <param name="Ticket">The request handle.</param>
 /// <param name="Response">
-/// What to tell: the API's response in the form of the version that was asked in, or, where a request names several groups, this one's row
-/// of it.
+/// The API response, populated for the request's version. For a request that covers several groups, this group's entry in the response.
 /// </param>
 public readonly record struct TicketAnswer(ITicket Ticket, object Response);

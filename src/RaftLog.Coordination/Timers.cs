@@ -2,14 +2,12 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RaftLog.Coordination;
 
-/// <summary>
-/// A coordinator's timers, on a clock that arrives as an argument: the earliest first, those of one moment in the order they were set.
-/// </summary>
+/// <summary>A coordinator's timers; the caller supplies the time. Timers fire in deadline order, and ties fire in the order they were set.</summary>
 /// <remarks>
-/// A session timer is set anew by every heartbeat and hardly ever fires, so setting one later only notes the new time; the heap learns of it
-/// when the old time comes. It therefore holds about one element per timer, however often they are set.
+/// Every heartbeat resets a session timer, which rarely fires. So postponing a timer only records the new deadline, and the heap is updated lazily
+/// when the old deadline passes. The heap thus holds about one element per timer, regardless of how often timers are reset.
 /// </remarks>
-/// <typeparam name="TKey">What tells one timer from another.</typeparam>
+/// <typeparam name="TKey">The key that identifies a timer.</typeparam>
 internal sealed class Timers<TKey>
     where TKey : notnull
 {
@@ -17,15 +15,15 @@ internal sealed class Timers<TKey>
     private readonly PriorityQueue<TKey, (long DueMs, long Order)> _heap = new();
     private long _order;
 
-    /// <summary>How many timers are set.</summary>
+    /// <summary>The number of active timers.</summary>
     internal int Count => _settings.Count;
 
     /// <summary>
-    /// When to look again, in ms of uptime; null when no timer is set. May be earlier than the first timer, never later.
+    /// The next time to check, in ms of uptime; null if nothing is queued. May be earlier than the first deadline, but never later.
     /// </summary>
     internal long? NextMs => _heap.TryPeek(out _, out var first) ? first.DueMs : null;
 
-    /// <summary>Sets a timer, in place of an earlier setting of the same.</summary>
+    /// <summary>Sets a timer, replacing any previous deadline.</summary>
     internal void Set(in TKey timer, long dueMs)
     {
         var setting = new Setting(dueMs, _order++);
@@ -34,13 +32,13 @@ internal sealed class Timers<TKey>
         if (!isQueued) _heap.Enqueue(timer, (dueMs, setting.Order));
     }
 
-    /// <summary>Takes a timer back, if it is set.</summary>
+    /// <summary>Cancels a timer, if it is set.</summary>
     internal void Cancel(in TKey timer) => _settings.Remove(timer);
 
     /// <summary>Whether a timer is set.</summary>
     internal bool IsSet(in TKey timer) => _settings.ContainsKey(timer);
 
-    /// <summary>Takes the next timer whose time has come.</summary>
+    /// <summary>Removes and returns the next due timer.</summary>
     internal bool TryTakeDue(long nowMs, [MaybeNullWhen(false)] out TKey due)
     {
         due = default;
@@ -50,7 +48,7 @@ internal sealed class Timers<TKey>
             if (!_settings.TryGetValue(timer, out var setting)) continue;
             if (setting.DueMs > place.DueMs)
             {
-                // Set later meanwhile: others may be due before it.
+                // The timer was postponed. Requeue it, because other timers may be due first.
                 _heap.Enqueue(timer, (setting.DueMs, setting.Order));
                 continue;
             }

@@ -3,8 +3,8 @@ using static RaftLog.Coordination.Configs.Define;
 namespace RaftLog.Coordination.Configs;
 
 /// <summary>
-/// The broker configs clients, command-line tools and UIs read, under Kafka's names. Dynamic are those that Kafka alters at run time; the rest is
-/// set in broker.yaml and read-only here.
+/// The broker configs that clients, command-line tools and UIs read, under Kafka's names. Configs that are dynamic in Kafka are dynamic here; the
+/// rest are set in broker.yaml and are read-only.
 /// </summary>
 public static class BrokerConfigs
 {
@@ -170,17 +170,17 @@ public static class BrokerConfigs
     /// <summary><c>transaction.remove.expired.transaction.cleanup.interval.ms</c></summary>
     public const string TransactionalIdExpiryCheckMs = "transaction.remove.expired.transaction.cleanup.interval.ms";
 
-    /// <summary>The fewest connections that can be set at run time: there must be room for the tools that alter it back.</summary>
+    /// <summary>The lowest connection limit that can be set dynamically, so that admin tools can still connect to revert it.</summary>
     private const int ConnectionsMin = 10;
 
-    /// <summary>What transaction coordinators go by.</summary>
+    /// <summary>The configs that transaction coordinators use.</summary>
     public static IReadOnlyList<string> OfTransactions { get; } =
     [
         TransactionMaxTimeoutMs, TransactionalIdExpirationMs, TransactionalIdExpiryCheckMs,
         TransactionStateLogNumPartitions, TransactionStateLogReplicationFactor, TransactionStateLogSegmentBytes,
     ];
 
-    /// <summary>What group coordinators go by.</summary>
+    /// <summary>The configs that group coordinators use.</summary>
     public static IReadOnlyList<string> OfGroups { get; } =
     [
         GroupInitialRebalanceDelayMs, GroupMaxSessionTimeoutMs, GroupMaxSize, GroupMinSessionTimeoutMs, OffsetMetadataMaxBytes,
@@ -190,7 +190,7 @@ public static class BrokerConfigs
         GroupConsumerSessionTimeoutMs,
     ];
 
-    /// <summary>All of them.</summary>
+    /// <summary>All broker configs.</summary>
     public static ConfigRegistry Registry { get; } =
         new([
             .. TopicDefaults(), .. CoarserUnits(), .. Identity(), .. Topics(), .. Limits(), .. Coordinators(), .. ConsumerGroups(), .. Replication(),
@@ -202,7 +202,7 @@ public static class BrokerConfigs
         .Where(static definition => !definition.Synonyms.IsEmpty)
         .Select(static definition => BrokerDefaultOf(definition, definition.Synonyms[0].BrokerName));
 
-    /// <summary>What Kafka offers beside those in minutes or hours; their defaults are those of the precise ones.</summary>
+    /// <summary>Kafka's variants of millisecond configs in minutes or hours. Their defaults match those of the millisecond configs.</summary>
     private static ConfigDefinition[] CoarserUnits() =>
     [
         Int("log.retention.hours", 168, "As log.retention.ms, in hours; log.retention.ms and log.retention.minutes win over it."),

@@ -4,7 +4,7 @@ using RaftLog.Coordination.Transactions;
 
 namespace RaftLog.Coordination.Configs;
 
-/// <summary>The effective broker configs the controller and the handlers decide by, parsed.</summary>
+/// <summary>The parsed effective broker configs that the controller and the handlers use.</summary>
 public sealed record BrokerSettings
 {
     /// <summary><c>num.partitions</c></summary>
@@ -112,14 +112,14 @@ public sealed record BrokerSettings
     /// <summary><c>transaction.state.log.segment.bytes</c></summary>
     public required int TransactionTopicSegmentBytes { get; init; }
 
-    /// <summary>What transaction coordinators decide by.</summary>
+    /// <summary>The transaction coordinator settings.</summary>
     public required TransactionSettings Transactions { get; init; }
 
-    /// <summary>How many replicas an internal topic is to have, seeds permitting.</summary>
+    /// <summary>Returns an internal topic's configured replication factor, before it is capped at the number of seed brokers.</summary>
     internal short ReplicationFactorOf(string internalTopic) =>
         internalTopic == TopicNames.TransactionState ? TransactionTopicReplicationFactor : OffsetsTopicReplicationFactor;
 
-    /// <summary>Parses what <paramref name="value"/> returns for each config name. Values have been checked when they were set.</summary>
+    /// <summary>Parses the text that <paramref name="value"/> returns for each config name. Values were validated when they were set.</summary>
     internal static BrokerSettings Resolve(Func<string, string> value)
     {
         return new BrokerSettings

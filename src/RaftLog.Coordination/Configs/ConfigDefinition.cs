@@ -4,8 +4,7 @@ using System.Globalization;
 namespace RaftLog.Coordination.Configs;
 
 /// <summary>
-/// One config by its Kafka name: type, default, bounds and where else its value may come from. Validates text and says what is
-/// wrong with it in Kafka's words, which tools match on.
+/// Defines a config: Kafka name, type, default, bounds and synonyms. Validation errors use Kafka's wording, because tools match on it.
 /// </summary>
 public sealed class ConfigDefinition
 {
@@ -15,37 +14,39 @@ public sealed class ConfigDefinition
     /// <summary>The value's type.</summary>
     public required ConfigType Type { get; init; }
 
-    /// <summary>The value when nobody set one; null when there is none.</summary>
+    /// <summary>The default value; null if there is none.</summary>
     public string? Default { get; init; }
 
-    /// <summary>What it means, for DescribeConfigs and the console.</summary>
+    /// <summary>The description shown by DescribeConfigs and the console.</summary>
     public required string Documentation { get; init; }
 
     /// <summary>The smallest legal number (inclusive).</summary>
     public long? Minimum { get; init; }
 
-    /// <summary>The smallest number that AlterConfigs may set (inclusive), where broker.yaml may say less; null when there is no such difference.</summary>
+    /// <summary>The smallest number that AlterConfigs may set (inclusive); null if it is the same as the minimum for broker.yaml.</summary>
     internal long? DynamicMinimum { get; init; }
 
     /// <summary>The largest legal number (inclusive).</summary>
     public long? Maximum { get; init; }
 
-    /// <summary>The legal texts, or elements of a list; empty when any will do.</summary>
+    /// <summary>The allowed values, or list elements; empty if any value is allowed.</summary>
     public ImmutableArray<string> Allowed { get; init; } = [];
 
-    /// <summary>Broker configs that state this one's default, most specific first; for topic configs, and brokers' own coarser units.</summary>
+    /// <summary>
+    /// The broker configs to fall back to, most specific first: the defaults of a topic config, or a broker config's variants in coarser units.
+    /// </summary>
     public ImmutableArray<ConfigSynonym> Synonyms { get; init; } = [];
 
-    /// <summary>True when AlterConfigs may set it at run time. Topic configs always are.</summary>
+    /// <summary>True if AlterConfigs may set the config at run time. Topic configs are always dynamic.</summary>
     public bool IsDynamic { get; init; }
 
     /// <summary>True when its value is never reported.</summary>
     public bool IsSensitive => Type == ConfigType.Password;
 
-    /// <summary>A rule that type and bounds cannot express: returns what is wrong with the trimmed value, or null.</summary>
+    /// <summary>Additional validation beyond type and bounds. Returns an error message for the trimmed value, or null.</summary>
     internal Func<string, string?>? Rule { get; init; }
 
-    /// <summary>Says what is wrong with <paramref name="value"/>, in Kafka's words; null when it is legal.</summary>
+    /// <summary>Validates <paramref name="value"/>. Returns Kafka's error message, or null if the value is valid.</summary>
     public string? Check(string value)
     {
         var trimmed = value.Trim();
@@ -69,11 +70,11 @@ public sealed class ConfigDefinition
     internal string? CheckDynamic(string value) =>
         Check(value) ?? (IsBelowDynamicMinimum(value) ? Wrong(value.Trim(), $"Value must be at least {DynamicMinimum}") : null);
 
-    /// <summary>True for a value that can be stored nevertheless, by a release that took it.</summary>
+    /// <summary>True if the value is below <c>DynamicMinimum</c>. An earlier release may have accepted and stored such a value.</summary>
     internal bool IsBelowDynamicMinimum(string value) =>
         DynamicMinimum is { } minimum && long.TryParse(value.Trim(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number < minimum;
 
-    /// <summary>The elements of a list's text, trimmed; none for the empty text.</summary>
+    /// <summary>Splits a list value into trimmed elements. An empty string has no elements.</summary>
     public static ImmutableArray<string> Elements(string list)
     {
         var trimmed = list.Trim();

@@ -8,56 +8,56 @@ namespace RaftLog.Coordination.Configs;
 /// <summary>One config as DescribeConfigs and CreateTopics (v5+) report it.</summary>
 public sealed record DescribedConfig
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The config name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Its effective value; null when unset or sensitive.</summary>
+    /// <summary>The effective value; null if unset or sensitive.</summary>
     public required string? Value { get; init; }
 
-    /// <summary>Where the value is from. An override equal to the default still is an override.</summary>
+    /// <summary>The source of the value. An override equal to the default still counts as an override.</summary>
     public required ConfigSource Source { get; init; }
 
-    /// <summary>True when AlterConfigs refuses it.</summary>
+    /// <summary>True if AlterConfigs cannot change the config.</summary>
     public required bool IsReadOnly { get; init; }
 
-    /// <summary>True when its value is withheld.</summary>
+    /// <summary>True if the value is withheld.</summary>
     public required bool IsSensitive { get; init; }
 
-    /// <summary>Its type.</summary>
+    /// <summary>The value's type.</summary>
     public required ConfigType Type { get; init; }
 
-    /// <summary>All values it has, most specific first; empty unless asked for.</summary>
+    /// <summary>The values at every config level, most specific first; empty unless requested.</summary>
     public ImmutableArray<ConfigCandidate> Synonyms { get; init; } = [];
 
-    /// <summary>What it means; null unless asked for.</summary>
+    /// <summary>The description; null unless requested.</summary>
     public string? Documentation { get; init; }
 }
 
-/// <summary>The configs of one resource, or why there are none.</summary>
+/// <summary>The configs of one resource, or an error.</summary>
 public sealed record ConfigDescription
 {
-    /// <summary>The resource asked for.</summary>
+    /// <summary>The requested resource.</summary>
     public required ConfigResource Resource { get; init; }
 
     /// <summary><see cref="ErrorCode.None"/>, or why the resource cannot be described.</summary>
     public ErrorCode Error { get; init; }
 
-    /// <summary>The reason in words; null without an error.</summary>
+    /// <summary>The error message; null on success.</summary>
     public string? Message { get; init; }
 
-    /// <summary>Its configs, ordered by name.</summary>
+    /// <summary>The resource's configs, ordered by name.</summary>
     public ImmutableArray<DescribedConfig> Configs { get; init; } = [];
 }
 
-/// <summary>Answers DescribeConfigs from an image. Pure; thread-safe.</summary>
+/// <summary>Serves DescribeConfigs from a metadata image. Pure and thread-safe.</summary>
 public sealed class ConfigDescriber(ConfigLookup lookup)
 {
     /// <summary>Describes a resource's configs.</summary>
     /// <param name="image">The committed metadata.</param>
-    /// <param name="resource">The resource; kinds without configs here are described as empty, since UIs ask for them all.</param>
-    /// <param name="names">The configs asked for; null or empty for all. Unknown names are left out, as in Kafka.</param>
+    /// <param name="resource">The resource. Types that have no configs in RaftLog are described as empty, because UIs query every type.</param>
+    /// <param name="names">The requested configs; null or empty for all. Unknown names are omitted, as in Kafka.</param>
     /// <param name="includeSynonyms">Whether each level's value is listed.</param>
-    /// <param name="includeDocumentation">Whether the documentation is.</param>
+    /// <param name="includeDocumentation">Whether the documentation is included.</param>
     public ConfigDescription Describe(
         MetadataImage image,
         ConfigResource resource,
@@ -75,7 +75,7 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
         };
     }
 
-    /// <summary>A topic's configs, for the answer to CreateTopics.</summary>
+    /// <summary>Describes a topic's configs for the CreateTopics response.</summary>
     public ImmutableArray<DescribedConfig> DescribeTopic(MetadataImage image, TopicImage topic) =>
         TopicEntries(image, topic, null, false, false);
 
@@ -135,7 +135,7 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
         return new() { Resource = resource, Configs = entries.ToImmutable() };
     }
 
-    /// <summary>The cluster default lists only what was set there, as Kafka does.</summary>
+    /// <summary>Describes the cluster-wide defaults. Lists only explicitly set configs, as Kafka does.</summary>
     private static ConfigDescription DescribeDefaultBroker(
         MetadataImage image, ConfigResource resource, HashSet<string>? wanted, bool synonyms, bool documentation)
     {

@@ -6,29 +6,29 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Configs;
 
-/// <summary>A value and where it is from; DescribeConfigs lists them as synonyms.</summary>
-/// <param name="Name">The config that states it; for a topic config's default, a broker config.</param>
+/// <summary>A config value and its source. DescribeConfigs lists these as synonyms.</summary>
+/// <param name="Name">The config that supplies the value. For a topic config's default, this is a broker config.</param>
 /// <param name="Value">The text as it was set, in the unit of <paramref name="Name"/>.</param>
-/// <param name="Source">Which level of configuration it is from.</param>
+/// <param name="Source">The config level that supplies the value.</param>
 public readonly record struct ConfigCandidate(string Name, string? Value, ConfigSource Source);
 
-/// <summary>A config's effective value, in its own unit, and where it is from.</summary>
+/// <summary>A config's effective value, converted to the config's unit, and its source.</summary>
 public readonly record struct EffectiveConfig(string? Value, ConfigSource Source);
 
 /// <summary>
 /// Resolves configs as one broker sees them: topic override, dynamic for this broker, dynamic for all brokers, static, default.
 /// Thread-safe; it holds no state but a cache of typed views.
 /// </summary>
-/// <param name="broker">The broker whose dynamic and static configs count.</param>
-/// <param name="statics">Its own configuration.</param>
+/// <param name="broker">The broker whose dynamic and static configs apply.</param>
+/// <param name="statics">The broker's static configs.</param>
 public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
 {
     private readonly ConditionalWeakTable<TopicImage, CachedTopicSettings> _topicSettings = [];
 
-    /// <summary>The broker whose view this is.</summary>
+    /// <summary>The broker that configs are resolved for.</summary>
     public NodeId Broker => broker;
 
-    /// <summary>Broker configs whose default on this broker is another than the release's, by name.</summary>
+    /// <summary>Broker-specific defaults that replace the built-in defaults, by config name.</summary>
     public IReadOnlyDictionary<string, string> OwnDefaults { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>The typed configs of a topic. Resolved once per topic image and set of broker configs.</summary>
@@ -44,7 +44,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
     public BrokerSettings BrokerSettings(MetadataImage image) =>
         Configs.BrokerSettings.Resolve(name => BrokerConfig(image, BrokerConfigs.Registry.Find(name)!).Value!);
 
-    /// <summary>The effective value of a topic's config; of a topic that has no overrides when <paramref name="topic"/> is null.</summary>
+    /// <summary>Returns the effective value of a topic config. A null <paramref name="topic"/> means a topic without overrides.</summary>
     public EffectiveConfig TopicConfig(MetadataImage image, TopicImage? topic, ConfigDefinition definition)
     {
         if (topic is not null && topic.Configs.TryGetValue(definition.Name, out var set))
@@ -60,13 +60,13 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
         return new(definition.Default, ConfigSource.Default);
     }
 
-    /// <summary>The effective value of a broker config, coarser units of it included.</summary>
+    /// <summary>Returns the effective value of a broker config, falling back to its synonyms in coarser units.</summary>
     public EffectiveConfig BrokerConfig(MetadataImage image, ConfigDefinition definition)
     {
         if (Set(image, definition.Name) is { } own)
         {
             var isTooLow = own.Source != ConfigSource.StaticBroker && definition.IsBelowDynamicMinimum(own.Value);
-            return new(isTooLow ? definition.DynamicMinimum!.Value.ToString(CultureInfo.InvariantCulture) : own.Value, own.Source); // there, or nothing is below it
+            return new(isTooLow ? definition.DynamicMinimum!.Value.ToString(CultureInfo.InvariantCulture) : own.Value, own.Source); // isTooLow implies a minimum
         }
 
         foreach (var synonym in definition.Synonyms.AsSpan())
@@ -77,7 +77,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
         return new(DefaultOf(definition), ConfigSource.Default);
     }
 
-    /// <summary>All values a topic's config has, most specific first; the first is the effective one.</summary>
+    /// <summary>Returns a topic config's values at every level, most specific first. The first is the effective value.</summary>
     public ImmutableArray<ConfigCandidate> TopicCandidates(MetadataImage image, TopicImage? topic, ConfigDefinition definition)
     {
         var candidates = ImmutableArray.CreateBuilder<ConfigCandidate>();
@@ -92,7 +92,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
         return candidates.ToImmutable();
     }
 
-    /// <summary>All values a broker config has, most specific first.</summary>
+    /// <summary>Returns a broker config's values at every level, most specific first.</summary>
     public ImmutableArray<ConfigCandidate> BrokerCandidates(MetadataImage image, ConfigDefinition definition)
     {
         var candidates = ImmutableArray.CreateBuilder<ConfigCandidate>();
@@ -107,7 +107,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
     {
         if (multiplier == 1) return value;
         var scaled = (Int128)long.Parse(value, CultureInfo.InvariantCulture) * multiplier;
-        // A negative coarse value means "no limit", as does its precise counterpart's -1.
+        // A negative value in minutes or hours means "no limit", which is -1 in milliseconds.
         if (scaled < 0) return "-1";
         return scaled > long.MaxValue ? long.MaxValue.ToString(CultureInfo.InvariantCulture) : scaled.ToString(CultureInfo.InvariantCulture);
     }

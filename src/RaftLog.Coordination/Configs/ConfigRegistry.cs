@@ -32,8 +32,8 @@ public sealed class ConfigRegistry
         _byName.TryGetValue(name, out definition);
 
     /// <summary>
-    /// The name somebody who wrote <paramref name="unknownName"/> most likely meant: the config that name is a broker synonym
-    /// of, else the closest spelling; null when nothing is close.
+    /// Suggests a replacement for <paramref name="unknownName"/>: the config it is a broker synonym of, or else the closest spelling. Returns null if
+    /// nothing is close.
     /// </summary>
     public string? Suggest(string unknownName)
     {
@@ -41,6 +41,6 @@ public sealed class ConfigRegistry
         return Spelling.Closest(unknownName, Definitions.Select(static definition => definition.Name));
     }
 
-    /// <summary><c> Did you mean X?</c> with a leading space, or nothing.</summary>
+    /// <summary>Returns the message suffix <c>. Did you mean X?</c>, or an empty string.</summary>
     internal string SuggestionFor(string unknownName) => Suggest(unknownName) is { } name ? $". Did you mean {name}?" : "";
 }

@@ -1,6 +1,6 @@
 namespace RaftLog.Coordination.Configs;
 
-/// <summary>What kind of thing a config belongs to, numbered as on the wire. Other numbers are passed through.</summary>
+/// <summary>The type of a config resource, numbered as on the wire. Unknown numbers are passed through.</summary>
 public enum ConfigResourceType : sbyte
 {
     /// <summary>Not known.</summary>
@@ -9,7 +9,7 @@ public enum ConfigResourceType : sbyte
     /// <summary>A topic.</summary>
     Topic = 2,
 
-    /// <summary>A broker by node id; the empty name is the default of all brokers.</summary>
+    /// <summary>A broker, named by node id. The empty name means the cluster-wide default.</summary>
     Broker = 4,
 
     /// <summary>The log levels of a broker.</summary>
@@ -22,12 +22,12 @@ public enum ConfigResourceType : sbyte
     Group = 32,
 }
 
-/// <summary>What a config belongs to: its kind and its name.</summary>
+/// <summary>The type and name of a resource that has configs.</summary>
 public readonly record struct ConfigResource(ConfigResourceType Type, string Name)
 {
     /// <summary>A topic's configs.</summary>
     public static ConfigResource Topic(string name) => new(ConfigResourceType.Topic, name);
 
-    /// <summary>The configs every broker of the cluster starts from.</summary>
+    /// <summary>The cluster-wide default broker configs.</summary>
     public static readonly ConfigResource DefaultBroker = new(ConfigResourceType.Broker, "");
 }

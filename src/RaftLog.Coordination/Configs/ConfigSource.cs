@@ -1,12 +1,12 @@
 namespace RaftLog.Coordination.Configs;
 
-/// <summary>Where a config's value comes from, numbered as DescribeConfigs reports it.</summary>
+/// <summary>The source of a config value, numbered as in DescribeConfigs.</summary>
 public enum ConfigSource : sbyte
 {
     /// <summary>Not known.</summary>
     Unknown = 0,
 
-    /// <summary>Set on the topic itself, even if to the default.</summary>
+    /// <summary>Set on the topic, even if the value equals the default.</summary>
     TopicOverride = 1,
 
     /// <summary>Set dynamically for this broker.</summary>

@@ -6,7 +6,7 @@ public enum ConfigType : sbyte
     /// <summary>Not known.</summary>
     Unknown = 0,
 
-    /// <summary><c>true</c> or <c>false</c>, in any case.</summary>
+    /// <summary><c>true</c> or <c>false</c>, case-insensitive.</summary>
     Boolean = 1,
 
     /// <summary>Text.</summary>
@@ -24,10 +24,10 @@ public enum ConfigType : sbyte
     /// <summary>A decimal number.</summary>
     Double = 6,
 
-    /// <summary>Values separated by commas; the only type that takes APPEND and SUBTRACT.</summary>
+    /// <summary>Comma-separated values; the only type that supports APPEND and SUBTRACT.</summary>
     List = 7,
 
-    /// <summary>A class name of the JVM; RaftLog has none.</summary>
+    /// <summary>A JVM class name; unused in RaftLog.</summary>
     Class = 8,
 
     /// <summary>A secret: stored, never reported.</summary>

@@ -48,22 +48,22 @@ internal static class Define
         Allowed = [.. allowed],
     };
 
-    /// <summary>The same config with its broker synonyms, most specific first.</summary>
+    /// <summary>Returns a copy with the given broker synonyms, most specific first.</summary>
     public static ConfigDefinition From(this ConfigDefinition definition, params ConfigSynonym[] synonyms) =>
         Copy(definition, definition.Name, [.. synonyms], definition.IsDynamic, definition.Rule, definition.Documentation);
 
-    /// <summary>The same config with one broker synonym in the same unit.</summary>
+    /// <summary>Returns a copy with one broker synonym in the same unit.</summary>
     public static ConfigDefinition From(this ConfigDefinition definition, string synonym) => From(definition, new ConfigSynonym(synonym));
 
-    /// <summary>The same config, alterable at run time, to no less than <paramref name="minimum"/>.</summary>
+    /// <summary>Returns a copy that can be altered at run time, to no less than <paramref name="minimum"/>.</summary>
     public static ConfigDefinition Dynamic(this ConfigDefinition definition, long? minimum = null) =>
         Copy(definition, definition.Name, definition.Synonyms, true, definition.Rule, definition.Documentation, minimum);
 
-    /// <summary>The same config with a further rule: returns what is wrong with a trimmed value, or null.</summary>
+    /// <summary>Returns a copy with a validation rule, which returns an error message for a trimmed value, or null.</summary>
     public static ConfigDefinition With(this ConfigDefinition definition, Func<string, string?> rule) =>
         Copy(definition, definition.Name, definition.Synonyms, definition.IsDynamic, rule, definition.Documentation);
 
-    /// <summary>The broker config that states the default of a topic config: same type, bounds and rule under another name.</summary>
+    /// <summary>Defines the broker config that supplies a topic config's default: the same type, bounds and rule under another name.</summary>
     public static ConfigDefinition BrokerDefaultOf(ConfigDefinition topicConfig, string brokerName) =>
         Copy(
             topicConfig,

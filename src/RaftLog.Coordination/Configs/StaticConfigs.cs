@@ -4,13 +4,13 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Configs;
 
-/// <summary>What is wrong with one statically given config.</summary>
+/// <summary>A validation error in one static config.</summary>
 /// <param name="Name">The key as it was given.</param>
-/// <param name="Problem">What is wrong with it, with a suggestion where there is one.</param>
+/// <param name="Problem">The error message, with a suggestion if there is one.</param>
 public readonly record struct ConfigProblem(string Name, string Problem);
 
 /// <summary>
-/// What one broker's own configuration says (broker.yaml with its <c>topicDefaults</c> and <c>groups</c>, environment, command line), by broker
+/// One broker's static configuration (broker.yaml including <c>topicDefaults</c> and <c>groups</c>, environment, command line), keyed by broker
 /// config name. Immutable.
 /// </summary>
 public sealed class StaticConfigs
@@ -23,8 +23,8 @@ public sealed class StaticConfigs
     public static StaticConfigs Empty { get; } = new([]);
 
     /// <summary>
-    /// Takes broker config names (<c>log.retention.ms</c>) and topic config names (<c>retention.ms</c>, meaning the default of
-    /// topics); a name given twice, or under both of its names, is a problem. Bad entries are left out and named.
+    /// Accepts broker config names (<c>log.retention.ms</c>) and topic config names (<c>retention.ms</c>, which sets the topic default). Setting a
+    /// config twice, under either name, is an error. Invalid entries are skipped and reported in <c>problems</c>.
     /// </summary>
     public static StaticConfigs Create(
         IEnumerable<KeyValuePair<string, string>> given, out ImmutableArray<ConfigProblem> problems)

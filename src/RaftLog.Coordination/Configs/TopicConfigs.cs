@@ -3,8 +3,8 @@ using static RaftLog.Coordination.Configs.Define;
 namespace RaftLog.Coordination.Configs;
 
 /// <summary>
-/// Every topic config Kafka knows, with Kafka's names, types, defaults and bounds, and <c>raftlog.durability</c>. All are
-/// accepted, stored and reported; the documentation of each says so where RaftLog does not act on it.
+/// Every Kafka topic config, with Kafka's names, types, defaults and bounds, plus <c>raftlog.durability</c>. All are accepted, stored and reported.
+/// If RaftLog ignores a config, its documentation states that.
 /// </summary>
 public static class TopicConfigs
 {
@@ -86,14 +86,14 @@ public static class TopicConfigs
     /// <summary>Value of <see cref="RaftLogDurability"/>: acknowledged when a majority has fsynced.</summary>
     public const string QuorumFsync = "quorum-fsync";
 
-    /// <summary>Value of <see cref="RaftLogDurability"/>: acknowledged when a majority has it in its page cache.</summary>
+    /// <summary>Value of <see cref="RaftLogDurability"/>: acknowledged when a majority has written to the page cache.</summary>
     public const string QuorumMemory = "quorum-memory";
 
     private const long HourMs = 3_600_000;
     private const long WeekMs = 168 * HourMs;
     private const string StoredOnly = " Stored and reported; RaftLog does not act on it.";
 
-    /// <summary>All of them.</summary>
+    /// <summary>All topic configs.</summary>
     public static ConfigRegistry Registry { get; } = new([.. Retention(), .. Segments(), .. Messages(), .. Compaction(), .. Replication(), .. Inert()]);
 
     private static ConfigDefinition[] Retention() =>

@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace RaftLog.Coordination.Configs;
 
-/// <summary>How old data goes (<c>cleanup.policy</c>).</summary>
+/// <summary>The policy for removing old data (<c>cleanup.policy</c>).</summary>
 [Flags]
 public enum CleanupPolicy
 {
-    /// <summary>Nothing goes.</summary>
+    /// <summary>No data is removed.</summary>
     None = 0,
 
-    /// <summary>Whole segments go by age and size.</summary>
+    /// <summary>Whole segments are deleted by age and size.</summary>
     Delete = 1,
 
     /// <summary>The latest record of each key is kept.</summary>
@@ -19,7 +19,7 @@ public enum CleanupPolicy
 /// <summary>The codec batches are stored with (<c>compression.type</c>).</summary>
 public enum TopicCompression
 {
-    /// <summary>As the producer sent them.</summary>
+    /// <summary>Keeps the producer's codec.</summary>
     Producer,
 
     /// <summary>Not compressed.</summary>
@@ -38,17 +38,17 @@ public enum TopicCompression
     Zstd,
 }
 
-/// <summary>Whose clock a record's timestamp is from (<c>message.timestamp.type</c>).</summary>
+/// <summary>The source of record timestamps (<c>message.timestamp.type</c>).</summary>
 public enum TopicTimestampType
 {
-    /// <summary>The producer's.</summary>
+    /// <summary>Set by the producer.</summary>
     CreateTime,
 
-    /// <summary>The leader's, at append.</summary>
+    /// <summary>Set by the leader on append.</summary>
     LogAppendTime,
 }
 
-/// <summary>What an acknowledgement of acks=all promises (<c>raftlog.durability</c>).</summary>
+/// <summary>The durability guarantee of acks=all (<c>raftlog.durability</c>).</summary>
 public enum TopicDurability
 {
     /// <summary>Fsynced on a majority.</summary>
@@ -64,7 +64,7 @@ public sealed record TopicSettings
     /// <summary><c>cleanup.policy</c></summary>
     public required CleanupPolicy CleanupPolicy { get; init; }
 
-    /// <summary><c>retention.ms</c>; -1 for ever.</summary>
+    /// <summary><c>retention.ms</c>; -1 for no limit.</summary>
     public required long RetentionMs { get; init; }
 
     /// <summary><c>retention.bytes</c> of each partition; -1 for no limit.</summary>
@@ -91,7 +91,7 @@ public sealed record TopicSettings
     /// <summary><c>compression.type</c></summary>
     public required TopicCompression Compression { get; init; }
 
-    /// <summary><c>compression.gzip.level</c>; -1 for the library's own.</summary>
+    /// <summary><c>compression.gzip.level</c>; -1 for the library default.</summary>
     public required int CompressionGzipLevel { get; init; }
 
     /// <summary><c>compression.lz4.level</c></summary>
@@ -124,10 +124,10 @@ public sealed record TopicSettings
     /// <summary><c>min.cleanable.dirty.ratio</c></summary>
     public required double MinCleanableDirtyRatio { get; init; }
 
-    /// <summary><c>flush.messages</c>: stored, never weakens an acknowledgement.</summary>
+    /// <summary><c>flush.messages</c>. Stored only; it does not affect durability.</summary>
     public required long FlushMessages { get; init; }
 
-    /// <summary><c>flush.ms</c>: stored, never weakens an acknowledgement.</summary>
+    /// <summary><c>flush.ms</c>. Stored only; it does not affect durability.</summary>
     public required long FlushMs { get; init; }
 
     /// <summary><c>raftlog.durability</c>; always <see cref="TopicDurability.QuorumFsync"/> for internal topics.</summary>
@@ -136,7 +136,7 @@ public sealed record TopicSettings
     /// <summary>True when retention.ms and retention.bytes apply: only then may whole segments be dropped.</summary>
     public bool DropsSegmentsByRetention => CleanupPolicy.HasFlag(CleanupPolicy.Delete);
 
-    /// <summary>Parses what <paramref name="value"/> returns for each config name. Values have been checked when they were stored.</summary>
+    /// <summary>Parses the text that <paramref name="value"/> returns for each config name. Values were validated when they were stored.</summary>
     internal static TopicSettings Resolve(Func<string, string> value, bool isInternal)
     {
         return new TopicSettings
@@ -164,7 +164,7 @@ public sealed record TopicSettings
             MinCleanableDirtyRatio = double.Parse(value(TopicConfigs.MinCleanableDirtyRatio), CultureInfo.InvariantCulture),
             FlushMessages = Long(TopicConfigs.FlushMessages),
             FlushMs = Long(TopicConfigs.FlushMs),
-            // What coordinators keep is always fsynced, whatever the default of ordinary topics (ADR 0006).
+            // Coordinator state is always fsynced, regardless of the default for ordinary topics (ADR 0006).
             Durability = !isInternal && value(TopicConfigs.RaftLogDurability) == TopicConfigs.QuorumMemory
                 ? TopicDurability.QuorumMemory
                 : TopicDurability.QuorumFsync,

@@ -4,9 +4,9 @@ using static RaftLog.Coordination.Configs.Define;
 namespace RaftLog.Coordination.Configs;
 
 /// <summary>
-/// Broker configs that Kafka lets one alter at run time and that mean nothing here. The rule: what tunes Kafka's own threads, buffers and tiered storage
-/// is taken, stored and reported, so that scripts and operators that set it go on working. What secures or limits clients, or names a class to load, is
-/// refused: who sets it must not believe that it is in force.
+/// Dynamic Kafka broker configs that have no effect in RaftLog. Configs that tune Kafka's threads, buffers and tiered storage are accepted, stored
+/// and reported, so that existing scripts keep working. Configs for security, client limits or plugin classes are rejected, so that an operator does
+/// not assume they are enforced.
 /// </summary>
 internal static class TuningConfigs
 {
@@ -19,11 +19,11 @@ internal static class TuningConfigs
         "config.providers", "cordoned.log.dirs", "max.connection.creation.rate", "max.connections.per.ip.overrides", "metric.reporters", "principal.builder.class",
     }.ToFrozenSet(StringComparer.Ordinal);
 
-    /// <summary>Those that are taken, with Kafka's types, defaults and bounds.</summary>
+    /// <summary>The accepted configs, with Kafka's types, defaults and bounds.</summary>
     internal static IEnumerable<ConfigDefinition> Definitions() =>
         Threads().Concat(Cleaner()).Concat(Coordinators()).Concat(TieredStorage()).Select(static definition => definition.Dynamic());
 
-    /// <summary>True for a config that Kafka would alter, of a kind that is refused.</summary>
+    /// <summary>True for a dynamic Kafka config that RaftLog rejects.</summary>
     internal static bool IsRefused(string name) =>
         Refused.Contains(name) || Array.Exists(RefusedPrefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 

@@ -3,28 +3,28 @@ using RaftLog.Coordination.Configs;
 
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>The broker configs that groups of the consumer protocol (KIP-848) go by; names and defaults are Kafka's.</summary>
+/// <summary>The broker configs for consumer groups (KIP-848), with Kafka's names and defaults.</summary>
 public sealed record ConsumerGroupSettings
 {
     /// <summary><c>group.consumer.session.timeout.ms</c></summary>
     public int SessionTimeoutMs { get; init; } = 45_000;
 
-    /// <summary><c>group.consumer.heartbeat.interval.ms</c>: how often members are told to come.</summary>
+    /// <summary><c>group.consumer.heartbeat.interval.ms</c></summary>
     public int HeartbeatIntervalMs { get; init; } = 5000;
 
     /// <summary><c>group.consumer.max.size</c></summary>
     public int MembersMax { get; init; } = int.MaxValue;
 
-    /// <summary><c>group.consumer.assignors</c>: those members may ask for; the first is for those who ask for none.</summary>
+    /// <summary><c>group.consumer.assignors</c>: the assignors members may request. The first is the default.</summary>
     public ImmutableArray<string> Assignors { get; init; } = ["uniform", "range"];
 
-    /// <summary><c>group.consumer.migration.policy</c>: whether a classic group becomes one of this kind when such a member joins.</summary>
+    /// <summary><c>group.consumer.migration.policy</c>: whether a classic group is upgraded when a consumer-protocol member joins.</summary>
     public bool IsUpgradeEnabled { get; init; } = true;
 
-    /// <summary><c>group.consumer.migration.policy</c>: whether a group goes back when its last member of this kind leaves.</summary>
+    /// <summary><c>group.consumer.migration.policy</c>: whether a group is downgraded when its last consumer-protocol member leaves.</summary>
     public bool IsDowngradeEnabled { get; init; } = true;
 
-    /// <summary>The settings that broker configs amount to. Timeouts outside their own bounds count as the nearest bound.</summary>
+    /// <summary>Derives the settings from broker configs, clamping timeouts to their configured bounds.</summary>
     internal static ConsumerGroupSettings From(BrokerSettings broker) => new()
     {
         SessionTimeoutMs = Clamp(

@@ -2,7 +2,7 @@ using RaftLog.Coordination.Configs;
 
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>The broker configs a group coordinator decides by; names and defaults are Kafka's.</summary>
+/// <summary>The broker configs that a group coordinator uses, with Kafka's names and defaults.</summary>
 public sealed record CoordinatorSettings
 {
     /// <summary><c>group.min.session.timeout.ms</c></summary>
@@ -26,16 +26,18 @@ public sealed record CoordinatorSettings
     /// <summary><c>offset.metadata.max.bytes</c>, which Kafka counts in UTF-16 units.</summary>
     public int OffsetMetadataMax { get; init; } = 4096;
 
-    /// <summary>What groups of the consumer protocol go by.</summary>
+    /// <summary>The settings for consumer groups (KIP-848).</summary>
     public ConsumerGroupSettings Consumer { get; init; } = new();
 
     /// <summary>The largest record that can be stored, key and value, in bytes: <c>max.message.bytes</c> of the topic.</summary>
     public int RecordBytesMax { get; init; } = 1_048_588;
 
-    /// <summary>How long a new member's join may wait before it is dropped: its client has given up long ago (KP-57).</summary>
+    /// <summary>
+    /// The time after which a new member with a pending JoinGroup is removed, assuming that its client has abandoned the request (KP-57).
+    /// </summary>
     public int NewMemberJoinTimeoutMs { get; init; } = 300_000;
 
-    /// <summary>The settings that broker configs amount to.</summary>
+    /// <summary>Derives the settings from broker configs.</summary>
     public static CoordinatorSettings From(BrokerSettings broker)
     {
         ArgumentNullException.ThrowIfNull(broker);

@@ -7,18 +7,20 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// What consumers of the classic protocol say to each other through the coordinator: subscriptions and assignments behind a version. To the
-/// protocol itself these are opaque bytes; a coordinator that assigns, or keeps offsets of what is read, looks into them.
+/// The version-prefixed subscriptions and assignments that classic consumers exchange through the coordinator. The group protocol treats them as
+/// opaque bytes. The coordinator parses them to assign partitions and to retain the offsets of subscribed topics.
 /// </summary>
 public static class EmbeddedConsumerProtocol
 {
     /// <summary>The protocol type of consumers.</summary>
     public const string ProtocolType = "consumer";
 
-    /// <summary>The limit of a request does not cover these messages, which it carries as bytes. A larger message is treated as unreadable.</summary>
+    /// <summary>
+    /// A request's element limit does not cover these messages, because they are embedded as bytes. A larger message is treated as malformed.
+    /// </summary>
     private const int ElementsMax = 250_000;
 
-    /// <summary>The topics of all members; null when one of them cannot be read.</summary>
+    /// <summary>The topics that any member subscribes to; null if a subscription is malformed.</summary>
     internal static HashSet<string>? TopicsOf(IEnumerable<ClassicMember> members, string protocol)
     {
         var topics = new HashSet<string>(StringComparer.Ordinal);
@@ -31,14 +33,14 @@ public static class EmbeddedConsumerProtocol
         return topics;
     }
 
-    /// <summary>A member's subscription; null when it cannot be read.</summary>
+    /// <summary>Parses a subscription. Returns null if it is malformed.</summary>
     internal static ConsumerProtocolSubscription? ReadSubscription(ReadOnlyMemory<byte> metadata) => Read<ConsumerProtocolSubscription>(metadata);
 
-    /// <summary>A member's assignment, an empty one of no bytes; null when it cannot be read.</summary>
+    /// <summary>Parses an assignment; zero bytes mean an empty assignment. Returns null if it is malformed.</summary>
     public static ConsumerProtocolAssignment? ReadAssignment(ReadOnlyMemory<byte> assignment) =>
         assignment.IsEmpty ? new ConsumerProtocolAssignment() : Read<ConsumerProtocolAssignment>(assignment);
 
-    /// <summary>An assignment in the version a member's own metadata has.</summary>
+    /// <summary>Serializes an assignment in the version of the member's subscription.</summary>
     internal static byte[] WriteAssignment(ConsumerProtocolAssignment assignment, ReadOnlyMemory<byte> metadata)
     {
         var asked = metadata.Length < sizeof(short) ? (short)0 : BinaryPrimitives.ReadInt16BigEndian(metadata.Span);

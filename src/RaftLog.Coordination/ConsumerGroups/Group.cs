@@ -6,37 +6,37 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// A group of either protocol, as far as both are alike: who may commit and delete offsets, when these expire, what is stored of it. The
-/// protocols themselves are in the folders of the two kinds.
+/// The base class of classic and consumer groups: validation of offset commits and deletions, offset expiry, and persistence. The protocols are
+/// implemented in the Classic and Consumer folders.
 /// </summary>
-/// <param name="id">Its id.</param>
+/// <param name="id">The group id.</param>
 public abstract class Group(string id)
 {
-    /// <summary>Its id.</summary>
+    /// <summary>The group id.</summary>
     public string Id => id;
 
-    /// <summary>Which protocol its members speak.</summary>
+    /// <summary>The group protocol.</summary>
     public abstract GroupType Type { get; }
 
     /// <summary>The state's name in the protocol, such as <c>Stable</c>.</summary>
     public abstract string StateName { get; }
 
-    /// <summary>What its members are, such as <c>consumer</c>; empty when it only keeps offsets.</summary>
+    /// <summary>The protocol type, such as <c>consumer</c>; empty if the group only has offsets.</summary>
     public abstract string ProtocolType { get; }
 
-    /// <summary>How many members it has.</summary>
+    /// <summary>The number of members.</summary>
     public abstract int MembersCount { get; }
 
-    /// <summary>True when it has no members and nobody is about to become one.</summary>
+    /// <summary>True if the group has no members and no pending members.</summary>
     internal abstract bool IsDeserted { get; }
 
-    /// <summary>True while it has members and is not stable.</summary>
+    /// <summary>True while the group has members and is not stable.</summary>
     internal abstract bool IsRebalancing { get; }
 
-    /// <summary>Whether somebody may commit offsets of these topics, which have their ids.</summary>
+    /// <summary>Validates an offset commit. The topics' ids must already be resolved.</summary>
     internal abstract ErrorCode CheckOffsetCommit(in OffsetCommitter committer, IReadOnlyList<OffsetCommitRequest.Topic> topics);
 
-    /// <summary>Whether somebody may read the offsets. A group that knows no member epochs lets everybody.</summary>
+    /// <summary>Validates an offset fetch. Classic groups have no member epochs and accept every fetch.</summary>
     internal abstract ErrorCode CheckOffsetFetch(string? memberId, int memberEpoch);
 
     /// <summary>Whether offsets may be deleted at all.</summary>
@@ -45,18 +45,18 @@ public abstract class Group(string id)
     /// <summary>Whether the group may be deleted.</summary>
     internal abstract ErrorCode CheckDelete();
 
-    /// <summary>Whether members read the topic now, so that its offsets stay.</summary>
+    /// <summary>True if any member subscribes to the topic, in which case its offsets are retained.</summary>
     internal abstract bool IsSubscribedTo(string topic);
 
-    /// <summary>From when the retention of an offset counts, in ms since 1970; null while the group keeps what it has.</summary>
+    /// <summary>The start of an offset's retention period, in Unix ms; null while the group's offsets cannot expire.</summary>
     internal abstract long? ExpiresFrom(CommittedOffset committed);
 
-    /// <summary>Appends the records that end the group itself; its offsets are somebody else's.</summary>
+    /// <summary>Appends the tombstones that delete the group, but not its offsets.</summary>
     internal abstract void AppendEnd(GroupDecision decision);
 
-    /// <summary>The records that make the group again; its offsets are somebody else's.</summary>
+    /// <summary>The records that recreate the group, without its offsets.</summary>
     internal abstract IEnumerable<GroupRecord> Stored();
 
-    /// <summary>Everybody who waits for an answer; they are forgotten.</summary>
+    /// <summary>Removes and returns all pending requests.</summary>
     internal abstract IEnumerable<ITicket> TakeWaiting();
 }

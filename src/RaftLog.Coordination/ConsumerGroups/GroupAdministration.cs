@@ -5,7 +5,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>Describing, listing and deleting groups.</summary>
+/// <summary>Describes, lists and deletes groups.</summary>
 internal sealed class GroupAdministration(GroupContext context, OffsetRules offsets, RebalanceRules rebalances)
 {
     private const string Dead = "Dead";
@@ -35,7 +35,7 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
         {
             var forgotten = offsets.ForgetAll(groupId);
             if (forgotten > 0) context.Observer.OffsetsRemoved(groupId, forgotten);
-            group!.AppendEnd(context.Decision); // no error, so found
+            group!.AppendEnd(context.Decision); // non-null on success
             if (group is ClassicGroup classic) rebalances.StopTimers(classic);
         }
 
@@ -56,7 +56,7 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
 
     private static DescribeGroupsResponse.DescribedGroup Describe(ClassicGroup group)
     {
-        // Subscriptions and assignments are only shown while they are in force (KP-68).
+        // Subscriptions and assignments are reported only while the group is stable (KP-68).
         var isStable = group.State == ClassicGroupState.Stable;
         return new DescribeGroupsResponse.DescribedGroup
         {

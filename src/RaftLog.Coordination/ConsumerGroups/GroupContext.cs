@@ -5,7 +5,7 @@ using RaftLog.Coordination.ConsumerGroups.Offsets;
 
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>What the rules of both protocols share: the groups, their offsets, the timers, and the decision being made.</summary>
+/// <summary>The state shared by both group protocols: groups, offsets, timers, and the decision being built.</summary>
 internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 {
     /// <summary>The groups by id.</summary>
@@ -19,7 +19,7 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 
     internal CoordinatorSettings Settings { get; set; } = new();
 
-    /// <summary>The topics that consumer groups share out.</summary>
+    /// <summary>The topics available for assignment.</summary>
     internal TopicView Topics { get; set; } = TopicView.Empty;
 
     internal IGroupObserver Observer => observer;
@@ -33,14 +33,14 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
         observer.RebalanceStarted(groupId, reason);
     }
 
-    /// <summary>An id nobody has had, for a member that named itself or its client so.</summary>
+    /// <summary>Generates a unique member id. The prefix is the instance id or the client id.</summary>
     internal string NewMemberId(string prefix) => $"{prefix}-{newId():D}";
 
     internal bool TryFind(string groupId, [NotNullWhen(true)] out Group? group) => Groups.TryGetValue(groupId, out group);
 
-    /// <summary>The classic group of an id; null when there is none, or one of the other kind.</summary>
+    /// <summary>Returns the group if it exists and is a classic group; otherwise null.</summary>
     internal ClassicGroup? FindClassic(string groupId) => Groups.GetValueOrDefault(groupId) as ClassicGroup;
 
-    /// <summary>The consumer group of an id; null when there is none, or one of the other kind.</summary>
+    /// <summary>Returns the group if it exists and is a consumer group; otherwise null.</summary>
     internal ConsumerGroup? FindConsumer(string groupId) => Groups.GetValueOrDefault(groupId) as ConsumerGroup;
 }

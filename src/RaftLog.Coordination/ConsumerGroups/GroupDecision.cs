@@ -3,10 +3,10 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// What a request or a timer comes to: records to append in their order, and answers, not all of them to whoever asked just now. The answers
-/// are sent when the records, and everything appended before them, are committed.
+/// The result of a request or timer: records to append in order, and responses, which may include responses to earlier requests. The responses are
+/// sent once these records and all earlier records are committed.
 /// </summary>
-/// <remarks>The machine's one buffer: valid until its next decision.</remarks>
+/// <remarks>The state machine reuses one instance, which is valid only until the next decision.</remarks>
 public sealed class GroupDecision
 {
     private readonly List<GroupRecord> _records = [];
@@ -15,12 +15,11 @@ public sealed class GroupDecision
     /// <summary>The records to append and replay.</summary>
     public IReadOnlyList<GroupRecord> Records => _records;
 
-    /// <summary>Who is to be told what.</summary>
+    /// <summary>The responses and their recipients.</summary>
     public IReadOnlyList<TicketAnswer> Answers => _answers;
 
     /// <summary>
-    /// True when the answers state nothing that a failover could take back, such as those to heartbeats: they need not wait for what
-    /// was appended before.
+    /// True if the responses reveal no state that a failover could roll back, as with heartbeats. They need not wait for earlier records to commit.
     /// </summary>
     public bool AnswersAtOnce { get; private set; }
 
@@ -34,7 +33,7 @@ public sealed class GroupDecision
 
     internal void Append(GroupRecord record) => _records.Add(record);
 
-    /// <summary>Takes back what was decided about a group, since it has become another; what has ended stays ended.</summary>
+    /// <summary>Discards this decision's records for a group that is changing type. Tombstones are kept.</summary>
     internal void Retract(string groupId) => _records.RemoveAll(record => record.GroupId == groupId && !record.IsEnd);
 
     internal void Answer(ITicket ticket, object response) => _answers.Add(new TicketAnswer(ticket, response));

@@ -8,19 +8,19 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The coordinator of the groups of one partition of <c>__consumer_offsets</c> (ADR 0009): decides what requests and timers come to, and
-/// replays what was decided. Pure: time and new ids arrive as arguments. Not thread-safe; its shell is the only caller.
+/// The group coordinator state machine for one <c>__consumer_offsets</c> partition (ADR 0009). Turns requests and timers into records and responses,
+/// and replays records. Pure: time and new ids are passed in. Not thread-safe; its host is the only caller.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Durable is what records say: committed offsets, of each classic group the generation whose assignment was stored last, and everything about
-/// consumer groups. Only <see cref="Replay"/> and its kin change it; the steps of one decision about a consumer group build on each other, so
-/// that they do so as they are decided, and the shell's replay of the same records changes nothing. Soft is where a rebalance stands, who waits for an answer, and every timer; decisions change
-/// it, and a failover loses it.
+/// Durable state comes from records: committed offsets, each classic group's last stored generation, and all consumer group state.
+/// Only <see cref="Replay"/> and the related methods change it. The exception is consumer group records: the steps of one decision build on
+/// each other, so these records are applied as they are generated, and the host's replay of them changes nothing.
+/// Rebalance progress, pending requests and timers are in-memory state, which decisions change and a failover loses.
 /// </para>
 /// <para>
-/// Life: replay the partition from its start to its end; <see cref="BeginLeading"/>; then decisions, each of whose records are appended and
-/// replayed before the next one. When leadership ends, <see cref="TakeWaiting"/> and let go.
+/// Lifecycle: replay the whole partition, call <see cref="BeginLeading"/>, then make decisions. Append and replay each decision's records
+/// before the next decision. When leadership ends, call <see cref="TakeWaiting"/> and discard the instance.
 /// </para>
 /// </remarks>
 public sealed class GroupMachine
@@ -36,9 +36,9 @@ public sealed class GroupMachine
     private readonly ConsumerGroupRules _consumers;
     private readonly Queue<string> _toExpire = new();
 
-    /// <summary>A machine without any state.</summary>
-    /// <param name="newId">Makes ids that nobody else has or will have.</param>
-    /// <param name="observer">Told what happens.</param>
+    /// <summary>Creates an empty state machine.</summary>
+    /// <param name="newId">Generates globally unique ids.</param>
+    /// <param name="observer">Receives group events.</param>
     public GroupMachine(Func<Guid> newId, IGroupObserver observer)
     {
         _context = new GroupContext(newId, observer);
@@ -50,7 +50,7 @@ public sealed class GroupMachine
         _consumers = new ConsumerGroupRules(_context, _rebalances, _joins);
     }
 
-    /// <summary>The configs decisions follow; may change between any two.</summary>
+    /// <summary>The coordinator settings. May change between decisions.</summary>
     public CoordinatorSettings Settings
     {
         get => _context.Settings;
@@ -58,8 +58,8 @@ public sealed class GroupMachine
     }
 
     /// <summary>
-    /// The topics consumer groups share out, and by which offsets are told from those of a former topic of the name; may change between any two
-    /// decisions, and is noticed by the next heartbeat.
+    /// The current topics, used for assignment and to detect offsets of a deleted topic with the same name. May change between decisions; the next
+    /// heartbeat picks up the change.
     /// </summary>
     public TopicView Topics
     {
@@ -67,10 +67,10 @@ public sealed class GroupMachine
         set => _context.Topics = value;
     }
 
-    /// <summary>How many groups there are.</summary>
+    /// <summary>The number of groups.</summary>
     public int GroupsCount => _context.Groups.Count;
 
-    /// <summary>How many offsets are stored.</summary>
+    /// <summary>The number of stored offsets.</summary>
     public int OffsetsCount => _context.Offsets.Count;
 
     /// <summary>When to call <see cref="DecideNextTimer"/>, in ms of uptime; null for never. May be too early, never too late.</summary>
@@ -88,7 +88,7 @@ public sealed class GroupMachine
         return false;
     }
 
-    /// <summary>Takes in a record that was appended or read back.</summary>
+    /// <summary>Replays a record that was just appended or was read from the log.</summary>
     public void Replay(GroupRecord record)
     {
         switch (record)
@@ -101,7 +101,7 @@ public sealed class GroupMachine
                 ClassicOf(group.GroupId).Replay(stored);
                 break;
             case ClassicGroupRecord group:
-                // One that has become a consumer group is that.
+                // Ignore the tombstone if the group has been upgraded to a consumer group.
                 if (_context.FindClassic(group.GroupId) is not null) Forget(group.GroupId);
                 break;
             case ConsumerGroupRecord or ConsumerMemberRecord or TargetEpochRecord or TargetAssignmentRecord or CurrentAssignmentRecord
@@ -113,7 +113,7 @@ public sealed class GroupMachine
         }
     }
 
-    /// <summary>Takes in a record of a transactional batch; it counts when <see cref="ReplayTransactionEnd"/> says so.</summary>
+    /// <summary>Replays a record of a transactional batch. It takes effect when <see cref="ReplayTransactionEnd"/> commits the transaction.</summary>
     public void ReplayInTransaction(GroupRecord record, long producerId)
     {
         // Transactions commit offsets and nothing else.
@@ -122,10 +122,10 @@ public sealed class GroupMachine
         ExistAtLeast(offset.GroupId);
     }
 
-    /// <summary>Takes in the marker that ends a producer's transaction.</summary>
+    /// <summary>Replays the marker that ends a producer's transaction.</summary>
     public void ReplayTransactionEnd(long producerId, bool isCommitted) => _context.Offsets.ReplayTransactionEnd(producerId, isCommitted);
 
-    /// <summary>Everything has been replayed: members get their session timeouts anew, and decisions may begin.</summary>
+    /// <summary>Restarts the members' session timers. Call after the log has been replayed and before the first decision.</summary>
     public void BeginLeading(in Moment now)
     {
         foreach (var group in _context.Groups.Values.OfType<ClassicGroup>())
@@ -140,9 +140,9 @@ public sealed class GroupMachine
         _context.Timers.Set(RetentionTimer, now.UptimeMs + Settings.RetentionCheckMs);
     }
 
-    /// <summary>ConsumerGroupHeartbeat (KIP-848), of topics that the client may describe.</summary>
-    /// <param name="caller">Who asks.</param>
-    /// <param name="request">What it asks.</param>
+    /// <summary>Handles ConsumerGroupHeartbeat (KIP-848). The client must already be authorized to describe the topics.</summary>
+    /// <param name="caller">The request context.</param>
+    /// <param name="request">The request.</param>
     /// <param name="lookup">Null at first. If the response is a <see cref="PatternLookup"/>, the host calls again with that lookup and its result.</param>
     /// <param name="now">The time.</param>
     public GroupDecision DecideConsumerHeartbeat(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in Moment now)
@@ -152,7 +152,7 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>ConsumerGroupDescribe for one group; the answer is a <see cref="ConsumerGroupDescribeResponse.DescribedGroup"/>.</summary>
+    /// <summary>Handles ConsumerGroupDescribe for one group. The response is a <see cref="ConsumerGroupDescribeResponse.DescribedGroup"/>.</summary>
     public GroupDecision DecideConsumerDescribe(in GroupCaller caller, string groupId)
     {
         var decision = _context.Decision.Begin();
@@ -160,8 +160,8 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>JoinGroup: the answer may come much later, when the other members have joined.</summary>
-    /// <remarks>The request's metadata is kept: it must not be a slice of a buffer that is used again.</remarks>
+    /// <summary>Handles JoinGroup. The response may come in a later decision, once the other members have joined.</summary>
+    /// <remarks>The request's metadata is retained, so it must not reference a reused buffer.</remarks>
     public GroupDecision DecideJoin(in GroupCaller caller, JoinGroupRequest request, in Moment now)
     {
         var decision = _context.Decision.Begin();
@@ -170,8 +170,8 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>SyncGroup: followers are answered when the leader's assignment is stored.</summary>
-    /// <remarks>The request's assignments are kept: they must not be slices of a buffer that is used again.</remarks>
+    /// <summary>Handles SyncGroup. Followers get their responses once the group leader's assignment is stored.</summary>
+    /// <remarks>The request's assignments are retained, so they must not reference a reused buffer.</remarks>
     public GroupDecision DecideSync(in GroupCaller caller, SyncGroupRequest request, in Moment now)
     {
         var decision = _context.Decision.Begin();
@@ -180,7 +180,7 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Heartbeat.</summary>
+    /// <summary>Handles Heartbeat.</summary>
     public GroupDecision DecideHeartbeat(in GroupCaller caller, HeartbeatRequest request, in Moment now)
     {
         var decision = _context.Decision.Begin();
@@ -189,7 +189,7 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>LeaveGroup.</summary>
+    /// <summary>Handles LeaveGroup.</summary>
     public GroupDecision DecideLeave(in GroupCaller caller, LeaveGroupRequest request, in Moment now)
     {
         var decision = _context.Decision.Begin();
@@ -198,7 +198,7 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>OffsetCommit, of topics that are known to exist; they are named and have their ids, whatever the version.</summary>
+    /// <summary>Handles OffsetCommit. The topics must exist and have both name and id set, regardless of the request version.</summary>
     public GroupDecision DecideOffsetCommit(in GroupCaller caller, OffsetCommitRequest request, in Moment now)
     {
         var decision = _context.Decision.Begin();
@@ -207,8 +207,8 @@ public sealed class GroupMachine
     }
 
     /// <summary>
-    /// TxnOffsetCommit, asked and answered in the form of <see cref="DecideOffsetCommit"/>. Its records belong in a transactional batch, and are
-    /// replayed with <see cref="ReplayInTransaction"/>.
+    /// Handles TxnOffsetCommit, using the request and response types of <see cref="DecideOffsetCommit"/>. Append its records in a transactional
+    /// batch, and replay them with <see cref="ReplayInTransaction"/>.
     /// </summary>
     public GroupDecision DecideTransactionalCommit(in GroupCaller caller, OffsetCommitRequest request, in Moment now)
     {
@@ -217,7 +217,10 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>OffsetFetch for one group; the answer is an <see cref="OffsetFetchResponse.Group"/>. Topics are named, whatever the version.</summary>
+    /// <summary>
+    /// Handles OffsetFetch for one group. The response is an <see cref="OffsetFetchResponse.Group"/>. Topic names must be set, regardless of the
+    /// request version.
+    /// </summary>
     public GroupDecision DecideOffsetFetch(in GroupCaller caller, OffsetFetchRequest.Group request, bool requireStable)
     {
         var decision = _context.Decision.Begin();
@@ -225,7 +228,7 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>OffsetDelete, of topics that are known to exist.</summary>
+    /// <summary>Handles OffsetDelete. The topics must exist.</summary>
     public GroupDecision DecideOffsetDelete(in GroupCaller caller, OffsetDeleteRequest request)
     {
         var decision = _context.Decision.Begin();
@@ -233,7 +236,7 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>DescribeGroups for one group; the answer is a <see cref="DescribeGroupsResponse.DescribedGroup"/>.</summary>
+    /// <summary>Handles DescribeGroups for one group. The response is a <see cref="DescribeGroupsResponse.DescribedGroup"/>.</summary>
     public GroupDecision DecideDescribe(in GroupCaller caller, string groupId)
     {
         var decision = _context.Decision.Begin();
@@ -241,7 +244,7 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>ListGroups; the answer is a list of <see cref="ListGroupsResponse.ListedGroup"/>, unfiltered.</summary>
+    /// <summary>Handles ListGroups. The response is an unfiltered list of <see cref="ListGroupsResponse.ListedGroup"/>.</summary>
     public GroupDecision DecideList(in GroupCaller caller)
     {
         var decision = _context.Decision.Begin();
@@ -249,7 +252,7 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>DeleteGroups for one group; the answer is a <see cref="DeleteGroupsResponse.DeletableGroupResult"/>.</summary>
+    /// <summary>Handles DeleteGroups for one group. The response is a <see cref="DeleteGroupsResponse.DeletableGroupResult"/>.</summary>
     public GroupDecision DecideDelete(in GroupCaller caller, string groupId)
     {
         var decision = _context.Decision.Begin();
@@ -257,10 +260,10 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>What metrics show; the answer is a list of <see cref="GroupSample"/>, of what may not be committed yet.</summary>
+    /// <summary>Samples all groups for metrics. The response is a list of <see cref="GroupSample"/>, and may include uncommitted state.</summary>
     public GroupDecision DecideSample(in GroupCaller caller) => DecideSample(caller, static _ => true, withOffsets: true);
 
-    /// <summary>The same of the groups whose id is wanted. Their offsets are most of the work, and are empty unless asked for.</summary>
+    /// <summary>Samples the groups whose id passes the filter. Offsets are the expensive part, and are included only on request.</summary>
     public GroupDecision DecideSample(in GroupCaller caller, Func<string, bool> isWanted, bool withOffsets)
     {
         var decision = _context.Decision.Begin();
@@ -268,8 +271,8 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Topics were deleted by a committed record: so are their offsets.</summary>
-    /// <param name="topics">Their names by their ids.</param>
+    /// <summary>Deletes the offsets of topics whose deletion has been committed.</summary>
+    /// <param name="topics">The deleted topics' names, by id.</param>
     public GroupDecision DecideTopicsDeleted(IReadOnlyDictionary<Guid, string> topics)
     {
         var decision = _context.Decision.Begin();
@@ -277,7 +280,7 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Does what the next timer that is due asks for; an empty decision when none is, or it has nothing to do any more.</summary>
+    /// <summary>Fires the next due timer. The decision is empty if no timer is due or the timer is obsolete.</summary>
     public GroupDecision DecideNextTimer(in Moment now)
     {
         var decision = _context.Decision.Begin();
@@ -293,10 +296,10 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Returns all requests that wait, because another broker leads now. The machine answers none of them any more.</summary>
+    /// <summary>Removes and returns all pending requests when leadership is lost. The caller must complete them.</summary>
     public IReadOnlyList<ITicket> TakeWaiting() => [.. _context.Groups.Values.SelectMany(static group => group.TakeWaiting())];
 
-    /// <summary>The records that make the durable state again, without open transactions; for tests, which compare states by them.</summary>
+    /// <summary>The records that recreate the durable state, without open transactions. Tests use them to compare states.</summary>
     internal IEnumerable<GroupRecord> StoredRecords() => _context.Groups.Values.SelectMany(group => group.Stored()
         .Concat(_context.Offsets.Of(group.Id).Select(row => new OffsetRecord(group.Id, row.Topic, row.Partition, row.Stored.Committed))));
 
@@ -307,7 +310,7 @@ public sealed class GroupMachine
     {
         if (timer.Kind == GroupTimerKind.Retention)
         {
-            // One group per decision, so that nobody waits for all of them.
+            // Expire one group per decision, so that requests are not blocked by a full scan.
             foreach (var id in _context.Groups.Keys) _toExpire.Enqueue(id);
             _context.Timers.Set(RetentionTimer, now.UptimeMs + Settings.RetentionCheckMs);
             return;
@@ -336,7 +339,7 @@ public sealed class GroupMachine
         }
     }
 
-    /// <summary>A group that only keeps offsets exists because it does.</summary>
+    /// <summary>Creates an empty classic group if none exists, so that every offset belongs to a group.</summary>
     private void ExistAtLeast(string groupId)
     {
         if (!_context.Groups.ContainsKey(groupId)) _context.Groups.Add(groupId, new ClassicGroup(groupId));
@@ -354,7 +357,7 @@ public sealed class GroupMachine
     {
         if (_context.FindConsumer(record.GroupId) is not { } group)
         {
-            // A deletion without a group: it is classic by now, or compaction has taken its beginning.
+            // A tombstone without a consumer group: the group was downgraded, or compaction removed its earlier records.
             if (record.IsEnd) return;
             group = new ConsumerGroup(record.GroupId);
             _context.Groups[group.Id] = group;

@@ -1,24 +1,24 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>Why a group rebalances; a label of metrics, so the list is short.</summary>
+/// <summary>The reason for a rebalance. Used as a metric label, so the list is kept short.</summary>
 public enum GroupRebalanceReason : byte
 {
-    /// <summary>Somebody joined.</summary>
+    /// <summary>A member joined.</summary>
     MemberJoined,
 
-    /// <summary>Somebody left by its own account.</summary>
+    /// <summary>A member left.</summary>
     MemberLeft,
 
-    /// <summary>Somebody was not heard from for its session timeout.</summary>
+    /// <summary>A member's session timed out.</summary>
     MemberExpired,
 
-    /// <summary>A member came with another subscription or another choice of protocols.</summary>
+    /// <summary>A member changed its subscription or its protocols.</summary>
     SubscriptionChanged,
 
-    /// <summary>The group's leader asked for it, as when the topics' partitions have changed.</summary>
+    /// <summary>The group leader rejoined, for example because partition counts changed.</summary>
     LeaderRejoined,
 
-    /// <summary>A restarted static member took the place of its former self at a moment when that could not be done in silence.</summary>
+    /// <summary>A restarted static member could not be replaced without a rebalance.</summary>
     StaticMemberReplaced,
 
     /// <summary>Members joined and did not fetch their assignments in time.</summary>
@@ -30,15 +30,15 @@ public enum GroupRebalanceReason : byte
     /// <summary>The group is larger than <c>group.max.size</c>, which has been lowered.</summary>
     OverCapacity,
 
-    /// <summary>Topics that members read have come, gone or grown.</summary>
+    /// <summary>Subscribed topics were created or deleted, or gained partitions.</summary>
     TopicsChanged,
 
-    /// <summary>A member did not give up partitions in time.</summary>
+    /// <summary>A member did not revoke partitions in time.</summary>
     RevocationTimedOut,
 
-    /// <summary>A member was told to join again and did not in time.</summary>
+    /// <summary>A member did not rejoin in time.</summary>
     RejoinTimedOut,
 
-    /// <summary>The last member of the consumer protocol is gone, and the others agree among themselves again.</summary>
+    /// <summary>The last consumer-protocol member left, and the group reverted to the classic protocol.</summary>
     Downgraded,
 }

@@ -1,11 +1,11 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>A group at the time of a scrape.</summary>
-/// <param name="GroupId">Its id.</param>
-/// <param name="Type">Which protocol its members speak.</param>
-/// <param name="StateName">Its state, as the protocol calls it.</param>
-/// <param name="Members">How many members it has.</param>
-/// <param name="Offsets">What it has committed.</param>
+/// <param name="GroupId">The group id.</param>
+/// <param name="Type">The group protocol.</param>
+/// <param name="StateName">The state's name in the Kafka protocol.</param>
+/// <param name="Members">The number of members.</param>
+/// <param name="Offsets">The committed offsets.</param>
 public sealed record GroupSample(string GroupId, GroupType Type, string StateName, int Members, IReadOnlyList<OffsetSample> Offsets);
 
 /// <summary>A committed offset at the time of a scrape.</summary>

@@ -1,9 +1,9 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>What a timer of a coordinator is for.</summary>
+/// <summary>The kinds of group coordinator timers.</summary>
 internal enum GroupTimerKind : byte
 {
-    /// <summary>A classic member was not heard from for its session timeout.</summary>
+    /// <summary>The session timeout of a classic group member.</summary>
     ClassicSession,
 
     /// <summary>The join phase of a classic group ends.</summary>
@@ -12,24 +12,24 @@ internal enum GroupTimerKind : byte
     /// <summary>The sync phase of a classic group ends.</summary>
     ClassicSync,
 
-    /// <summary>A member of a consumer group was not heard from for its session timeout.</summary>
+    /// <summary>The session timeout of a consumer group member.</summary>
     ConsumerSession,
 
-    /// <summary>A member of a consumer group has not given up partitions within its rebalance timeout.</summary>
+    /// <summary>A consumer group member has not revoked partitions within its rebalance timeout.</summary>
     ConsumerRevocation,
 
-    /// <summary>A classic member of a consumer group was told to join again and has not, within its rebalance timeout.</summary>
+    /// <summary>A classic member of a consumer group has not rejoined within its rebalance timeout.</summary>
     ConsumerRejoin,
 
     /// <summary>A classic member of a consumer group has joined and not fetched its assignment within its rebalance timeout.</summary>
     ConsumerSync,
 
-    /// <summary>Expired offsets of all groups are due.</summary>
+    /// <summary>The periodic check for expired offsets in all groups.</summary>
     Retention,
 }
 
-/// <summary>Which timer: there is one of each kind per group, and per member where it is about a member.</summary>
+/// <summary>Identifies a timer. There is one timer of each kind per group, or per member for member timers.</summary>
 /// <param name="GroupId">The group; empty for timers of the coordinator itself.</param>
-/// <param name="Kind">What it is for.</param>
+/// <param name="Kind">The timer kind.</param>
 /// <param name="MemberId">The member; empty for timers of the group.</param>
 internal readonly record struct GroupTimer(string GroupId, GroupTimerKind Kind, string MemberId = "");

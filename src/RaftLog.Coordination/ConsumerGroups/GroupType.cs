@@ -1,11 +1,11 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>Which protocol a group's members speak.</summary>
+/// <summary>The protocol a group uses.</summary>
 public enum GroupType : byte
 {
-    /// <summary>Members agree among themselves (JoinGroup, SyncGroup); also groups that only keep offsets.</summary>
+    /// <summary>Client-side assignment (JoinGroup, SyncGroup). Also used for groups that only have offsets.</summary>
     Classic,
 
-    /// <summary>The coordinator assigns (KIP-848).</summary>
+    /// <summary>Server-side assignment (KIP-848).</summary>
     Consumer,
 }

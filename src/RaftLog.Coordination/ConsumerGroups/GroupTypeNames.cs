@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>How group types are called in the protocol.</summary>
+/// <summary>The names of group types in the Kafka protocol.</summary>
 public static class GroupTypeNames
 {
     /// <summary>The name ListGroups uses.</summary>

@@ -1,27 +1,29 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>Told what happens, for metrics and logs; what concerns logs only may be left out. Must not call back into the machine.</summary>
+/// <summary>
+/// Receives group events for metrics and logs. Methods used only for logging are optional. Must not call back into the state machine.
+/// </summary>
 public interface IGroupObserver
 {
     /// <summary>A group began to rebalance.</summary>
     void RebalanceStarted(string groupId, GroupRebalanceReason reason);
 
-    /// <summary>All members of a generation, or of a group epoch, have their partitions; there may be none left.</summary>
+    /// <summary>All members of a generation or group epoch have their assignments. The group may be empty.</summary>
     void RebalanceCompleted(string groupId, int generation, int members)
     {
     }
 
-    /// <summary>Somebody has become a member, or a static member has been restarted and takes the place it had.</summary>
-    /// <param name="member">Who.</param>
-    /// <param name="members">How many there are now.</param>
+    /// <summary>A new member joined, or a static member rejoined after a restart.</summary>
+    /// <param name="member">The member.</param>
+    /// <param name="members">The new member count.</param>
     void MemberJoined(in MemberIdentity member, int members)
     {
     }
 
-    /// <summary>Somebody is no longer a member.</summary>
-    /// <param name="member">Who.</param>
-    /// <param name="departure">Why.</param>
-    /// <param name="members">How many are left.</param>
+    /// <summary>A member left or was removed.</summary>
+    /// <param name="member">The member.</param>
+    /// <param name="departure">The reason.</param>
+    /// <param name="members">The remaining member count.</param>
     void MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members)
     {
     }

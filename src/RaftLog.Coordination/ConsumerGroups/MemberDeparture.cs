@@ -1,7 +1,7 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>Why somebody is no longer a member.</summary>
-/// <param name="Reason">What the group rebalances for, if it has to.</param>
-/// <param name="WaitedMs">How long the coordinator waited in vain; 0 when it did not have to.</param>
-/// <param name="Words">What the client gave for a reason (KIP-800); null when it gave none.</param>
+/// <summary>The reason a member left or was removed.</summary>
+/// <param name="Reason">The reason for the resulting rebalance, if there is one.</param>
+/// <param name="WaitedMs">The timeout that expired; 0 if the member did not time out.</param>
+/// <param name="Words">The client-supplied reason (KIP-800), or null.</param>
 public readonly record struct MemberDeparture(GroupRebalanceReason Reason, int WaitedMs = 0, string? Words = null);

@@ -1,8 +1,7 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// From which member epoch on a member has had each of its partitions without a break (KIP-1251), as far as that is known. Immutable, compared by
-/// content.
+/// For each partition, the member epoch since which the member has owned it continuously (KIP-1251), if known. Immutable, compared by content.
 /// </summary>
 public sealed class PartitionEpochs : IEquatable<PartitionEpochs>
 {
@@ -10,10 +9,10 @@ public sealed class PartitionEpochs : IEquatable<PartitionEpochs>
 
     private PartitionEpochs(SortedList<TopicIdPartition, int> epochs) => _epochs = epochs;
 
-    /// <summary>Nothing is known of any partition.</summary>
+    /// <summary>No known epochs.</summary>
     public static PartitionEpochs Unknown { get; } = new([]);
 
-    /// <summary>What is known.</summary>
+    /// <summary>Creates an instance from the known epochs.</summary>
     public static PartitionEpochs Of(IEnumerable<KeyValuePair<TopicIdPartition, int>> epochs)
     {
         ArgumentNullException.ThrowIfNull(epochs);
@@ -22,7 +21,7 @@ public sealed class PartitionEpochs : IEquatable<PartitionEpochs>
         return known.Count == 0 ? Unknown : new PartitionEpochs(known);
     }
 
-    /// <summary>Since when a partition has been the member's; null when that is not known.</summary>
+    /// <summary>Returns the epoch at which the partition was assigned; null if unknown.</summary>
     public int? Find(TopicIdPartition partition) => _epochs.TryGetValue(partition, out var epoch) ? epoch : null;
 
     /// <inheritdoc/>
@@ -35,7 +34,9 @@ public sealed class PartitionEpochs : IEquatable<PartitionEpochs>
     /// <inheritdoc/>
     public override int GetHashCode() => _epochs.Count;
 
-    /// <summary>The member goes on with some partitions, and gets others at an epoch. What it kept and is not known of counts from then, too.</summary>
+    /// <summary>
+    /// Returns the epochs after an assignment change. Gained partitions, and kept partitions with no known epoch, get <c>epoch</c>.
+    /// </summary>
     internal PartitionEpochs Next(PartitionSet kept, PartitionSet gained, int epoch)
     {
         var next = new SortedList<TopicIdPartition, int>(kept.Count + gained.Count);

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>A partition of a topic that is known by its id.</summary>
+/// <summary>A partition, identified by topic id.</summary>
 /// <param name="TopicId">The topic.</param>
 /// <param name="Partition">The partition's number, from 0.</param>
 public readonly record struct TopicIdPartition(Guid TopicId, int Partition) : IComparable<TopicIdPartition>
@@ -42,16 +42,16 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
     /// <summary>No partitions.</summary>
     public static PartitionSet Empty { get; } = new([]);
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of partitions.</summary>
     public int Count => _sorted.Length;
 
-    /// <summary>Whether there are none.</summary>
+    /// <summary>True if the set is empty.</summary>
     public bool IsEmpty => _sorted.IsEmpty;
 
-    /// <summary>The partitions in their order.</summary>
+    /// <summary>The partitions, sorted.</summary>
     public ReadOnlySpan<TopicIdPartition> Partitions => _sorted.AsSpan();
 
-    /// <summary>The partitions in any order; one that comes twice counts once.</summary>
+    /// <summary>Creates a set from partitions in any order, ignoring duplicates.</summary>
     public static PartitionSet Of(IEnumerable<TopicIdPartition> partitions)
     {
         // No hashing: a client can choose topic ids whose hash codes collide.
@@ -59,7 +59,7 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
         return sorted.IsEmpty ? Empty : new PartitionSet(sorted);
     }
 
-    /// <summary>The same by topic, for the wire.</summary>
+    /// <summary>Groups the partitions by topic, as the wire format does.</summary>
     public IEnumerable<TopicPartitions> ByTopic()
     {
         for (var i = 0; i < _sorted.Length;)
@@ -71,22 +71,22 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
         }
     }
 
-    /// <summary>Whether it has a partition.</summary>
+    /// <summary>True if the set contains the partition.</summary>
     public bool Contains(TopicIdPartition partition) => _sorted.BinarySearch(partition) >= 0;
 
     /// <summary>Whether both have a partition in common.</summary>
     public bool Overlaps(PartitionSet other) => !Intersect(other).IsEmpty;
 
-    /// <summary>Whether <paramref name="other"/> has everything this has.</summary>
+    /// <summary>True if <paramref name="other"/> contains every partition of this set.</summary>
     public bool IsSubsetOf(PartitionSet other) => Except(other).IsEmpty;
 
-    /// <summary>What both have.</summary>
+    /// <summary>Returns the partitions in both sets.</summary>
     public PartitionSet Intersect(PartitionSet other) => Merge(other, onlyHere: false, both: true, onlyThere: false);
 
-    /// <summary>What this has and the other has not.</summary>
+    /// <summary>Returns the partitions that are not in <c>other</c>.</summary>
     public PartitionSet Except(PartitionSet other) => Merge(other, onlyHere: true, both: false, onlyThere: false);
 
-    /// <summary>What either has.</summary>
+    /// <summary>Returns the partitions in either set.</summary>
     public PartitionSet Union(PartitionSet other) => Merge(other, onlyHere: true, both: true, onlyThere: true);
 
     /// <inheritdoc/>

@@ -5,8 +5,8 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The topics as assignors see them: names, ids, how many partitions, and the rules that say who may know of them. Immutable; two views that say the same are the same object as long as
-/// each is made from the one before, so that a group notices by reference that nothing has changed for it.
+/// The metadata that affects assignment: topic names, ids, partition counts and ACLs. Immutable. <c>Next</c> returns the same instance if none of
+/// these changed, so groups can detect changes by reference.
 /// </summary>
 public sealed class TopicView
 {
@@ -21,7 +21,7 @@ public sealed class TopicView
     internal IEnumerable<string> ExternalNames => _image.TopicsByName.Values.Where(static topic => !topic.IsInternal).Select(static topic => topic.Name);
 
     /// <summary>
-    /// The view of an image: this one, if nothing has changed but what assignors do not look at (leaders, replicas, configs).
+    /// Returns the view of an image. Returns this instance if the only changes are irrelevant to assignment (leaders, replicas, configs).
     /// </summary>
     public TopicView Next(MetadataImage image)
     {

@@ -3,18 +3,20 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>Which rules a DescribeAcls or DeleteAcls request means.</summary>
-/// <param name="Resource">The kind of resource; <see cref="AclResource.Any"/> for all.</param>
-/// <param name="Pattern">The pattern; <see cref="AclPattern.Any"/> for all, <see cref="AclPattern.Match"/> for all that apply to the name.</param>
+/// <summary>The ACL filter of a DescribeAcls or DeleteAcls request.</summary>
+/// <param name="Resource">The resource type; <see cref="AclResource.Any"/> for all.</param>
+/// <param name="Pattern">
+/// The pattern type; <see cref="AclPattern.Any"/> for all, <see cref="AclPattern.Match"/> for every pattern that matches the name.
+/// </param>
 /// <param name="Name">The name; null for all.</param>
-/// <param name="Principal">The principal as it is in the rule; null for all.</param>
-/// <param name="Host">The host as it is in the rule; null for all.</param>
-/// <param name="Operation">The operation as it is in the rule; <see cref="AclOperation.Any"/> for all.</param>
+/// <param name="Principal">The principal, matched exactly; null for all.</param>
+/// <param name="Host">The host, matched exactly; null for all.</param>
+/// <param name="Operation">The operation, matched exactly; <see cref="AclOperation.Any"/> for all.</param>
 /// <param name="Permission">The permission; <see cref="AclPermission.Any"/> for both.</param>
 public sealed record AccessRuleFilter(
     AclResource Resource, AclPattern Pattern, string? Name, string? Principal, string? Host, AclOperation Operation, AclPermission Permission)
 {
-    /// <summary>What is wrong with it, in Kafka's words; null when nothing is.</summary>
+    /// <summary>Kafka's error message for an invalid filter; null if the filter is valid.</summary>
     public string? Problem
     {
         get
@@ -26,7 +28,7 @@ public sealed record AccessRuleFilter(
         }
     }
 
-    /// <summary>Whether a rule is meant.</summary>
+    /// <summary>True if the filter matches the ACL.</summary>
     public bool Includes(AccessRule rule) =>
         (Resource == AclResource.Any || Resource == rule.Resource)
         && IncludesName(rule)
@@ -44,13 +46,13 @@ public sealed record AccessRuleFilter(
     }
 }
 
-/// <summary>What became of one rule that was to be created.</summary>
-/// <param name="Error"><see cref="ErrorCode.None"/>, also when the rule was there; or why it was not created.</param>
-/// <param name="Message">The reason in Kafka's words; null without an error.</param>
+/// <summary>The result of creating one ACL.</summary>
+/// <param name="Error">The error code; <see cref="ErrorCode.None"/> if the ACL was created or already existed.</param>
+/// <param name="Message">Kafka's error message; null on success.</param>
 public sealed record CreateRuleResult(ErrorCode Error = ErrorCode.None, string? Message = null);
 
-/// <summary>What became of the rules that one filter means.</summary>
-/// <param name="Deleted">The rules that it has deleted.</param>
+/// <summary>The result of one DeleteAcls filter.</summary>
+/// <param name="Deleted">The deleted ACLs.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why nothing was deleted.</param>
-/// <param name="Message">The reason in Kafka's words; null without an error.</param>
+/// <param name="Message">Kafka's error message; null on success.</param>
 public sealed record DeleteRulesResult(ImmutableArray<AccessRule> Deleted, ErrorCode Error = ErrorCode.None, string? Message = null);

@@ -2,32 +2,32 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>Somebody may, or may not, do something to resources of a name: what Kafka calls an ACL binding. Immutable.</summary>
-/// <param name="Principal">Who, such as <c>User:billing</c>; <see cref="Everybody"/> for all.</param>
-/// <param name="Resource">What kind of thing.</param>
-/// <param name="Pattern">How <paramref name="Name"/> is meant: <see cref="AclPattern.Literal"/> or <see cref="AclPattern.Prefixed"/>.</param>
-/// <param name="Name">The name, or how names begin; <see cref="AnyName"/> stands for all.</param>
-/// <param name="Host">The address they come from, as it was given; <see cref="AnyHost"/> for all.</param>
-/// <param name="Operation">What they do; <see cref="AclOperation.All"/> for everything.</param>
+/// <summary>An ACL binding: allows or denies a principal an operation on matching resources. Immutable.</summary>
+/// <param name="Principal">The principal, such as <c>User:billing</c>; <see cref="Everybody"/> for all.</param>
+/// <param name="Resource">The resource type.</param>
+/// <param name="Pattern">The pattern type of <paramref name="Name"/>: <see cref="AclPattern.Literal"/> or <see cref="AclPattern.Prefixed"/>.</param>
+/// <param name="Name">The resource name or prefix; <see cref="AnyName"/> for all.</param>
+/// <param name="Host">The client address, not normalized; <see cref="AnyHost"/> for all.</param>
+/// <param name="Operation">The operation; <see cref="AclOperation.All"/> for all.</param>
 /// <param name="Permission"><see cref="AclPermission.Allow"/> or <see cref="AclPermission.Deny"/>.</param>
 public sealed record AccessRule(
     string Principal, AclResource Resource, AclPattern Pattern, string Name, string Host, AclOperation Operation, AclPermission Permission)
 {
-    /// <summary>The principal that everybody is.</summary>
+    /// <summary>The wildcard principal.</summary>
     public const string Everybody = "User:*";
 
-    /// <summary>The literal name that all resources have.</summary>
+    /// <summary>The wildcard resource name, for literal patterns.</summary>
     public const string AnyName = "*";
 
     /// <summary>The name of the one <see cref="AclResource.Cluster"/>.</summary>
     public const string ClusterName = "kafka-cluster";
 
-    /// <summary>The host that everybody comes from.</summary>
+    /// <summary>The wildcard host.</summary>
     public const string AnyHost = "*";
 
     /// <summary>
-    /// Principal, resource, pattern and name come first: all that can apply to one client and one resource lies together, and the prefixes of a
-    /// name lie before it.
+    /// Sorts by principal, resource type, pattern type and name first. The ACLs for one principal and resource type are therefore adjacent, and a
+    /// name's prefixes sort before the name.
     /// </summary>
     public static IComparer<AccessRule> Order { get; } = Comparer<AccessRule>.Create(Compare);
 

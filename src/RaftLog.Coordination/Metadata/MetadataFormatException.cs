@@ -1,12 +1,12 @@
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>What is wrong with encoded metadata.</summary>
+/// <summary>The reason that encoded metadata cannot be read.</summary>
 public enum MetadataFormatFailure
 {
-    /// <summary>The bytes end too early, or their checksum says that they changed.</summary>
+    /// <summary>The data is truncated or has a checksum mismatch.</summary>
     Corrupt,
 
-    /// <summary>The envelope is of a later release.</summary>
+    /// <summary>The envelope version is from a later release.</summary>
     UnsupportedEnvelope,
 
     /// <summary>A record type this release does not know.</summary>
@@ -15,20 +15,20 @@ public enum MetadataFormatFailure
     /// <summary>A version of a known record that this release does not know.</summary>
     UnsupportedRecordVersion,
 
-    /// <summary>The checksum holds, yet a record's fields contradict its layout or each other.</summary>
+    /// <summary>The checksum matches, but a record's fields are inconsistent with its layout or with each other.</summary>
     MalformedRecord,
 }
 
 /// <summary>
-/// Encoded metadata cannot be read. Blast radius: the replica of the metadata group stops. What it does not understand it must
-/// not skip, or its image would silently differ from the others'.
+/// Encoded metadata cannot be read. Blast radius: this replica of the metadata group stops. Skipping unreadable records would make its image silently
+/// diverge from the other replicas.
 /// </summary>
 public sealed class MetadataFormatException : Exception
 {
     internal MetadataFormatException(MetadataFormatFailure failure, string message, Exception? inner = null)
         : base(message, inner) => Failure = failure;
 
-    /// <summary>What is wrong.</summary>
+    /// <summary>The kind of failure.</summary>
     public MetadataFormatFailure Failure { get; }
 
     internal static MetadataFormatException Corrupt(string what) =>

@@ -5,16 +5,16 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// The cluster's metadata at one index of the metadata log. Immutable and cheap to derive: a change copies the path to it and
-/// shares the rest, so that a handler keeps one image for a whole request while the next is being made.
+/// The cluster's metadata at one index of the metadata log. Immutable, and cheap to update through structural sharing. A handler can use one image
+/// for a whole request while the next is being built.
 /// </summary>
 /// <remarks>
-/// Invariants, kept by the one place that makes images (the replay of records):
+/// Invariants, maintained by record replay, which is the only code that creates images:
 /// <list type="number">
 /// <item><see cref="TopicsByName"/> and <see cref="TopicsById"/> hold the same topic objects.</item>
 /// <item>An id is in at most one of <see cref="TopicsById"/> and <see cref="DeletedTopics"/>.</item>
 /// <item>A topic has at least one partition and a partition at least one voter.</item>
-/// <item><see cref="NextProducerId"/> never goes back.</item>
+/// <item><see cref="NextProducerId"/> never decreases.</item>
 /// </list>
 /// </remarks>
 public sealed record MetadataImage
@@ -26,30 +26,32 @@ public sealed record MetadataImage
     /// <summary>No quotas; compares names by ordinal.</summary>
     public static ImmutableSortedDictionary<string, double> NoQuotas { get; } = ImmutableSortedDictionary.Create<string, double>(StringComparer.Ordinal);
 
-    /// <summary>Nothing: before the first record.</summary>
+    /// <summary>The image before the first record.</summary>
     public static MetadataImage Empty { get; } = new();
 
     private MetadataImage()
     {
     }
 
-    /// <summary>The cluster's RaftLog format level: which entry kinds, records and frames may be written. 0 before it is formed.</summary>
+    /// <summary>
+    /// The cluster's RaftLog format level, which gates the entry kinds, records and frames that may be written. 0 before bootstrap.
+    /// </summary>
     public int FormatLevel { get; internal init; }
 
-    /// <summary>The finalized features by name, each at least 1.</summary>
+    /// <summary>The finalized feature levels by name; each level is at least 1.</summary>
     public ImmutableSortedDictionary<string, short> Features { get; internal init; } =
         ImmutableSortedDictionary.Create<string, short>(StringComparer.Ordinal);
 
-    /// <summary>Rises with every finalized feature; what ApiVersions calls the finalized features' epoch. -1 when there are none.</summary>
+    /// <summary>The finalized features epoch of ApiVersions, incremented on every feature change. -1 before the first feature is finalized.</summary>
     public long FeaturesEpoch { get; internal init; } = -1;
 
     /// <summary>
-    /// The brokers that are to vote in the metadata group, by number: the seeds to begin with. Empty before it is said. Who votes at the
-    /// moment is the group's own configuration.
+    /// The broker ids of the metadata group's desired voters, initially the seeds; empty until recorded. The group's Raft configuration determines
+    /// the actual voters.
     /// </summary>
     public ImmutableSortedSet<int> MetadataVoters { get; internal init; } = [];
 
-    /// <summary>The registered brokers by number.</summary>
+    /// <summary>The registered brokers by id.</summary>
     public ImmutableSortedDictionary<int, BrokerImage> Brokers { get; internal init; } = ImmutableSortedDictionary<int, BrokerImage>.Empty;
 
     /// <summary>All topics in ordinal order of their names.</summary>
@@ -59,25 +61,25 @@ public sealed record MetadataImage
     /// <summary>The same topics by id.</summary>
     public ImmutableDictionary<Guid, TopicImage> TopicsById { get; internal init; } = ImmutableDictionary<Guid, TopicImage>.Empty;
 
-    /// <summary>Deleted topics that some registered broker has not applied yet.</summary>
+    /// <summary>Deleted topics whose deletion some registered broker has not confirmed yet.</summary>
     public ImmutableDictionary<Guid, DeletedTopicImage> DeletedTopics { get; internal init; } =
         ImmutableDictionary<Guid, DeletedTopicImage>.Empty;
 
-    /// <summary>The configs set dynamically for one broker, by its number.</summary>
+    /// <summary>The per-broker dynamic configs, by broker id.</summary>
     public ImmutableSortedDictionary<int, ImmutableSortedDictionary<string, string>> BrokerConfigs { get; internal init; } =
         ImmutableSortedDictionary<int, ImmutableSortedDictionary<string, string>>.Empty;
 
     /// <summary>The configs set dynamically for all brokers.</summary>
     public ImmutableSortedDictionary<string, string> DefaultBrokerConfigs { get; internal init; } = NoConfigs;
 
-    /// <summary>The users who can log in, by name.</summary>
+    /// <summary>The users that have SCRAM credentials, by name.</summary>
     public ImmutableSortedDictionary<string, UserImage> Users { get; internal init; } =
         ImmutableSortedDictionary.Create<string, UserImage>(StringComparer.Ordinal);
 
-    /// <summary>Who may do what, in <see cref="AccessRule.Order"/>. The same object for as long as no rule changes.</summary>
+    /// <summary>The ACLs, sorted by <see cref="AccessRule.Order"/>. Remains the same instance until an ACL changes.</summary>
     public ImmutableSortedSet<AccessRule> AccessRules { get; internal init; } = ImmutableSortedSet.Create(AccessRule.Order);
 
-    /// <summary>The quotas of each entity that has some, by <see cref="QuotaKeys"/>.</summary>
+    /// <summary>The client quotas by entity, then by name (<see cref="QuotaKeys"/>).</summary>
     public ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> Quotas { get; internal init; } =
         ImmutableSortedDictionary.Create<QuotaEntity, ImmutableSortedDictionary<string, double>>(QuotaEntity.Order);
 
@@ -94,7 +96,7 @@ public sealed record MetadataImage
     /// <summary>Finds a topic by id.</summary>
     public bool TryGetTopic(Guid id, [NotNullWhen(true)] out TopicImage? topic) => TopicsById.TryGetValue(id, out topic);
 
-    /// <summary>The Raft group that has a partition's name now.</summary>
+    /// <summary>Finds the current Raft group for a topic name and partition.</summary>
     public bool TryGetGroup(TopicPartition name, out RaftGroupId group)
     {
         group = default;
@@ -115,7 +117,10 @@ public sealed record MetadataImage
     /// <summary>Finds a registered broker.</summary>
     public bool TryGetBroker(NodeId id, [NotNullWhen(true)] out BrokerImage? broker) => Brokers.TryGetValue(id.Value, out broker);
 
-    /// <summary>True when the broker that has this very replica is in use: the same number with another data directory has lost it.</summary>
+    /// <summary>
+    /// True if the replica's broker is registered, unfenced and still has the same data directory. With a new directory, the broker has lost the
+    /// replica.
+    /// </summary>
     public bool IsInUse(ReplicaIdentity replica) =>
         TryGetBroker(replica.Node, out var broker) && !broker.IsFenced
         && replica.NodeUuid == (replica.IsWitness ? WitnessId.Of(broker.NodeUuid) : broker.NodeUuid);

@@ -9,8 +9,7 @@ using RaftLog.Records;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// The bytes of metadata records: the payload of one entry of the metadata log, and of a snapshot. One payload is one list of
-/// records that take effect together.
+/// Serializes metadata records, for metadata log entries and snapshots. A payload is a list of records that take effect atomically.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -54,8 +53,8 @@ public static class MetadataRecordCodec
         output.Advance(ChecksumBytes);
     }
 
-    /// <summary>Reads one payload; all of it, or nothing.</summary>
-    /// <exception cref="MetadataFormatException">The bytes are damaged, or of a release later than this.</exception>
+    /// <summary>Reads one payload completely, or throws.</summary>
+    /// <exception cref="MetadataFormatException">The payload is corrupt, or was written by a later release.</exception>
     public static ImmutableArray<MetadataRecord> Read(ReadOnlyMemory<byte> payload)
     {
         if (payload.Length < 2 + ChecksumBytes) throw MetadataFormatException.Corrupt("it is too short");
@@ -116,10 +115,10 @@ public static class MetadataRecordCodec
                 $"Version {version} of metadata record {(MetadataRecordType)type} is not known to this release.");
         }
 
-        // Checksummed bytes of our own: the budget only keeps a defect from taking the machine with it.
+        // The input is trusted and checksummed. The memory budget only prevents a bug from exhausting memory.
         var reader = new KafkaReader(body, ((long)body.Length * MemoryPerByte) + MemoryAtLeast);
         var record = RecordMapping.Read((MetadataRecordType)type, ref reader, (short)version, out var layout);
-        // The size also tells of tagged fields, which the reader passes over and no release of ours writes.
+        // The size check also detects tagged fields, which the reader skips and no RaftLog release writes.
         if (reader.Remaining != 0 || layout.ComputeSize((short)version) != body.Length)
         {
             throw MetadataFormatException.Inconsistent($"fields of {record.Type} that this release does not know");

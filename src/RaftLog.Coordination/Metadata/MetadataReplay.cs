@@ -5,8 +5,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// What each record does to an image: the only place that makes images. Total over the records that decisions return; a record
-/// that does not fit its image means that replicas differ, and stops this one.
+/// Applies records to images; the only code that creates images. Every record from a decision can be applied. A record that is inconsistent with the
+/// image means that replicas have diverged, and stops this replica.
 /// </summary>
 internal static class MetadataReplay
 {
@@ -118,7 +118,7 @@ internal static class MetadataReplay
         });
     }
 
-    /// <summary>Lists a deleted topic, unless nobody is awaited.</summary>
+    /// <summary>Tracks a deleted topic, unless no broker has to confirm the deletion.</summary>
     private static MetadataImage Retain(MetadataImage image, DeletedTopicImage topic)
     {
         Invariant.Check(!image.TopicsById.ContainsKey(topic.Id) && !image.DeletedTopics.ContainsKey(topic.Id));
@@ -164,7 +164,7 @@ internal static class MetadataReplay
 
     private static MetadataImage Allocate(MetadataImage image, AllocateProducerIdsRecord record)
     {
-        // An id given to two producers would make one's records the other's duplicates.
+        // If two producers shared an id, one's records would be dropped as duplicates of the other's.
         Invariant.Check(record.NextProducerId > image.NextProducerId);
         return image with { NextProducerId = record.NextProducerId };
     }
@@ -233,7 +233,7 @@ internal static class MetadataReplay
         ImmutableDictionary<string, ImmutableSortedSet<string>> names, string name)
     {
         var unified = TopicNames.Unify(name);
-        // Only names that could collide are kept: without either sign, a name's only equal is itself.
+        // Only names with a dot or an underscore can collide, so only those are indexed.
         if (!unified.Contains('_')) return names;
         var others = names.GetValueOrDefault(unified, ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
         return names.SetItem(unified, others.Add(name));

@@ -5,18 +5,18 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// A snapshot is the shortest list of records that makes the same image from nothing: one format, one reader, and whatever an old
-/// broker does not know stops it in a snapshot as it does in the log.
+/// A snapshot is a minimal list of records that rebuilds the image from scratch. Snapshots and the log thus share one format and reader, and an
+/// unknown record stops an old broker in either.
 /// </summary>
 internal static class MetadataSnapshot
 {
-    /// <summary>The records of an image, in an order that depends on nothing but its contents.</summary>
+    /// <summary>Returns an image's records in a deterministic order.</summary>
     public static List<MetadataRecord> RecordsOf(MetadataImage image)
     {
         var records = new List<MetadataRecord>();
         if (image.FormatLevel > 0) records.Add(new FormatLevelRecord(image.FormatLevel));
         foreach (var (name, level) in image.Features) records.Add(new FeatureLevelRecord(name, level, image.FeaturesEpoch));
-        // The epoch outlives the last feature taken back.
+        // Preserve the epoch even if every feature has been disabled.
         if (image.Features.IsEmpty && image.FeaturesEpoch >= 0) records.Add(new FeatureLevelRecord("", 0, image.FeaturesEpoch));
         if (!image.MetadataVoters.IsEmpty) records.Add(new MetadataVotersRecord(image.MetadataVoters));
         foreach (var broker in image.Brokers.Values) records.Add(new RegisterBrokerRecord(broker));
@@ -52,7 +52,7 @@ internal static class MetadataSnapshot
 
     private static void AddPartitions(List<MetadataRecord> records, TopicImage topic)
     {
-        // A partition that is no longer where it was created has moved there.
+        // An assignment that differs from the initial voters is encoded as a completed reassignment.
         var moved = topic.Partitions.Where(static p => !p.Assignment.SequenceEqual(p.InitialVoters)).ToList();
         if (moved.Count > 0)
         {

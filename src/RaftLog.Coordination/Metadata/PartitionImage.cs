@@ -3,38 +3,36 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>
-/// A partition: a Raft group, where it began, where it is meant to be, and what its leader last reported. Immutable.
-/// </summary>
+/// <summary>A partition's Raft group: its initial voters, its assignment, and the state its leader last reported. Immutable.</summary>
 /// <remarks>
-/// The group's own configuration decides who votes. <see cref="Assignment"/> is what was asked for, <see cref="Target"/> what is being
-/// asked for, <see cref="State"/> what is; they agree once a move has ended.
+/// The group's Raft configuration determines the actual voters. <see cref="Assignment"/> is the desired replica set, <see cref="Target"/> the goal of
+/// a reassignment in progress, and <see cref="State"/> the reported state. They converge when the reassignment completes.
 /// <list type="number">
-/// <item><see cref="Assignment"/> is never empty; it and <see cref="Target"/> name a broker at most once.</item>
-/// <item>A witness (ADR 0012) is the last of <see cref="Assignment"/> and <see cref="Target"/>, and not the only one.</item>
-/// <item>The leader epoch of <see cref="State"/> never goes back, and one epoch has one leader.</item>
+/// <item><see cref="Assignment"/> is never empty; it and <see cref="Target"/> list a broker at most once.</item>
+/// <item>A witness (ADR 0012) is the last element of <see cref="Assignment"/> and <see cref="Target"/>, and never the only element.</item>
+/// <item>The leader epoch of <see cref="State"/> never decreases, and each epoch has one leader.</item>
 /// </list>
 /// </remarks>
-/// <param name="Index">Its number within the topic, from 0.</param>
+/// <param name="Index">The zero-based partition index.</param>
 /// <param name="InitialVoters">The voters it was created with, preferred leader first; never empty.</param>
 public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> InitialVoters)
 {
-    /// <summary>Where the partition is meant to be, preferred leader first: since its creation, or since the last move that ended.</summary>
+    /// <summary>The assigned replicas, preferred leader first. Set at creation and by each completed reassignment.</summary>
     public ImmutableArray<ReplicaIdentity> Assignment { get; init; } = InitialVoters;
 
     /// <summary>
-    /// Where a move that has not ended leads, preferred leader first; empty without one. Equal to <see cref="Assignment"/> while a
-    /// cancelled move is being taken back.
+    /// The target of the reassignment in progress, preferred leader first; empty if there is none. Equals <see cref="Assignment"/> while a cancelled
+    /// reassignment is rolled back.
     /// </summary>
     public ImmutableArray<ReplicaIdentity> Target { get; init; } = [];
 
-    /// <summary>What the partition's leader last reported; before the first report, that nobody has led it yet.</summary>
+    /// <summary>The state that the leader last reported; a leaderless state before the first report.</summary>
     public ReportedState State { get; init; } = ReportedState.BeforeFirst(InitialVoters);
 
-    /// <summary>The replica that the partition went on from when its majority was lost for good; null when that never happened.</summary>
+    /// <summary>The replica chosen by the last unclean election; null if there has been none.</summary>
     public PartitionSurvivor? Survivor { get; init; }
 
-    /// <summary>Who votes as long as a replica's own log says nothing of it: the voters it was created with, or the survivor alone.</summary>
+    /// <summary>The voters to assume until a replica's log has a configuration: the initial voters, or only the survivor.</summary>
     public ImmutableArray<ReplicaIdentity> FirstVoters => Survivor is { } survivor ? [survivor.Replica] : InitialVoters;
 
     /// <summary>The leader last reported; <see cref="NodeId.None"/> before the first report.</summary>
@@ -43,21 +41,23 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
     /// <summary>The epoch of <see cref="Leader"/>; -1 before the first report.</summary>
     public Term LeaderEpoch => State.LeaderEpoch;
 
-    /// <summary>True while a move is under way, or being taken back.</summary>
+    /// <summary>True while a reassignment, including a witness change or a rollback, is in progress.</summary>
     public bool IsMoving => !Target.IsEmpty;
 
-    /// <summary>True while copies move. Clients see that, and nothing of a move that brings or takes a witness.</summary>
+    /// <summary>True while data replicas are being reassigned. Clients see only these reassignments, not witness changes.</summary>
     public bool IsReassigning => IsMoving && !(Target.Copies().SequenceEqual(Assignment.Copies()) && HasCopiesOf(Assignment));
 
-    /// <summary>True while an even number of voters keeps the partition, because no broker was free for a witness: half of them can't go on alone.</summary>
+    /// <summary>
+    /// True if the number of voters is even because no broker was available for a witness. Losing half of them takes the partition offline.
+    /// </summary>
     public bool LacksWitness => Assignment.Length % 2 == 0;
 
-    /// <summary>The broker that leads when all is well.</summary>
+    /// <summary>The preferred leader: the first assigned replica.</summary>
     public NodeId PreferredLeader => Assignment[0].Node;
 
     /// <summary>
-    /// All replicas as clients see them: what is wanted in its order, then what is there as well until a move has ended. Each broker
-    /// once; the leader is among them, and no witness is.
+    /// The replica list that clients see: the desired replicas in order, then any that a reassignment has yet to remove. Lists each broker once,
+    /// includes the leader and excludes witnesses.
     /// </summary>
     public ImmutableArray<NodeId> Replicas
     {
@@ -68,10 +68,10 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
         }
     }
 
-    /// <summary>The brokers that a move adds (ListPartitionReassignments); empty without one.</summary>
+    /// <summary>The brokers that the current reassignment adds (ListPartitionReassignments); empty if there is none.</summary>
     public ImmutableArray<NodeId> Adding => [.. Nodes(Target).Except(Nodes(Assignment))];
 
-    /// <summary>The brokers that a move removes; empty without one.</summary>
+    /// <summary>The brokers that the current reassignment removes; empty if there is none.</summary>
     public ImmutableArray<NodeId> Removing => IsMoving ? [.. Replicas.Except(Nodes(Target))] : [];
 
     /// <summary>True when the group's reported configuration is exactly <paramref name="replicas"/>, all of them voters.</summary>
@@ -79,8 +79,8 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
         State.Learners.IsEmpty && State.Voters.Length == replicas.Length && Holds(replicas, State.Voters);
 
     /// <summary>
-    /// True when this replica belongs to the partition by any account: it is wanted, or the last committed configuration reported has
-    /// it. Only a replica for which this is false, and a report has been made, may be thrown away (ADR 0008).
+    /// True if the replica is in the assignment, the target, or the last reported committed configuration. A replica may be deleted only if this is
+    /// false and the leader has reported at least once (ADR 0008).
     /// </summary>
     public bool IsPlacedOn(ReplicaIdentity replica) =>
         Assignment.Contains(replica) || Target.Contains(replica) || State.Voters.Contains(replica) || State.Learners.Contains(replica);

@@ -4,14 +4,14 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>What the records about partitions' leaders and moves do to an image; a part of <see cref="MetadataReplay"/>.</summary>
+/// <summary>Applies partition state and reassignment records to an image. Part of <see cref="MetadataReplay"/>.</summary>
 internal static class PartitionReplay
 {
     public static MetadataImage Apply(MetadataImage image, PartitionStatesRecord record) =>
         Change(image, record.Rows, static row => row.Group, static (partition, row) =>
         {
             var (before, after) = (partition.State, row.State);
-            // Two leaders of one epoch would send clients back and forth for ever (KP-15).
+            // Two leaders in one epoch would redirect clients back and forth indefinitely (KP-15).
             Invariant.Check(after.LeaderEpoch > before.LeaderEpoch || (after.LeaderEpoch == before.LeaderEpoch && after.Leader == before.Leader));
             return partition with { State = after };
         });
@@ -33,7 +33,7 @@ internal static class PartitionReplay
     public static MetadataImage Apply(MetadataImage image, SurvivorsRecord record) =>
         Change(image, record.Rows, static row => row.Group, static (partition, row) =>
         {
-            // The replicas of two histories of one epoch could not be told apart.
+            // Diverged logs with the same epoch would be indistinguishable.
             Invariant.Check(partition.Survivor is null || row.Survivor.Epoch > partition.Survivor.Epoch);
             return partition with { Survivor = row.Survivor };
         });

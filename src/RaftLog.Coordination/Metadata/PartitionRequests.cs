@@ -4,14 +4,14 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>What the leader of a partition says of it; the leader is the broker that reports.</summary>
+/// <summary>A leader's report on one partition. The reporting broker is the leader.</summary>
 /// <param name="Group">The partition.</param>
 /// <param name="LeaderEpoch">The leader's term.</param>
-/// <param name="InSync">The voters that keep up with the leader, itself included.</param>
-/// <param name="Voters">Who votes by the newest committed configuration; those that enter in a joint one are among them.</param>
-/// <param name="Learners">Who receives the log without a vote.</param>
-/// <param name="ConfigurationIndex">Where that configuration is in the log.</param>
-/// <param name="Number">Rises with every report of the term; at least 1.</param>
+/// <param name="InSync">The ISR, including the leader.</param>
+/// <param name="Voters">The voters in the latest committed configuration, including the incoming voters of a joint configuration.</param>
+/// <param name="Learners">The non-voting replicas.</param>
+/// <param name="ConfigurationIndex">The log index of that configuration.</param>
+/// <param name="Number">The report's sequence number within the term; at least 1.</param>
 public sealed record PartitionReportRow(
     RaftGroupId Group,
     Term LeaderEpoch,
@@ -23,34 +23,34 @@ public sealed record PartitionReportRow(
 
 /// <summary>One partition of an AlterPartitionReassignments request.</summary>
 /// <param name="Topic">The topic's name.</param>
-/// <param name="Partition">Its number.</param>
-/// <param name="Replicas">The brokers it is to move to, preferred leader first; null to cancel the move under way.</param>
+/// <param name="Partition">The partition index.</param>
+/// <param name="Replicas">The target brokers, preferred leader first; null to cancel the reassignment in progress.</param>
 public readonly record struct PartitionReassignment(string Topic, int Partition, ImmutableArray<int>? Replicas);
 
-/// <summary>What became of one partition of an AlterPartitionReassignments request.</summary>
+/// <summary>The result for one partition of an AlterPartitionReassignments request.</summary>
 /// <param name="Topic">The topic's name.</param>
-/// <param name="Partition">Its number.</param>
+/// <param name="Partition">The partition index.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why nothing changed.</param>
-/// <param name="Message">The reason in Kafka's words; null without an error.</param>
+/// <param name="Message">Kafka's error message; null on success.</param>
 public sealed record ReassignmentResult(string Topic, int Partition, ErrorCode Error = ErrorCode.None, string? Message = null);
 
-/// <summary>Which election ElectLeaders asks for, numbered as on the wire.</summary>
+/// <summary>The ElectLeaders election type, numbered as on the wire.</summary>
 public enum ElectionType : sbyte
 {
-    /// <summary>The preferred leader is to lead, if it keeps up.</summary>
+    /// <summary>Elects the preferred leader, if it is in the ISR.</summary>
     Preferred = 0,
 
-    /// <summary>The best log that is left is to go on where a majority is lost for good (ADR 0013).</summary>
+    /// <summary>Elects the replica with the best surviving log after the majority is permanently lost (ADR 0013).</summary>
     Unclean = 1,
 }
 
-/// <summary>What an election comes to for one partition.</summary>
+/// <summary>The election result for one partition.</summary>
 /// <param name="Topic">The topic's name.</param>
-/// <param name="Partition">Its number.</param>
-/// <param name="Error"><see cref="ErrorCode.None"/> when there is somebody to lead; otherwise why there is not.</param>
-/// <param name="Message">The reason in Kafka's words; null without an error.</param>
-/// <param name="Transfer">What is to be done for a preferred election; null with an error.</param>
-/// <param name="Survivor">Who goes on after an unclean election; null with an error.</param>
+/// <param name="Partition">The partition index.</param>
+/// <param name="Error">The error code; <see cref="ErrorCode.None"/> if a leader was chosen.</param>
+/// <param name="Message">Kafka's error message; null on success.</param>
+/// <param name="Transfer">The transfer to execute for a preferred election; null on error.</param>
+/// <param name="Survivor">The replica chosen by an unclean election; null on error.</param>
 public sealed record ElectionResult(
     string Topic,
     int Partition,
@@ -59,9 +59,11 @@ public sealed record ElectionResult(
     LeadershipTransfer? Transfer = null,
     PartitionSurvivor? Survivor = null);
 
-/// <summary>A partition's leader is to hand over. Nothing durable: only the leader can do it, and Raft decides.</summary>
+/// <summary>
+/// A request for a partition leader to transfer leadership. Not persisted: only the leader can start the transfer, and Raft determines the outcome.
+/// </summary>
 /// <param name="Group">The partition.</param>
-/// <param name="From">The leader, which is to be told.</param>
-/// <param name="Epoch">The epoch it leads in.</param>
-/// <param name="To">The voter that is to lead.</param>
+/// <param name="From">The current leader, which receives the request.</param>
+/// <param name="Epoch">The current leader epoch.</param>
+/// <param name="To">The voter that should become leader.</param>
 public sealed record LeadershipTransfer(RaftGroupId Group, NodeId From, Term Epoch, NodeId To);

@@ -3,11 +3,11 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// The replica that a partition went on from after its majority was lost for good (ADR 0013). What other replicas wrote before
-/// <paramref name="Epoch"/> is no part of the partition any more.
+/// The replica that a partition recovered from after permanently losing its majority (ADR 0013). Other replicas' logs from before
+/// <paramref name="Epoch"/> no longer belong to the partition.
 /// </summary>
-/// <param name="Replica">The replica whose log the partition goes on with.</param>
-/// <param name="Epoch">The term in which it goes on alone; above every term that anybody was heard of in.</param>
-/// <param name="End">Where its log ended (exclusive): records from here on may be missing.</param>
-/// <param name="KnownEnd">Up to where other replicas are known to have had records (exclusive); at least <paramref name="End"/>.</param>
+/// <param name="Replica">The replica whose log was kept.</param>
+/// <param name="Epoch">The term in which it becomes the sole voter; higher than every known term.</param>
+/// <param name="End">The survivor's log end offset. Records at or after it may have been lost.</param>
+/// <param name="KnownEnd">The highest known log end offset of any replica; at least <paramref name="End"/>.</param>
 public sealed record PartitionSurvivor(ReplicaIdentity Replica, Term Epoch, Offset End, Offset KnownEnd);

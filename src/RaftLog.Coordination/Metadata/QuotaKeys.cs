@@ -1,6 +1,6 @@
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>The quotas there are, by the names that Kafka gives them.</summary>
+/// <summary>The client quota names, as in Kafka.</summary>
 public static class QuotaKeys
 {
     /// <summary>Bytes per second that are produced.</summary>
@@ -9,7 +9,7 @@ public static class QuotaKeys
     /// <summary>Bytes per second that are fetched.</summary>
     public const string ConsumerByteRate = "consumer_byte_rate";
 
-    /// <summary>Time that threads spend on requests; 100 is one thread that does nothing else.</summary>
+    /// <summary>The percentage of thread time spent on requests; 100 is one fully busy thread.</summary>
     public const string RequestPercentage = "request_percentage";
 
     /// <summary>Partitions per second that are created or deleted.</summary>

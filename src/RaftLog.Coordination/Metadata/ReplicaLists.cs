@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>Tells the copies of a partition from its witness (ADR 0012).</summary>
+/// <summary>Separates a partition's data replicas from its witness (ADR 0012).</summary>
 public static class ReplicaLists
 {
-    /// <summary>The replicas that hold records, in their order.</summary>
+    /// <summary>The data replicas, in their original order.</summary>
     public static ImmutableArray<ReplicaIdentity> Copies(this ImmutableArray<ReplicaIdentity> replicas) =>
         replicas.CopyCount() == replicas.Length ? replicas : replicas.RemoveAll(static replica => replica.IsWitness);
 
-    /// <summary>How many replicas hold records.</summary>
+    /// <summary>The number of data replicas.</summary>
     public static int CopyCount(this ImmutableArray<ReplicaIdentity> replicas)
     {
         var count = 0;

@@ -3,34 +3,34 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>What a partition's leader last told the controller (ADR 0008). Immutable.</summary>
+/// <summary>The partition state that the leader last reported to the controller (ADR 0008). Immutable.</summary>
 public sealed record ReportedState
 {
     /// <summary>The leader, which is the broker that reported; <see cref="NodeId.None"/> before the first report.</summary>
     public required NodeId Leader { get; init; }
 
-    /// <summary>Its term; <see cref="Term.None"/> before the first report.</summary>
+    /// <summary>The leader's term; <see cref="Term.None"/> before the first report.</summary>
     public required Term LeaderEpoch { get; init; }
 
-    /// <summary>The voters that keep up with the leader, as it sees it; what is served leaves fenced brokers out.</summary>
+    /// <summary>The ISR according to the leader. Responses to clients additionally exclude fenced brokers.</summary>
     public required ImmutableArray<NodeId> InSync { get; init; }
 
-    /// <summary>Who votes by the newest committed configuration; during a joint phase the incoming and the outgoing.</summary>
+    /// <summary>The voters in the latest committed configuration; both incoming and outgoing voters during joint consensus.</summary>
     public required ImmutableArray<ReplicaIdentity> Voters { get; init; }
 
-    /// <summary>Who receives the log without a vote.</summary>
+    /// <summary>The non-voting replicas.</summary>
     public required ImmutableArray<ReplicaIdentity> Learners { get; init; }
 
-    /// <summary>Where that configuration is in the partition's log.</summary>
+    /// <summary>The log index of that configuration.</summary>
     public required LogIndex ConfigurationIndex { get; init; }
 
-    /// <summary>Which of the leader's reports of that epoch this is, counted from 1; 0 before the first.</summary>
+    /// <summary>The report's sequence number within the epoch, starting at 1; 0 before the first report.</summary>
     public required long ReportNumber { get; init; }
 
     /// <summary>True once any leader has reported.</summary>
     public bool IsReported => !Leader.IsNone;
 
-    /// <summary>As long as nobody has led: the voters are those it is created with.</summary>
+    /// <summary>The state before the first report: no leader, and the initial voters.</summary>
     internal static ReportedState BeforeFirst(ImmutableArray<ReplicaIdentity> voters) => new()
     {
         Leader = NodeId.None,
@@ -43,8 +43,8 @@ public sealed record ReportedState
     };
 
     /// <summary>
-    /// True when this is newer than <paramref name="other"/>: of a higher epoch, or a later report of the same. What arrives late, after a
-    /// newer report of the same leader, changes nothing.
+    /// True if this state has a higher epoch than <paramref name="other"/>, or the same epoch and a higher report number. Used to ignore reports that
+    /// arrive out of order.
     /// </summary>
     internal bool Supersedes(ReportedState other) =>
         LeaderEpoch > other.LeaderEpoch || (LeaderEpoch == other.LeaderEpoch && ReportNumber > other.ReportNumber);

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>The SCRAM mechanisms, numbered as in Kafka's protocol. Other numbers are refused by name.</summary>
+/// <summary>The SCRAM mechanisms, numbered as in Kafka's protocol. Other numbers are rejected with UNSUPPORTED_SASL_MECHANISM.</summary>
 public enum ScramMechanism : sbyte
 {
     /// <summary>SCRAM-SHA-256</summary>
@@ -13,13 +13,13 @@ public enum ScramMechanism : sbyte
 }
 
 /// <summary>
-/// What a broker keeps to check a password by SCRAM (RFC 5802 §3). The password cannot be read from it, but who has it can try passwords, or pose as
-/// the broker: its text shows none of the bytes.
+/// A stored SCRAM credential (RFC 5802 §3). It does not reveal the password, but allows offline dictionary attacks and impersonating the broker, so
+/// <c>ToString</c> omits the salt and keys.
 /// </summary>
-/// <param name="Iterations">How often the hash was applied.</param>
-/// <param name="Salt">What was mixed in.</param>
+/// <param name="Iterations">The hash iteration count.</param>
+/// <param name="Salt">The salt.</param>
 /// <param name="StoredKey">The hash of the client's key.</param>
-/// <param name="ServerKey">The key by which the broker proves itself.</param>
+/// <param name="ServerKey">The key with which the broker authenticates to the client.</param>
 public sealed record ScramCredential(int Iterations, ImmutableArray<byte> Salt, ImmutableArray<byte> StoredKey, ImmutableArray<byte> ServerKey)
 {
     /// <summary>The fewest iterations that a credential may have; the same for both mechanisms.</summary>

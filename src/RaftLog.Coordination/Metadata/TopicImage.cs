@@ -3,40 +3,40 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>A topic. Immutable; a change of any part makes another.</summary>
+/// <summary>A topic's metadata. Immutable.</summary>
 public sealed record TopicImage
 {
-    /// <summary>Its id: unique for ever, unlike its name.</summary>
+    /// <summary>The topic id. Unlike the name, it is never reused.</summary>
     public required Guid Id { get; init; }
 
-    /// <summary>Its name.</summary>
+    /// <summary>The topic name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>True for a coordinator's topic: clients neither write nor delete it.</summary>
+    /// <summary>True for a coordinator's topic, which clients cannot produce to or delete.</summary>
     public bool IsInternal { get; init; }
 
-    /// <summary>Its partitions; the one at position i has index i.</summary>
+    /// <summary>The partitions, by index.</summary>
     public required ImmutableArray<PartitionImage> Partitions { get; init; }
 
     /// <summary>The configs set on the topic itself, by name (ordinal).</summary>
     public ImmutableSortedDictionary<string, string> Configs { get; init; } = MetadataImage.NoConfigs;
 
-    /// <summary>How many replicas its first partition is meant to have; what partitions that are added get.</summary>
+    /// <summary>The first partition's number of assigned data replicas. New partitions get the same number.</summary>
     public short ReplicationFactor => (short)Partitions[0].Assignment.CopyCount();
 
     /// <summary>The Raft group of one of its partitions.</summary>
     public RaftGroupId GroupOf(int partition) => new(Id, partition);
 }
 
-/// <summary>A deleted topic whose id is still listed, so that every broker learns that it may delete.</summary>
+/// <summary>A deleted topic that stays in the image until every broker has learned that it may delete its replicas.</summary>
 public sealed record DeletedTopicImage
 {
-    /// <summary>The id; it never names anything else.</summary>
+    /// <summary>The topic id, which is never reused.</summary>
     public required Guid Id { get; init; }
 
-    /// <summary>The name it had; another topic may have it by now.</summary>
+    /// <summary>The topic's name, which a new topic may have reused.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The registered brokers that have not yet said that they applied the deletion, by number.</summary>
+    /// <summary>The ids of the registered brokers that have not confirmed the deletion yet.</summary>
     public required ImmutableSortedSet<int> AwaitedBrokers { get; init; }
 }

@@ -8,13 +8,13 @@ public static class TopicNames
     /// <summary>The longest legal name, in characters.</summary>
     public const int LengthMax = 249;
 
-    /// <summary>Where consumer groups keep their offsets.</summary>
+    /// <summary>The internal topic for consumer group offsets.</summary>
     public const string ConsumerOffsets = "__consumer_offsets";
 
-    /// <summary>Where transactions keep their state.</summary>
+    /// <summary>The internal topic for transaction state.</summary>
     public const string TransactionState = "__transaction_state";
 
-    /// <summary>Where share groups keep their state.</summary>
+    /// <summary>The internal topic for share group state.</summary>
     public const string ShareGroupState = "__share_group_state";
 
     /// <summary>The metadata log itself; never a topic.</summary>
@@ -23,7 +23,7 @@ public static class TopicNames
     /// <summary>True for the topics that belong to the coordinators.</summary>
     public static bool IsInternal(string name) => name is ConsumerOffsets or TransactionState or ShareGroupState;
 
-    /// <summary>Says what is wrong with a name, in Kafka's words; null when it is legal.</summary>
+    /// <summary>Validates a topic name. Returns Kafka's error message, or null.</summary>
     public static string? Check(string name)
     {
         var wrong = name switch
@@ -39,13 +39,13 @@ public static class TopicNames
     }
 
     /// <summary>
-    /// True for an id that a new topic may get: not zero, not the metadata group's, and not one whose text begins with a dash,
-    /// which command lines take for an option.
+    /// True if the id is valid for a new topic: it is not zero or the metadata group's id, and its text does not start with a dash, which
+    /// command-line tools would parse as an option.
     /// </summary>
     public static bool IsUsableId(Guid id) =>
         id != Guid.Empty && id != RaftGroupId.ClusterMetadata.TopicId && id.ToKafkaString()[0] != '-';
 
-    /// <summary>The form under which names that differ only by <c>.</c> and <c>_</c> are the same: metric names cannot tell them apart.</summary>
+    /// <summary>Normalizes a name for collision checks. Names that differ only by <c>.</c> and <c>_</c> collide in metric names.</summary>
     internal static string Unify(string name) => name.Replace('.', '_');
 
     private static bool IsLegal(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-';

@@ -4,58 +4,58 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>The replicas asked for one partition.</summary>
-/// <param name="Partition">Its number.</param>
+/// <summary>The requested replicas of one partition.</summary>
+/// <param name="Partition">The partition index.</param>
 /// <param name="Brokers">Node ids, preferred leader first.</param>
 public readonly record struct ReplicaAssignment(int Partition, ImmutableArray<int> Brokers);
 
 /// <summary>One topic of a CreateTopics request.</summary>
 public sealed record NewTopic
 {
-    /// <summary>The name asked for; nothing about it is checked yet.</summary>
+    /// <summary>The requested name, not yet validated.</summary>
     public required string Name { get; init; }
 
     /// <summary>
-    /// The id the topic gets when it is created: random, and usable by <see cref="TopicNames.IsUsableId"/>. Chosen by the caller,
-    /// since this project has no randomness.
+    /// The new topic's random id, which must satisfy <see cref="TopicNames.IsUsableId"/>. The caller generates it, because this project is
+    /// deterministic.
     /// </summary>
     public required Guid Id { get; init; }
 
-    /// <summary>How many partitions; -1 for the broker's default, or when <see cref="Assignments"/> are given.</summary>
+    /// <summary>The partition count; -1 for the broker default, or when <see cref="Assignments"/> are given.</summary>
     public int Partitions { get; init; } = -1;
 
-    /// <summary>How many replicas of each; -1 for the broker's default, or when <see cref="Assignments"/> are given.</summary>
+    /// <summary>The replication factor; -1 for the broker default, or when <see cref="Assignments"/> are given.</summary>
     public short ReplicationFactor { get; init; } = -1;
 
-    /// <summary>The replicas of each partition; empty to leave that to the controller.</summary>
+    /// <summary>The replicas of each partition; empty for automatic placement.</summary>
     public ImmutableArray<ReplicaAssignment> Assignments { get; init; } = [];
 
     /// <summary>Configs to set on the topic.</summary>
     public ImmutableArray<KeyValuePair<string, string?>> Configs { get; init; } = [];
 }
 
-/// <summary>What became of one topic of a CreateTopics request.</summary>
+/// <summary>The result for one topic of a CreateTopics request.</summary>
 public sealed record CreateTopicResult
 {
-    /// <summary>The name asked for.</summary>
+    /// <summary>The requested name.</summary>
     public required string Name { get; init; }
 
     /// <summary><see cref="ErrorCode.None"/>, or why it was not created.</summary>
     public ErrorCode Error { get; init; }
 
-    /// <summary>The reason of an error in Kafka's words. With a success, what whoever created the topic should know; mostly null.</summary>
+    /// <summary>Kafka's error message. On success, null or a warning for the client.</summary>
     public string? Message { get; init; }
 
-    /// <summary>The new topic's id; zero with an error and when only validating.</summary>
+    /// <summary>The new topic's id; zero on error and for validate-only requests.</summary>
     public Guid TopicId { get; init; }
 
-    /// <summary>Its number of partitions; -1 with an error.</summary>
+    /// <summary>The partition count; -1 on error.</summary>
     public int Partitions { get; init; } = -1;
 
-    /// <summary>Its number of replicas; -1 with an error.</summary>
+    /// <summary>The replication factor; -1 on error.</summary>
     public short ReplicationFactor { get; init; } = -1;
 
-    /// <summary>Its effective configs; empty with an error.</summary>
+    /// <summary>The effective configs; empty on error.</summary>
     public ImmutableArray<DescribedConfig> Configs { get; init; } = [];
 }
 
@@ -73,11 +73,11 @@ public readonly record struct TopicToDelete(string? Name, Guid Id)
     }
 }
 
-/// <summary>What became of one topic of a DeleteTopics request.</summary>
+/// <summary>The result for one topic of a DeleteTopics request.</summary>
 /// <param name="Name">The topic's name; null when only an unknown id was given.</param>
 /// <param name="Id">The topic's id; zero when only an unknown name was given.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why it was not deleted.</param>
-/// <param name="Message">The reason in words; null without an error.</param>
+/// <param name="Message">The error message; null on success.</param>
 public sealed record DeleteTopicResult(string? Name, Guid Id, ErrorCode Error = ErrorCode.None, string? Message = null);
 
 /// <summary>One topic of a CreatePartitions request.</summary>
@@ -86,15 +86,15 @@ public sealed record PartitionGrowth
     /// <summary>The topic.</summary>
     public required string Topic { get; init; }
 
-    /// <summary>How many partitions it is to have in total.</summary>
+    /// <summary>The new total partition count.</summary>
     public required int Count { get; init; }
 
-    /// <summary>The replicas of each new partition, in order; null to leave that to the controller.</summary>
+    /// <summary>The replicas of each new partition, in order; null for automatic placement.</summary>
     public ImmutableArray<ImmutableArray<int>>? Assignments { get; init; }
 }
 
-/// <summary>What became of one topic of a CreatePartitions request.</summary>
+/// <summary>The result for one topic of a CreatePartitions request.</summary>
 /// <param name="Topic">The topic's name.</param>
-/// <param name="Error"><see cref="ErrorCode.None"/>, or why it did not grow.</param>
-/// <param name="Message">The reason in Kafka's words; null without an error.</param>
+/// <param name="Error"><see cref="ErrorCode.None"/>, or why no partitions were added.</param>
+/// <param name="Message">Kafka's error message; null on success.</param>
 public sealed record CreatePartitionsResult(string Topic, ErrorCode Error = ErrorCode.None, string? Message = null);

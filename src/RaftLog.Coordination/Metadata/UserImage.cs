@@ -1,13 +1,13 @@
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>A user who can log in, with at least one credential. Immutable.</summary>
+/// <summary>A user with at least one SCRAM credential. Immutable.</summary>
 /// <param name="Name">The name, without a type: the principal is <c>User:name</c>.</param>
 public sealed record UserImage(string Name)
 {
-    /// <summary>The credential of SCRAM-SHA-256; null without one.</summary>
+    /// <summary>The SCRAM-SHA-256 credential, or null.</summary>
     public ScramCredential? Sha256 { get; init; }
 
-    /// <summary>The credential of SCRAM-SHA-512; null without one.</summary>
+    /// <summary>The SCRAM-SHA-512 credential, or null.</summary>
     public ScramCredential? Sha512 { get; init; }
 
     /// <summary>The credentials by mechanism.</summary>
@@ -20,10 +20,10 @@ public sealed record UserImage(string Name)
         }
     }
 
-    /// <summary>The credential of a mechanism; null without one.</summary>
+    /// <summary>Returns the credential for a mechanism, or null.</summary>
     public ScramCredential? Find(ScramMechanism mechanism) => mechanism == ScramMechanism.Sha512 ? Sha512 : Sha256;
 
-    /// <summary>The user with another credential of a mechanism, or with none.</summary>
+    /// <summary>Returns a copy with the mechanism's credential replaced, or removed if null.</summary>
     internal UserImage With(ScramMechanism mechanism, ScramCredential? credential) =>
         mechanism == ScramMechanism.Sha512 ? this with { Sha512 = credential } : this with { Sha256 = credential };
 

@@ -11,7 +11,7 @@ internal sealed class CharacterSet(bool isNegated, bool ignoresCase)
     private readonly List<(int First, int Last)> _ranges = [];
     private int _categories;
 
-    /// <summary>The steps that one call of <see cref="Contains"/> counts for.</summary>
+    /// <summary>The cost of one call to <see cref="Contains"/>, in matcher steps.</summary>
     internal int Cost => _ranges.Count * (ignoresCase ? 2 : 1);
 
     internal void Add(int first, int last) => _ranges.Add((first, last));

@@ -9,7 +9,7 @@ internal sealed class PatternCompiler
     /// <summary>The longest expression.</summary>
     internal const int LengthMax = 4096;
 
-    /// <summary>The largest repetition count, nested ones multiplied: RE2's limit.</summary>
+    /// <summary>The maximum product of nested repetition counts, as in RE2.</summary>
     private const int RepetitionsMax = 1000;
 
     /// <summary>The states that counted repetitions may add. All other states are bounded by the length.</summary>
@@ -134,7 +134,7 @@ internal sealed class PatternCompiler
         if (Skip("+")) return (1, null);
         if (Skip("?")) return (0, 1);
 
-        // A brace that begins no count is a literal.
+        // A brace that does not start a repetition count is a literal.
         var end = Rest is ['{', ..] ? Rest.IndexOf('}') : -1;
         if (end < 0) return null;
         var bounds = Rest[1..end];

@@ -1,22 +1,24 @@
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>
-/// What a request or a timer comes to. Answers and markers leave when the records, and everything appended before them, are committed.
-/// </summary>
-/// <remarks>The machine's one buffer: valid until its next decision.</remarks>
+/// <summary>The result of a request or timer. Responses and markers are sent once these records and all earlier records are committed.</summary>
+/// <remarks>The state machine reuses one instance, which is valid only until the next decision.</remarks>
 public sealed class TransactionDecision
 {
     private readonly List<TransactionRecord> _records = [];
     private readonly List<TicketAnswer> _answers = [];
     private readonly List<MarkerOrder> _markers = [];
 
-    /// <summary>The records to append, in this order. The machine has replayed them, since each step of a decision builds on the one before.</summary>
+    /// <summary>
+    /// The records to append, in order. The state machine has already replayed them, because each step of a decision builds on the previous one.
+    /// </summary>
     public IReadOnlyList<TransactionRecord> Records => _records;
 
-    /// <summary>A <see cref="TransactionAnswer"/> for whoever asked, unless it has to wait, and for those that waited.</summary>
+    /// <summary>
+    /// A <see cref="TransactionAnswer"/> for the current request, unless it must wait, and for each waiting request that has now completed.
+    /// </summary>
     public IReadOnlyList<TicketAnswer> Answers => _answers;
 
-    /// <summary>Each is reported with <see cref="TransactionMachine.DecideMarkersWritten"/> once it is carried out.</summary>
+    /// <summary>The markers to write. Report each with <see cref="TransactionMachine.DecideMarkersWritten"/> when it is done.</summary>
     public IReadOnlyList<MarkerOrder> Markers => _markers;
 
     internal void Begin()

@@ -1,6 +1,6 @@
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>What ended a transaction.</summary>
+/// <summary>The reason a transaction ended.</summary>
 public enum TransactionEndCause
 {
     /// <summary>Its producer committed it.</summary>
@@ -9,12 +9,12 @@ public enum TransactionEndCause
     /// <summary>Its producer aborted it.</summary>
     Aborted,
 
-    /// <summary>It was ongoing for longer than its timeout.</summary>
+    /// <summary>The transaction timed out.</summary>
     TimedOut,
 
-    /// <summary>Another producer started with its transactional id.</summary>
+    /// <summary>A new producer started with the same transactional id.</summary>
     Fenced,
 
-    /// <summary>An earlier coordinator decided, and did not record that the markers are written.</summary>
+    /// <summary>A previous coordinator prepared the commit or abort, but did not record its completion.</summary>
     Inherited,
 }

@@ -2,10 +2,10 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>Which transactional ids a ListTransactions asks for (KIP-664, 994). The handler matches the pattern of KIP-1152.</summary>
+/// <summary>The filters of a ListTransactions request (KIP-664, 994). The handler applies the pattern filter of KIP-1152.</summary>
 public sealed class TransactionFilter(ListTransactionsRequest request)
 {
-    /// <summary>Kafka has two more than <see cref="TransactionStatus"/>, which tools may name.</summary>
+    /// <summary>Kafka has two states that <see cref="TransactionStatus"/> lacks, and tools may filter on them.</summary>
     private static readonly string[] KnownStates = [.. Enum.GetNames<TransactionStatus>(), "Dead", "PrepareEpochFence"];
 
     private readonly HashSet<string> _states = [.. request.StateFilters];
@@ -14,10 +14,12 @@ public sealed class TransactionFilter(ListTransactionsRequest request)
     private readonly SortedSet<long> _producerIds = new(request.ProducerIdFilters);
     private readonly long _durationMs = request.DurationFilter;
 
-    /// <summary>What was asked for as a state and is none.</summary>
+    /// <summary>The requested state names that are not valid states.</summary>
     public IEnumerable<string> UnknownStates => _states.Except(KnownStates);
 
-    /// <summary>Whether an id is to be listed. As in Kafka, a duration counts from the latest start, whether or not that transaction has ended.</summary>
+    /// <summary>
+    /// True if the transaction passes the filters. As in Kafka, the duration is measured from the latest start, even if that transaction has ended.
+    /// </summary>
     public bool Passes(StoredTransaction stored, long nowMs)
     {
         ArgumentNullException.ThrowIfNull(stored);

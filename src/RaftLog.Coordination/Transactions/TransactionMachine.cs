@@ -5,16 +5,21 @@ using RaftLog.Records;
 namespace RaftLog.Coordination.Transactions;
 
 /// <summary>
-/// The coordinator of the transactional ids of one partition of <c>__transaction_state</c>, for one leadership (ADR 0009, ADR 0021).
-/// <see cref="TransactionRules"/> has the transitions; this adds what a failover may lose: timers, and requests that wait for markers.
+/// The transaction coordinator state machine for one <c>__transaction_state</c> partition and one leader term (ADR 0009, ADR 0021).
+/// <see cref="TransactionRules"/> defines the transitions. This class adds the in-memory state that a failover loses: timers, and requests waiting
+/// for markers.
 /// </summary>
-/// <remarks>Not thread-safe. Replay the partition, call <see cref="BeginLeading"/>, then have it decide.</remarks>
+/// <remarks>Not thread-safe. Replay the partition and call <see cref="BeginLeading"/> before making decisions.</remarks>
 public sealed class TransactionMachine
 {
-    /// <summary>How long a request waits for the markers of the transaction before it. Then it gets CONCURRENT_TRANSACTIONS, and is sent again.</summary>
+    /// <summary>
+    /// The maximum time a request waits for the previous transaction's markers. It then fails with CONCURRENT_TRANSACTIONS, and the client retries.
+    /// </summary>
     public const int WaitMsMax = 2000;
 
-    /// <summary>Ids that one decision forgets; the rest follows after <see cref="ExpiryPauseMs"/>, so that producers get their turn.</summary>
+    /// <summary>
+    /// The maximum number of ids expired per decision. Expiry resumes after <see cref="ExpiryPauseMs"/>, so that it does not starve producers.
+    /// </summary>
     private const int ExpiriesMax = 1000;
 
     private const int ExpiryPauseMs = 100;
@@ -25,7 +30,7 @@ public sealed class TransactionMachine
     private readonly Dictionary<string, StoredTransaction> _open = new(StringComparer.Ordinal);
     private readonly TransactionDecision _decision = new();
 
-    // Alarms are moved and never cancelled, which keeps one element for each producer in the heap instead of one for each transaction.
+    // Timers are rescheduled, never cancelled, so the heap holds one element per producer instead of one per transaction.
     private readonly Timers<Alarm> _alarms = new();
     private Term _coordinatorEpoch;
 
@@ -36,10 +41,10 @@ public sealed class TransactionMachine
         Expiry,
     }
 
-    /// <summary>What it decides by.</summary>
+    /// <summary>The coordinator settings.</summary>
     public TransactionSettings Settings { get; set; } = new();
 
-    /// <summary>How many ids it knows.</summary>
+    /// <summary>The number of transactional ids.</summary>
     public int Count => _entries.Count;
 
     /// <summary>The ids and their states, in no particular order.</summary>
@@ -54,7 +59,7 @@ public sealed class TransactionMachine
     /// <summary>The state of an id; null when it is unknown.</summary>
     public StoredTransaction? Find(string transactionalId) => _entries.GetValueOrDefault(transactionalId)?.Stored;
 
-    /// <summary>The only way in which durable state changes.</summary>
+    /// <summary>Applies a record. This is the only method that changes durable state.</summary>
     public void Replay(in TransactionRecord record)
     {
         var (id, stored) = record;
@@ -66,8 +71,8 @@ public sealed class TransactionMachine
         else _open.Remove(id);
     }
 
-    /// <summary>Takes over what earlier coordinators left open.</summary>
-    /// <param name="coordinatorEpoch">The term in which the partition is led.</param>
+    /// <summary>Resumes the transactions that previous coordinators left open.</summary>
+    /// <param name="coordinatorEpoch">The partition leader's term.</param>
     /// <param name="now">The time.</param>
     public TransactionDecision BeginLeading(Term coordinatorEpoch, in Moment now)
     {
@@ -83,7 +88,7 @@ public sealed class TransactionMachine
         return _decision;
     }
 
-    /// <summary>Decides on a request. One that needs the transaction before it to be complete is answered by a later decision.</summary>
+    /// <summary>Handles a request. If the previous transaction must complete first, the response comes in a later decision.</summary>
     public TransactionDecision Decide(ITicket ticket, TransactionRequest request, in Moment now)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -104,7 +109,7 @@ public sealed class TransactionMachine
         return _decision;
     }
 
-    /// <summary>Does what the first timer asks for, if its time has come.</summary>
+    /// <summary>Fires the earliest timer, if it is due.</summary>
     public TransactionDecision DecideNextTimer(in Moment now)
     {
         _decision.Begin();
@@ -127,7 +132,7 @@ public sealed class TransactionMachine
         return _decision;
     }
 
-    /// <summary>Gives out the requests that wait, when the leadership ends.</summary>
+    /// <summary>Removes and returns all waiting requests when leadership ends.</summary>
     public IReadOnlyList<ITicket> TakeWaiting() => [.. _entries.Values.SelectMany(static entry => entry.TakeWaiting(), static (_, waiting) => waiting.Ticket)];
 
     private void Serve(ITicket ticket, TransactionRequest request, in Moment now)
@@ -164,7 +169,7 @@ public sealed class TransactionMachine
         Replay(record);
     }
 
-    /// <summary>Another broker's clock may have stamped the start. However wrong that was, no more than a whole timeout is left.</summary>
+    /// <summary>The start time may come from another broker's clock, so the remaining time is clamped to at most one full timeout.</summary>
     private void SetTimeout(string id, StoredTransaction ongoing, in Moment now) =>
         _alarms.Set(new Alarm(AlarmKind.Timeout, id), now.UptimeMs + ongoing.TimeoutMs - Math.Clamp(now.UnixMs - ongoing.StartedMs, 0, ongoing.TimeoutMs));
 
@@ -192,7 +197,7 @@ public sealed class TransactionMachine
 
         internal StoredTransaction Stored { get; set; } = stored;
 
-        /// <returns>True for the first that waits.</returns>
+        /// <returns>True if this is the first waiting request.</returns>
         internal bool Hold(ITicket ticket, TransactionRequest request)
         {
             (_waiting ??= []).Add((ticket, request));

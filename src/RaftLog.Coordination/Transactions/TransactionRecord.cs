@@ -1,6 +1,6 @@
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>A record of <c>__transaction_state</c>. It replaces all earlier ones of its id.</summary>
+/// <summary>A <c>__transaction_state</c> record. Supersedes all earlier records for the same transactional id.</summary>
 /// <param name="TransactionalId">The key.</param>
-/// <param name="Stored">The value; null when the id is forgotten.</param>
+/// <param name="Stored">The value; null for a tombstone.</param>
 public readonly record struct TransactionRecord(string TransactionalId, StoredTransaction? Stored);

@@ -14,13 +14,13 @@ public static class TransactionRecordCodec
     private const short ValueVersion = 1;
     private const short ProtocolV2 = 2;
 
-    /// <summary>The key's bytes and the value's; a null value ends the key.</summary>
+    /// <summary>Serializes the key and value. A null value is a tombstone.</summary>
     public static (byte[] Key, byte[]? Value) Write(in TransactionRecord record) => (
         StoredMessages.Bytes(RecordType, new TransactionLogKey { TransactionalId = record.TransactionalId }, KeyVersion),
         record.Stored is null ? null : StoredMessages.Bytes(ValueVersion, WireOf(record.Stored), ValueVersion));
 
     /// <summary>Reads a record; null when it is of a kind, version or status that this release does not know.</summary>
-    /// <exception cref="MalformedMessageException">The bytes are not what their type and version say.</exception>
+    /// <exception cref="MalformedMessageException">The bytes do not match the record's type and version.</exception>
     public static TransactionRecord? Read(byte[] key, byte[]? value)
     {
         if (!BinaryPrimitives.TryReadInt16BigEndian(key, out var type) || type != RecordType) return null;
@@ -31,7 +31,7 @@ public static class TransactionRecordCodec
             : null;
     }
 
-    /// <summary>Whether a text can be a key.</summary>
+    /// <summary>True if the id is not empty and fits in a record key.</summary>
     public static bool IsUsableId(string transactionalId) => Encoding.UTF8.GetByteCount(transactionalId) is > 0 and <= short.MaxValue;
 
     private static TransactionLogValue WireOf(StoredTransaction stored)

@@ -3,29 +3,31 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>What a producer asks of its coordinator. The answer is a <see cref="TransactionAnswer"/>.</summary>
-/// <param name="TransactionalId">Its name, which outlives it.</param>
-/// <param name="Producer">Who it believes it is.</param>
+/// <summary>A producer's request to its transaction coordinator. The response is a <see cref="TransactionAnswer"/>.</summary>
+/// <param name="TransactionalId">The transactional id.</param>
+/// <param name="Producer">The producer id and epoch in the request.</param>
 public abstract record TransactionRequest(string TransactionalId, ProducerIdentity Producer)
 {
-    /// <summary>A producer id that is used nowhere, for the case that the decision needs one. Without it the producer is told to ask again then.</summary>
+    /// <summary>An unused producer id, in case the decision needs one. If one is needed and missing, the producer gets a retriable error.</summary>
     public long SpareProducerId { get; init; } = ProducerIdentity.NoId;
 }
 
-/// <summary>A producer starts (as <see cref="ProducerIdentity.None"/>), or wants a new epoch after an error (KIP-360).</summary>
+/// <summary>InitProducerId: a producer starts (as <see cref="ProducerIdentity.None"/>), or requests an epoch bump after an error (KIP-360).</summary>
 public sealed record InitProducer(string TransactionalId, ProducerIdentity Producer, int TimeoutMs) : TransactionRequest(TransactionalId, Producer);
 
-/// <summary>Partitions join the transaction, which begins with the first. Without <c>Adds</c> it only asks whether they all have (KIP-890).</summary>
+/// <summary>
+/// Adds partitions to the transaction, starting it if necessary. If <c>Adds</c> is false, only verifies that all have been added (KIP-890).
+/// </summary>
 public sealed record JoinTransaction(string TransactionalId, ProducerIdentity Producer, IReadOnlyList<TopicPartition> Partitions, bool Adds)
     : TransactionRequest(TransactionalId, Producer);
 
-/// <summary>A producer commits or aborts. By protocol v2 it gets a new epoch for its next transaction (KIP-890).</summary>
+/// <summary>EndTxn: commits or aborts. Under protocol v2 the producer gets a new epoch for its next transaction (KIP-890).</summary>
 public sealed record EndTransaction(string TransactionalId, ProducerIdentity Producer, bool Commits, bool IsProtocolV2)
     : TransactionRequest(TransactionalId, Producer);
 
-/// <summary>How a <see cref="TransactionRequest"/> ended, and the identity that the producer goes on with; none after an error.</summary>
+/// <summary>The result of a <see cref="TransactionRequest"/>, with the producer id and epoch to use next; none on error.</summary>
 public sealed record TransactionAnswer(ErrorCode Error, ProducerIdentity Producer)
 {
-    /// <summary>An answer with an error.</summary>
+    /// <summary>Creates an error response.</summary>
     public static TransactionAnswer Refused(ErrorCode error) => new(error, ProducerIdentity.None);
 }

@@ -6,7 +6,7 @@ namespace RaftLog.Coordination.Transactions;
 /// <summary>The transitions of <see cref="TransactionStatus"/>, as functions of one id's state (KIP-98, 360, 890).</summary>
 internal static class TransactionRules
 {
-    /// <summary>Every client asks again after this one, and the broker may have an id by then.</summary>
+    /// <summary>Every client retries on this error, and the broker may have a spare producer id by then.</summary>
     private static TransactionStep NoSpareId => Refuse(ErrorCode.CoordinatorLoadInProgress);
 
     internal static TransactionStep Init(StoredTransaction? stored, InitProducer request, TransactionSettings settings)
@@ -34,7 +34,7 @@ internal static class TransactionRules
         var isOngoing = stored.Status == TransactionStatus.Ongoing;
         if (isOngoing && stored.Partitions.IsSupersetOf(request.Partitions)) return Keep(stored);
 
-        // A batch that comes after its transaction has ended must not wait for the next one.
+        // A batch that arrives after its transaction has ended must not wait for the next transaction.
         if (!request.Adds) return Refuse(ErrorCode.TransactionAbortable);
         if (stored.IsCompleting) return Wait;
         return Become(stored with
@@ -46,7 +46,7 @@ internal static class TransactionRules
         });
     }
 
-    /// <summary>The epoch stays, so a request in any other state than ongoing is a repetition, or wrong (KP-47).</summary>
+    /// <summary>Protocol v1 keeps the epoch, so an EndTxn in any state other than Ongoing is either a retry or invalid (KP-47).</summary>
     internal static TransactionStep EndByProtocolV1(StoredTransaction stored, EndTransaction request)
     {
         if (!stored.IsOwnedBy(request.Producer)) return RefuseStranger(stored, request.Producer);
@@ -54,7 +54,7 @@ internal static class TransactionRules
         return (request.Commits ? stored.IsCommitted : stored.IsAborted) ? Keep(stored) : Refuse(ErrorCode.InvalidTxnState);
     }
 
-    /// <summary>Each end raises the epoch, so that no request of one transaction can be taken for one of the next (KP-52).</summary>
+    /// <summary>Protocol v2 bumps the epoch on every EndTxn, so a delayed request cannot be attributed to the next transaction (KP-52).</summary>
     internal static TransactionStep EndByProtocolV2(StoredTransaction stored, EndTransaction request, long nowMs)
     {
         if (stored.WasOwnedBy(request.Producer) && (stored.IsCommitted || stored.IsAborted)) return EndAgain(stored, request);
@@ -65,7 +65,7 @@ internal static class TransactionRules
         if (stored.Status == TransactionStatus.Ongoing)
             return Prepare(Fence(stored) with { NextProducerId = stored.Producer.IsExhausted ? next.Id : ProducerIdentity.NoId }, request);
 
-        // The producer cannot know whether a batch is still on its way to join. The new epoch keeps that out.
+        // An in-flight batch could still start the transaction after this abort. The epoch bump fences that batch.
         return Become(stored with
         {
             Status = TransactionStatus.CompleteAbort,
@@ -76,7 +76,7 @@ internal static class TransactionRules
         });
     }
 
-    /// <summary>Aborts with a higher epoch: partitions that have the marker refuse whatever else the producer has sent.</summary>
+    /// <summary>Aborts with a bumped epoch, so that partitions with the marker reject the producer's remaining batches.</summary>
     internal static StoredTransaction Fence(StoredTransaction ongoing) =>
         ongoing with { Status = TransactionStatus.PrepareAbort, Producer = ongoing.Producer.Raised(), RaisedEpoch = true, PreviousProducerId = ongoing.Producer.Id };
 
@@ -89,13 +89,16 @@ internal static class TransactionRules
     };
 
     /// <summary>
-    /// The time of a record, which a marker takes from its decision. Within one epoch it is all that tells a partition a marker from a late copy of the
-    /// one before, so there it rises with each decision, whatever the clock does.
+    /// Returns a record's timestamp, which its markers also use. Within one epoch, only the timestamp distinguishes a new marker from a delayed
+    /// duplicate of the previous one. So it strictly increases with each commit or abort in an epoch, even if the clock does not.
     /// </summary>
     internal static long TimeOf(StoredTransaction? before, StoredTransaction next, long nowMs) =>
         before is null || before.Producer != next.Producer ? nowMs : Math.Max(nowMs, before.UpdatedMs + (next.IsCompleting ? 1 : 0));
 
-    /// <summary>The transaction has ended already: the answer was lost, or it timed out. After a timeout the producer can abort and go on.</summary>
+    /// <summary>
+    /// Handles EndTxn for a transaction that has already ended, because the response was lost or the transaction timed out. After a timeout the
+    /// producer can abort and continue.
+    /// </summary>
     private static TransactionStep EndAgain(StoredTransaction stored, EndTransaction request)
     {
         if (request.Commits != stored.IsCommitted) return Refuse(request.Commits ? ErrorCode.TransactionAbortable : ErrorCode.InvalidTxnState);

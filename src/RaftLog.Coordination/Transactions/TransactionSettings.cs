@@ -1,6 +1,6 @@
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>The broker configs that a transaction coordinator decides by; the defaults are Kafka's.</summary>
+/// <summary>The broker configs that a transaction coordinator uses, with Kafka's defaults.</summary>
 public sealed record TransactionSettings
 {
     /// <summary><c>transaction.max.timeout.ms</c></summary>

@@ -1,33 +1,35 @@
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>Where the latest transaction of an id stands. Names and numbers are Kafka's: the first are told, the second stored (KP-45).</summary>
+/// <summary>
+/// The state of a transactional id's latest transaction. The names, which clients see, and the numbers, which are stored, match Kafka's (KP-45).
+/// </summary>
 /// <remarks>
 /// <code>
-///   Empty, Complete* → Ongoing          a partition joins
+///   Empty, Complete* → Ongoing          a partition is added
 ///   Ongoing          → PrepareCommit    the producer commits
-///   Ongoing          → PrepareAbort     the producer aborts, its time is over, or its successor starts
+///   Ongoing          → PrepareAbort     the producer aborts, times out, or is fenced by a new producer
 ///   Prepare*         → Complete*        every partition has committed its marker
-///   Empty, Complete* → CompleteAbort    the producer aborts before a partition has joined (protocol v2)
+///   Empty, Complete* → CompleteAbort    the producer aborts before any partition is added (protocol v2)
 ///   Empty, Complete* → Empty            a producer starts
 /// </code>
 /// </remarks>
 public enum TransactionStatus
 {
-    /// <summary>The producer has not begun one.</summary>
+    /// <summary>The producer has not started a transaction.</summary>
     Empty = 0,
 
-    /// <summary>Partitions have joined it.</summary>
+    /// <summary>Partitions have been added to the transaction.</summary>
     Ongoing = 1,
 
-    /// <summary>It is committed, and partitions may lack their marker.</summary>
+    /// <summary>The commit is decided, and markers are being written.</summary>
     PrepareCommit = 2,
 
-    /// <summary>It is aborted, and partitions may lack their marker.</summary>
+    /// <summary>The abort is decided, and markers are being written.</summary>
     PrepareAbort = 3,
 
-    /// <summary>It is committed in every partition.</summary>
+    /// <summary>Every partition has the commit marker.</summary>
     CompleteCommit = 4,
 
-    /// <summary>It is aborted in every partition.</summary>
+    /// <summary>Every partition has the abort marker.</summary>
     CompleteAbort = 5,
 }

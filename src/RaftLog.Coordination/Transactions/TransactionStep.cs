@@ -2,10 +2,10 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>What a request does to the state of its id.</summary>
-/// <param name="Answer">Null when the request is to be decided again once the markers are written.</param>
-/// <param name="Next">The new state; null when it stays.</param>
-/// <param name="Cause">What ended the transaction, when this step ends one.</param>
+/// <summary>The effect of a request on a transactional id's state.</summary>
+/// <param name="Answer">The response; null if the request must be processed again once the markers are written.</param>
+/// <param name="Next">The new state; null if unchanged.</param>
+/// <param name="Cause">The reason the transaction ends, if this step ends it.</param>
 internal readonly record struct TransactionStep(TransactionAnswer? Answer, StoredTransaction? Next = null, TransactionEndCause? Cause = null)
 {
     internal static TransactionStep Wait => default;

@@ -7,8 +7,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
 /// <summary>
-/// A classic group: what is stored of it, and where it stands right now. The latter is soft; a new coordinator makes it from what is
-/// stored, and members that joined since have to join again.
+/// A classic group's persisted and in-memory state. A new coordinator rebuilds the in-memory state from the last persisted record; members that
+/// joined after that record must rejoin.
 /// </summary>
 internal sealed class ClassicGroup(string id) : Group(id)
 {
@@ -28,15 +28,15 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal ClassicGroupState State { get; private set; }
 
-    /// <summary>The state before this one; Empty for a group's first rebalance.</summary>
+    /// <summary>The previous state; Empty during a group's initial rebalance.</summary>
     internal ClassicGroupState PreviousState { get; private set; }
 
-    /// <summary>When it entered its state, in ms since 1970; -1 when nobody knows.</summary>
+    /// <summary>The time of the last state change, in Unix ms; -1 if unknown.</summary>
     internal long SinceMs { get; private set; } = -1;
 
     internal int Generation { get; private set; }
 
-    /// <summary>What the members are; null when nobody ever joined.</summary>
+    /// <summary>The members' protocol type; null if no member has ever joined.</summary>
     internal string? MemberType { get; private set; }
 
     /// <summary>The protocol of this generation.</summary>
@@ -44,22 +44,22 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal string? LeaderId { get; private set; }
 
-    /// <summary>The members in the order they came.</summary>
+    /// <summary>The members, in join order.</summary>
     internal IReadOnlyList<ClassicMember> Members => _members.Values;
 
-    /// <summary>Ids that were handed out and not used yet (KIP-394): a rebalance waits for them.</summary>
+    /// <summary>Member ids that were issued but not yet used to join (KIP-394). A rebalance waits for these members.</summary>
     internal HashSet<string> PendingMembers { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Members of this generation that have not asked for their assignment.</summary>
+    /// <summary>Members of this generation that have not sent SyncGroup.</summary>
     internal HashSet<string> PendingSync { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The first rebalance waits in steps for as long as members keep coming: what is left of the time it may take.</summary>
+    /// <summary>The remaining time by which the initial rebalance delay may be extended while new members keep joining.</summary>
     internal int InitialDelayLeftMs { get; set; }
 
-    /// <summary>Somebody came since the last such step.</summary>
+    /// <summary>True if a member has joined since the initial rebalance delay was last started or extended.</summary>
     internal bool SomebodyJoined { get; set; }
 
-    /// <summary>What is stored; null when only offsets are.</summary>
+    /// <summary>The persisted group metadata; null if the group only has offsets.</summary>
     internal StoredClassicGroup? StoredGroup => _stored;
 
     internal override bool IsDeserted => State == ClassicGroupState.Empty && PendingMembers.Count == 0;
@@ -72,13 +72,13 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal bool HasEverybodyJoined => PendingMembers.Count == 0 && _members.Values.All(static member => member.AwaitingJoin is not null);
 
-    /// <summary>How long a rebalance may wait: as long as the most patient member.</summary>
+    /// <summary>The largest rebalance timeout of any member.</summary>
     internal int RebalanceTimeoutMs => _members.Count == 0 ? 0 : _members.Values.Max(static member => member.RebalanceTimeoutMs);
 
-    /// <summary>Takes in a record of this group; the live part is not touched.</summary>
+    /// <summary>Replays a record of this group without changing the in-memory state.</summary>
     internal void Replay(StoredClassicGroup stored) => _stored = stored;
 
-    /// <summary>Makes the live part from what is stored: the coordinator begins to lead.</summary>
+    /// <summary>Rebuilds the in-memory state from the persisted record, when the coordinator becomes leader.</summary>
     internal void Restore()
     {
         if (_stored is not { } stored) return;
@@ -112,7 +112,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal bool IsLeader(string memberId) => LeaderId == memberId;
 
-    /// <summary>Whether somebody is the member it says it is.</summary>
+    /// <summary>Validates a member id and, if given, its instance id.</summary>
     internal ErrorCode CheckMember(string memberId, string? instanceId)
     {
         if (instanceId is not null)
@@ -124,7 +124,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
         return _members.ContainsKey(memberId) ? ErrorCode.None : ErrorCode.UnknownMemberId;
     }
 
-    /// <summary>Whether a member that offers this could take part.</summary>
+    /// <summary>True if the protocol type and protocols are compatible with the current members.</summary>
     internal bool Supports(string memberType, ImmutableArray<MemberProtocol> protocols)
     {
         if (State == ClassicGroupState.Empty) return memberType.Length > 0 && !protocols.IsEmpty;
@@ -157,7 +157,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
         return member;
     }
 
-    /// <summary>Puts a static member's new id in the place of its old one: same assignment, same part in the group.</summary>
+    /// <summary>Replaces a static member's old id with a new id, keeping its assignment and its role in the group.</summary>
     internal ClassicMember ReplaceStatic(ClassicMember old, string newId, string clientId, string clientHost)
     {
         var member = new ClassicMember
@@ -174,13 +174,15 @@ internal sealed class ClassicGroup(string id) : Group(id)
         var place = _members.IndexOf(old.Id);
         _members.RemoveAt(place);
         _members.Insert(place, newId, member);
-        _staticMembers[old.InstanceId!] = newId; // static members have one
+        _staticMembers[old.InstanceId!] = newId; // non-null for static members
         PendingSync.Remove(old.Id);
         if (IsLeader(old.Id)) LeaderId = newId;
         return member;
     }
 
-    /// <summary>Makes sure that the leader has joined: the present one, or else the first member that did. False when none has.</summary>
+    /// <summary>
+    /// Keeps the group leader if it has rejoined, or else elects the first member that has. Returns false if no member has rejoined.
+    /// </summary>
     internal bool ElectLeader()
     {
         if (LeaderId is { } leader && _members.TryGetValue(leader, out var present) && present.AwaitingJoin is not null) return true;
@@ -190,7 +192,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
     }
 
     /// <summary>
-    /// The protocol most members prefer among those all of them offer; of equals, the one the first member puts first (KP-60).
+    /// Selects the protocol with the most votes among those that all members support. The first member's preference breaks ties (KP-60).
     /// </summary>
     internal string SelectProtocol()
     {
@@ -209,7 +211,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
     /// <summary>Undoes <see cref="Enter"/>.</summary>
     internal void Reenter(ClassicGroupState state, ClassicGroupState previous, long sinceMs) => (State, PreviousState, SinceMs) = (state, previous, sinceMs);
 
-    /// <summary>Begins a generation with the members there are.</summary>
+    /// <summary>Starts the next generation with the current members.</summary>
     internal void BeginGeneration(long nowUnixMs)
     {
         Generation = Generation == int.MaxValue ? 1 : Generation + 1;
@@ -238,7 +240,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal override ErrorCode CheckOffsetCommit(in OffsetCommitter committer, IReadOnlyList<OffsetCommitRequest.Topic> topics)
     {
-        // A client that manages its partitions itself, or an administrator; only while nobody else does.
+        // A client with manually assigned partitions, or an admin client, may commit only while the group is empty.
         if (committer.GenerationOrEpoch < 0 && State == ClassicGroupState.Empty) return ErrorCode.None;
         if (committer.GenerationOrEpoch >= 0 || committer.MemberId.Length > 0 || committer.InstanceId is not null)
         {
@@ -251,7 +253,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
             return ErrorCode.UnknownMemberId;
         }
 
-        // It knows the new generation and not yet its assignment, so it cannot have read anything in it (KP-65).
+        // The member has the new generation but no assignment yet, so it cannot have consumed anything in this generation (KP-65).
         return !committer.IsTransactional && State == ClassicGroupState.CompletingRebalance ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
 
@@ -262,13 +264,13 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal override ErrorCode CheckDelete() => State == ClassicGroupState.Empty ? ErrorCode.None : ErrorCode.NonEmptyGroup;
 
-    /// <summary>Consumers whose subscriptions cannot be read are taken to read everything.</summary>
+    /// <summary>If the consumers' subscriptions cannot be parsed, the group counts as subscribed to every topic.</summary>
     internal override bool IsSubscribedTo(string topic) => _subscribedTopics?.Contains(topic) ?? IsConsumerGroup;
 
     internal override long? ExpiresFrom(CommittedOffset committed)
     {
-        // KIP-211: offsets of a group without members count from when it lost the last one; those of members who are there from the
-        // commit, as far as nobody reads the topic any more.
+        // KIP-211: for an empty group, retention starts when the last member left. For a group with members it starts at the commit, and applies only
+        // to topics that are no longer subscribed.
         if (MemberType is null) return Math.Max(committed.CommittedAtMs, SinceMs);
         if (State == ClassicGroupState.Empty) return SinceMs >= 0 ? SinceMs : committed.CommittedAtMs;
         return State == ClassicGroupState.Stable && _subscribedTopics is not null ? committed.CommittedAtMs : null;
@@ -300,7 +302,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     private void CountOffers(ClassicMember member, int change)
     {
-        // A member that names a protocol twice still offers it once.
+        // A protocol that a member lists twice counts once.
         foreach (var name in member.Protocols.Select(static offered => offered.Name).Distinct(StringComparer.Ordinal))
         {
             var count = _offeredBy.GetValueOrDefault(name) + change;

@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
-/// <summary>A member of a classic group, as it is now. Soft state but for what the group's record holds of it.</summary>
+/// <summary>The in-memory state of a classic group member. Only the fields in the group's record are persisted.</summary>
 internal sealed class ClassicMember
 {
     public required string Id { get; init; }
 
-    /// <summary>Its static name (KIP-345); null for a dynamic member.</summary>
+    /// <summary>The <c>group.instance.id</c> (KIP-345); null for a dynamic member.</summary>
     public required string? InstanceId { get; init; }
 
     public required string ClientId { get; init; }
@@ -18,22 +18,22 @@ internal sealed class ClassicMember
 
     public required int SessionTimeoutMs { get; set; }
 
-    /// <summary>What it offers, in its order of preference.</summary>
+    /// <summary>The supported protocols, in order of preference.</summary>
     public required ImmutableArray<MemberProtocol> Protocols { get; set; }
 
-    /// <summary>What the leader assigned to it, opaque.</summary>
+    /// <summary>The opaque assignment from the group leader.</summary>
     public ReadOnlyMemory<byte> Assignment { get; set; }
 
-    /// <summary>True until its first join is answered: it has not heard of its id for certain and cannot send heartbeats.</summary>
+    /// <summary>True until the member's first JoinGroup completes. Until then it may not know its id, and cannot send heartbeats.</summary>
     public bool IsNew { get; set; }
 
-    /// <summary>Its JoinGroup that waits.</summary>
+    /// <summary>The pending JoinGroup request.</summary>
     public ITicket? AwaitingJoin { get; set; }
 
-    /// <summary>Its SyncGroup that waits.</summary>
+    /// <summary>The pending SyncGroup request.</summary>
     public ITicket? AwaitingSync { get; set; }
 
-    /// <summary>True when it offers the same protocols with the same metadata.</summary>
+    /// <summary>True if the member has exactly these protocols, with the same metadata.</summary>
     internal bool Offers(ImmutableArray<MemberProtocol> protocols)
     {
         if (Protocols.Length != protocols.Length) return false;
@@ -45,7 +45,7 @@ internal sealed class ClassicMember
         return true;
     }
 
-    /// <summary>Its metadata for a protocol; empty when it does not offer it.</summary>
+    /// <summary>Returns the member's metadata for a protocol; empty if the member does not support it.</summary>
     internal ReadOnlyMemory<byte> MetadataFor(string? protocol)
     {
         foreach (var offered in Protocols)

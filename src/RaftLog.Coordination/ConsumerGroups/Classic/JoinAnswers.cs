@@ -3,12 +3,12 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
-/// <summary>The answers to JoinGroup.</summary>
+/// <summary>Builds JoinGroup responses.</summary>
 internal static class JoinAnswers
 {
     private const int NoGeneration = -1;
 
-    /// <summary>A refusal. The strings older versions cannot leave out are empty (KP-10).</summary>
+    /// <summary>An error response. Strings that are not nullable in older versions are empty (KP-10).</summary>
     internal static JoinGroupResponse Failed(string memberId, ErrorCode error) => new()
     {
         ErrorCode = error,
@@ -17,10 +17,10 @@ internal static class JoinAnswers
         ProtocolName = "",
     };
 
-    /// <summary>The group's present generation.</summary>
+    /// <summary>A successful response for the group's current generation.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="memberId">The member that is answered.</param>
-    /// <param name="withMembers">True for the member that assigns.</param>
+    /// <param name="memberId">The member that receives the response.</param>
+    /// <param name="withMembers">True to include the member list, for the group leader.</param>
     internal static JoinGroupResponse Generation(ClassicGroup group, string memberId, bool withMembers) => new()
     {
         GenerationId = group.Generation,

@@ -5,7 +5,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
-/// <summary>JoinGroup.</summary>
+/// <summary>Handles JoinGroup for classic groups.</summary>
 internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
 {
     private const short MemberIdRequiredFromVersion = 4;
@@ -36,7 +36,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
                 return;
             }
 
-            // From here on the group exists, also for the next coordinator, and an empty one of the other kind ends.
+            // Persist the new group so that it survives a failover. It replaces any empty consumer group with the same id.
             context.FindConsumer(group.Id)?.AppendEnd(context.Decision);
             group.Enter(ClassicGroupState.Empty, now.UnixMs);
             context.Groups[group.Id] = group;
@@ -68,7 +68,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         }
     }
 
-    /// <summary>The same for a member that has been given an id since it asked.</summary>
+    /// <summary>Handles a JoinGroup for which a member id has already been generated.</summary>
     internal void Decide(in GroupCaller caller, JoinGroupRequest request, string memberId, in Moment now)
     {
         request.MemberId = memberId;
@@ -78,7 +78,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     private static ImmutableArray<MemberProtocol> ProtocolsOf(JoinGroupRequest request) =>
         [.. request.Protocols.Select(static protocol => new MemberProtocol(protocol.Name, protocol.Metadata))];
 
-    /// <summary>Version 0 knows one timeout for both purposes (KP-58).</summary>
+    /// <summary>Version 0 uses the session timeout as the rebalance timeout (KP-58).</summary>
     private static int RebalanceTimeoutOf(JoinGroupRequest request) =>
         request.RebalanceTimeoutMs < 0 ? request.SessionTimeoutMs : request.RebalanceTimeoutMs;
 
@@ -91,8 +91,8 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     }
 
     /// <summary>
-    /// Members are never turned away once they take part. During a rebalance those who have joined again count, so that a group
-    /// that is over its limit shrinks to it.
+    /// Enforces <c>group.max.size</c>. Outside the join phase, existing members are always accepted. During it only members that have rejoined count,
+    /// so an oversized group shrinks to the limit.
     /// </summary>
     private bool HasRoom(ClassicGroup group, string memberId)
     {
@@ -124,7 +124,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
             return;
         }
 
-        // KIP-394: a client whose first answer gets lost would otherwise leave a member behind each time it tries again.
+        // KIP-394: otherwise every retry after a lost response would leave an orphaned member.
         rebalances.AwaitPending(join.Group, memberId, join.Request.SessionTimeoutMs, now);
         Refuse(join.Caller, memberId, ErrorCode.MemberIdRequired);
     }
@@ -151,12 +151,12 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         rebalances.PrepareOrComplete(join.Group, GroupRebalanceReason.MemberJoined, now);
     }
 
-    /// <summary>A static member was restarted: it takes the place of its former self, in silence if it can (KP-63).</summary>
+    /// <summary>Replaces a restarted static member, without a rebalance if possible (KP-63).</summary>
     private void Replace(in Join join, string oldId, string newId, in Moment now)
     {
         var group = join.Group;
         var leaderBefore = group.LeaderId ?? "";
-        var old = group.Find(oldId)!; // the static member's
+        var old = group.Find(oldId)!; // found by instance id
         rebalances.AnswerJoin(old, JoinAnswers.Failed(oldId, ErrorCode.FencedInstanceId));
         rebalances.AnswerSync(old, new SyncGroupResponse { ErrorCode = ErrorCode.FencedInstanceId });
         var member = group.ReplaceStatic(old, newId, join.Caller.ClientId, join.Caller.ClientHost);
@@ -166,7 +166,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         rebalances.Touch(group, member, now);
         if (group.State != ClassicGroupState.Stable || group.SelectProtocol() != group.ProtocolName)
         {
-            // Its old id may already be with the leader, whose assignment would miss the new one (KAFKA-9801), or the protocol changes.
+            // Rebalance: either the leader may be computing an assignment for the old member id (KAFKA-9801), or the selected protocol changes.
             member.AwaitingJoin = join.Caller.Ticket;
             rebalances.PrepareOrComplete(group, GroupRebalanceReason.StaticMemberReplaced, now);
             return;
@@ -178,7 +178,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         var answer = JoinAnswers.Generation(group, newId, withMembers: isLeader && knowsSkipping);
         answer.SkipAssignment = isLeader && knowsSkipping;
 
-        // An older client that learns that it leads would assign again, and nobody waits for that (KIP-814).
+        // Hide the leadership from an older client: it would compute a new assignment, which a stable group ignores (KIP-814).
         if (!knowsSkipping) answer.Leader = leaderBefore;
         context.Decision.Answer(join.Caller.Ticket, answer);
     }
@@ -193,7 +193,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
             return;
         }
 
-        var member = group.Find(request.MemberId)!; // checked
+        var member = group.Find(request.MemberId)!; // validated earlier
         var isLeader = group.IsLeader(member.Id);
         var isUnchanged = member.Offers(join.Protocols);
         switch (group.State)
@@ -202,7 +202,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
                 Update(join, member, GroupRebalanceReason.MemberJoined, now);
                 break;
 
-            // Its answer got lost: the same again, without a new generation (KP-61).
+            // The response was lost. Resend it without starting a new generation (KP-61).
             case ClassicGroupState.CompletingRebalance when isUnchanged:
                 Repeat(join, member, withMembers: isLeader, now);
                 break;
@@ -222,7 +222,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
 
     private void Update(in Join join, ClassicMember member, GroupRebalanceReason reason, in Moment now)
     {
-        // The member's client has given up on an earlier attempt; nobody would answer that one.
+        // The client has abandoned any earlier JoinGroup. Fail that request now, or it would never complete.
         rebalances.AnswerJoin(member, JoinAnswers.Failed(member.Id, ErrorCode.RebalanceInProgress));
         join.Group.Update(member, join.Protocols, RebalanceTimeoutOf(join.Request), join.Request.SessionTimeoutMs);
 

@@ -4,7 +4,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
-/// <summary>What members of a generation do: SyncGroup, Heartbeat, LeaveGroup.</summary>
+/// <summary>Handles SyncGroup, Heartbeat and LeaveGroup for classic groups.</summary>
 internal sealed class MemberRules(GroupContext context, RebalanceRules rebalances)
 {
     private const short MandatoryProtocolFromVersion = 5;
@@ -19,7 +19,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
             return;
         }
 
-        var member = group!.Find(request.MemberId)!; // checked
+        var member = group!.Find(request.MemberId)!; // validated earlier
         rebalances.SyncArrived(group, member.Id);
         if (group.State == ClassicGroupState.Stable)
         {
@@ -28,7 +28,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
             return;
         }
 
-        // A client that tries again has given up on the first attempt.
+        // A retry supersedes the earlier SyncGroup.
         rebalances.AnswerSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.RebalanceInProgress });
         member.AwaitingSync = caller.Ticket;
         if (group.IsLeader(member.Id)) Assign(group, request, now);
@@ -62,12 +62,12 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
             });
         }
 
-        // A client that had only been given an id had no partitions, but a rebalance may have waited for it.
-        if (hasLeft) rebalances.MemberGone(group!, GroupRebalanceReason.MemberLeft, now); // it had a member
-        else if (hasGivenUp) rebalances.CompleteIfAllJoined(group!, now); // it had handed out an id
+        // A pending member owned no partitions, but a rebalance may have been waiting for it.
+        if (hasLeft) rebalances.MemberGone(group!, GroupRebalanceReason.MemberLeft, now); // a member left, so the group exists
+        else if (hasGivenUp) rebalances.CompleteIfAllJoined(group!, now); // a pending member left, so the group exists
         if (caller.Version < 3)
         {
-            // One member, whose outcome is the answer's.
+            // Before version 3 there is one member, and its error code is the top-level error code.
             if (response.ErrorCode == ErrorCode.None) response.ErrorCode = response.Members[0].ErrorCode;
             response.Members = [];
         }
@@ -86,7 +86,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
     {
         if (request.GroupId.Length == 0) return ErrorCode.InvalidGroupId;
 
-        // KIP-559: from version 5 the client has to say what it takes part in.
+        // KIP-559: starting at version 5, the protocol type and name are required.
         if (version >= MandatoryProtocolFromVersion && (request.ProtocolType is null || request.ProtocolName is null))
             return ErrorCode.InconsistentGroupProtocol;
         if (group is null) return ErrorCode.UnknownMemberId;
@@ -98,7 +98,9 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         return group.State == ClassicGroupState.PreparingRebalance ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
 
-    /// <summary>The leader's assignment is stored before anybody is told of it (KP-62); members it forgot get nothing.</summary>
+    /// <summary>
+    /// Persists the leader's assignment before any member receives it (KP-62). Members that the leader omitted get an empty assignment.
+    /// </summary>
     private void Assign(ClassicGroup group, SyncGroupRequest request, in Moment now)
     {
         var assignments = new Dictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
@@ -131,7 +133,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         var error = group.CheckMember(request.MemberId, request.GroupInstanceId);
         if (error != ErrorCode.None) return error;
         if (request.GenerationId != group.Generation) return ErrorCode.IllegalGeneration;
-        rebalances.Touch(group, group.Find(request.MemberId)!, now); // checked
+        rebalances.Touch(group, group.Find(request.MemberId)!, now); // validated earlier
         return group.State == ClassicGroupState.PreparingRebalance ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
 
@@ -140,7 +142,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         var memberId = identity.MemberId;
         if (memberId.Length == 0)
         {
-            // An administrator names a static member by its instance alone.
+            // An admin client identifies a static member by instance id alone.
             if (identity.GroupInstanceId is null || group.FindStatic(identity.GroupInstanceId) is not { } present) return ErrorCode.UnknownMemberId;
             memberId = present;
         }

@@ -4,22 +4,21 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
 /// <summary>
-/// How a classic group gets from one generation to the next: waiting for joins, dropping who does not come, handing out the generation,
-/// and the timers of all that.
+/// Runs classic group rebalances and their timers: waits for joins, removes members that do not rejoin, and starts the next generation.
 /// </summary>
 internal sealed class RebalanceRules(GroupContext context)
 {
-    /// <summary>Begins a rebalance, or, when one is under way, looks whether it is complete now.</summary>
+    /// <summary>Starts a rebalance, or tries to complete the join phase if it is already in progress.</summary>
     internal void PrepareOrComplete(ClassicGroup group, GroupRebalanceReason reason, in Moment now)
     {
         if (group.State == ClassicGroupState.PreparingRebalance) CompleteIfAllJoined(group, now);
         else Prepare(group, reason, now);
     }
 
-    /// <summary>Sends every member back to JoinGroup.</summary>
+    /// <summary>Enters PreparingRebalance, so that every member must rejoin.</summary>
     internal void Prepare(ClassicGroup group, GroupRebalanceReason reason, in Moment now)
     {
-        // Who waits for an assignment of the generation that now ends has to join again.
+        // Members that are waiting for an assignment of the old generation must rejoin.
         if (group.State == ClassicGroupState.CompletingRebalance) FailSyncs(group, ErrorCode.RebalanceInProgress, now);
         context.Timers.Cancel(SyncTimer(group));
         context.RebalanceStarted(group.Id, reason);
@@ -27,7 +26,7 @@ internal sealed class RebalanceRules(GroupContext context)
         group.Enter(ClassicGroupState.PreparingRebalance, now.UnixMs);
         if (isFirst)
         {
-            // The others of a group that is just being started are about to join: better one rebalance for all of them (KIP-134).
+            // Delay the initial rebalance, so that members that start together need only one rebalance (KIP-134).
             var delayMs = context.Settings.InitialRebalanceDelayMs;
             if (delayMs == 0)
             {
@@ -45,14 +44,14 @@ internal sealed class RebalanceRules(GroupContext context)
         else context.Timers.Set(JoinTimer(group), now.UptimeMs + group.RebalanceTimeoutMs);
     }
 
-    /// <summary>Ends the join phase when nobody is missing. The first rebalance of a group takes its time all the same.</summary>
+    /// <summary>Ends the join phase if all members have joined. An initial rebalance always waits out its delay.</summary>
     internal void CompleteIfAllJoined(ClassicGroup group, in Moment now)
     {
         if (group.State == ClassicGroupState.PreparingRebalance && group.PreviousState != ClassicGroupState.Empty && group.HasEverybodyJoined)
             CompleteJoin(group, now);
     }
 
-    /// <summary>The time to join is over.</summary>
+    /// <summary>Handles the join timeout: extends the initial delay or ends the join phase.</summary>
     internal void JoinTimedOut(ClassicGroup group, in Moment now)
     {
         if (group.State != ClassicGroupState.PreparingRebalance) return;
@@ -68,7 +67,7 @@ internal sealed class RebalanceRules(GroupContext context)
         CompleteJoin(group, now);
     }
 
-    /// <summary>The time to fetch assignments is over: who did not, is dropped.</summary>
+    /// <summary>Handles the sync timeout: removes members that have not sent SyncGroup.</summary>
     internal void SyncTimedOut(ClassicGroup group, in Moment now)
     {
         if (group.State is not (ClassicGroupState.CompletingRebalance or ClassicGroupState.Stable) || group.PendingSync.Count == 0) return;
@@ -77,7 +76,7 @@ internal sealed class RebalanceRules(GroupContext context)
         Prepare(group, GroupRebalanceReason.SyncTimedOut, now);
     }
 
-    /// <summary>A member was not heard from.</summary>
+    /// <summary>Handles a member's session timeout.</summary>
     internal void SessionTimedOut(ClassicGroup group, string memberId, in Moment now)
     {
         if (group.PendingMembers.Contains(memberId))
@@ -87,7 +86,8 @@ internal sealed class RebalanceRules(GroupContext context)
             return;
         }
 
-        // A member whose request waits here is not silent; only one that has never been answered may have gone without a word (KP-59).
+        // A member with a pending JoinGroup or SyncGroup counts as alive, unless it is new: a new member's client may have abandoned the join
+        // (KP-59).
         if (group.Find(memberId) is not { } member) return;
         if (!member.IsNew && (member.AwaitingJoin is not null || member.AwaitingSync is not null)) return;
         var waitedMs = member.IsNew ? context.Settings.NewMemberJoinTimeoutMs : member.SessionTimeoutMs;
@@ -95,14 +95,14 @@ internal sealed class RebalanceRules(GroupContext context)
         MemberGone(group, GroupRebalanceReason.MemberExpired, now);
     }
 
-    /// <summary>What follows when a member is no longer there.</summary>
+    /// <summary>Starts or advances a rebalance after a member was removed.</summary>
     internal void MemberGone(ClassicGroup group, GroupRebalanceReason reason, in Moment now)
     {
         if (group.State is ClassicGroupState.Stable or ClassicGroupState.CompletingRebalance) Prepare(group, reason, now);
         else CompleteIfAllJoined(group, now);
     }
 
-    /// <summary>Removes a member. If its join waits, it is told to join again as a new member.</summary>
+    /// <summary>Removes a member. Its pending requests fail with UNKNOWN_MEMBER_ID, so that it rejoins as a new member.</summary>
     internal void Drop(ClassicGroup group, string memberId, in MemberDeparture departure)
     {
         context.Timers.Cancel(SessionTimer(group, memberId));
@@ -112,31 +112,31 @@ internal sealed class RebalanceRules(GroupContext context)
         context.Observer.MemberLeft(MemberIdentity.Of(group, member), departure, group.MembersCount);
     }
 
-    /// <summary>Waits for the member's next sign of life.</summary>
+    /// <summary>Restarts the member's session timer.</summary>
     internal void Touch(ClassicGroup group, ClassicMember member, in Moment now) => Touch(group, member, member.SessionTimeoutMs, now);
 
-    /// <summary>The same with another patience.</summary>
+    /// <summary>Restarts the member's session timer with the given timeout.</summary>
     internal void Touch(ClassicGroup group, ClassicMember member, int timeoutMs, in Moment now) =>
         context.Timers.Set(SessionTimer(group, member.Id), now.UptimeMs + timeoutMs);
 
-    /// <summary>An id is no longer anybody's.</summary>
+    /// <summary>Cancels the session timer of a member id that is no longer in use.</summary>
     internal void Forget(ClassicGroup group, string memberId) => context.Timers.Cancel(SessionTimer(group, memberId));
 
-    /// <summary>Waits for somebody who was given an id to come back with it.</summary>
+    /// <summary>Registers a pending member, which must rejoin with its new id within the session timeout.</summary>
     internal void AwaitPending(ClassicGroup group, string memberId, int sessionTimeoutMs, in Moment now)
     {
         group.PendingMembers.Add(memberId);
         context.Timers.Set(SessionTimer(group, memberId), now.UptimeMs + sessionTimeoutMs);
     }
 
-    /// <summary>A member has asked for its assignment.</summary>
+    /// <summary>Records that a member has sent SyncGroup.</summary>
     internal void SyncArrived(ClassicGroup group, string memberId)
     {
         group.PendingSync.Remove(memberId);
         if (group.PendingSync.Count == 0) context.Timers.Cancel(SyncTimer(group));
     }
 
-    /// <summary>Answers the joins that wait, if any.</summary>
+    /// <summary>Completes the member's pending JoinGroup, if any.</summary>
     internal void AnswerJoin(ClassicMember member, JoinGroupResponse response)
     {
         if (member.AwaitingJoin is not { } ticket) return;
@@ -144,7 +144,7 @@ internal sealed class RebalanceRules(GroupContext context)
         context.Decision.Answer(ticket, response);
     }
 
-    /// <summary>Answers the sync that waits, if any. True when one did.</summary>
+    /// <summary>Completes the member's pending SyncGroup. Returns false if there was none.</summary>
     internal bool AnswerSync(ClassicMember member, SyncGroupResponse response)
     {
         if (member.AwaitingSync is not { } ticket) return false;
@@ -153,7 +153,7 @@ internal sealed class RebalanceRules(GroupContext context)
         return true;
     }
 
-    /// <summary>Takes all assignments back and fails the syncs that wait.</summary>
+    /// <summary>Clears all assignments and fails the pending SyncGroup requests.</summary>
     internal void FailSyncs(ClassicGroup group, ErrorCode error, in Moment now)
     {
         foreach (var member in group.Members)

@@ -7,9 +7,9 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// Members of the classic protocol in a consumer group (KIP-848, "migration"). Nobody of them assigns: a join is answered at once with the
-/// member's epoch for a generation and no leader, the sync with what the coordinator has for it. What needs another step is told to it as a
-/// rebalance, and its next join is that step; what it holds meanwhile is in its subscription.
+/// Handles classic members of a consumer group (KIP-848, "migration"). There is no group leader. JoinGroup returns immediately with the member epoch
+/// as the generation, and SyncGroup returns the coordinator's assignment. When a member needs another reconciliation step, it gets
+/// REBALANCE_IN_PROGRESS and rejoins, reporting its owned partitions in its subscription.
 /// </summary>
 internal sealed class ClassicMemberRules(
     GroupContext context, ProgressRules progress, DepartureRules departures, MigrationRules migrations, ConsumerTimers timers, JoinRules joins)
@@ -27,17 +27,17 @@ internal sealed class ClassicMemberRules(
         var isUnknown = request.MemberId.Length == 0;
         if (isUnknown && request.GroupInstanceId is null && caller.Version >= MemberIdRequiredFromVersion)
         {
-            // KIP-394. Nothing waits for it here, so the id need not be remembered.
+            // KIP-394. No rebalance waits for pending members here, so the id need not be tracked.
             context.Decision.Answer(caller.Ticket, JoinAnswers.Failed(context.NewMemberId(caller.ClientId), ErrorCode.MemberIdRequired));
             return;
         }
 
         var memberId = isUnknown ? context.NewMemberId(request.GroupInstanceId ?? caller.ClientId) : request.MemberId;
         if (isUnknown && request.GroupInstanceId is { } instanceId && group.FindStatic(instanceId) is { } former) progress.Replace(group, former, memberId);
-        var reason = Put(group, memberId, caller, request, subscription!); // no error, so read
+        var reason = Put(group, memberId, caller, request, subscription!); // non-null on success
         if (migrations.CanDowngrade(group))
         {
-            // The last member of the other protocol has just been replaced.
+            // The last consumer-protocol member has just been replaced.
             migrations.Downgrade(group, now);
             joins.Decide(caller, request, memberId, now);
             return;
@@ -51,7 +51,7 @@ internal sealed class ClassicMemberRules(
             return;
         }
 
-        var member = group.Find(memberId)!; // put there
+        var member = group.Find(memberId)!; // stored by Put
         timers.Touch(group, member, now);
         timers.AwaitSync(group, member, now);
         context.Decision.Answer(caller.Ticket, new JoinGroupResponse
@@ -67,7 +67,7 @@ internal sealed class ClassicMemberRules(
     internal void DecideSync(in GroupCaller caller, ConsumerGroup group, SyncGroupRequest request, in Moment now)
     {
         var error = CheckMember(group, request.MemberId, request.GroupInstanceId, request.GenerationId, out var member);
-        if (error == ErrorCode.None) error = CheckSync(group, member!, request, now); // no error, so found
+        if (error == ErrorCode.None) error = CheckSync(group, member!, request, now); // non-null on success
         if (error != ErrorCode.None)
         {
             context.Decision.Answer(caller.Ticket, new SyncGroupResponse { ErrorCode = error });
@@ -79,7 +79,7 @@ internal sealed class ClassicMemberRules(
         context.Decision.Answer(caller.Ticket, new SyncGroupResponse
         {
             ProtocolType = EmbeddedConsumerProtocol.ProtocolType,
-            ProtocolName = member!.Metadata.Classic!.Protocols[0].Name, // checked
+            ProtocolName = member!.Metadata.Classic!.Protocols[0].Name, // validated earlier
             Assignment = migrations.EmbeddedAssignment(member),
         });
     }
@@ -89,7 +89,7 @@ internal sealed class ClassicMemberRules(
         var error = CheckMember(group, request.MemberId, request.GroupInstanceId, request.GenerationId, out var member);
         if (error == ErrorCode.None)
         {
-            timers.Touch(group, member!, now); // no error, so found
+            timers.Touch(group, member!, now); // non-null on success
             if (HasToRejoin(group, member!))
             {
                 timers.AwaitRejoin(group, member!, now);
@@ -110,7 +110,7 @@ internal sealed class ClassicMemberRules(
         foreach (var identity in leaving)
         {
             var error = CheckLeaving(group, identity, gone, out var member);
-            if (error == ErrorCode.None) gone.Add(member!); // no error, so found
+            if (error == ErrorCode.None) gone.Add(member!); // non-null on success
             if (isSingle) response.ErrorCode = error;
             else response.Members.Add(new LeaveGroupResponse.MemberResponse { MemberId = identity.MemberId, GroupInstanceId = identity.GroupInstanceId, ErrorCode = error });
         }
@@ -122,7 +122,7 @@ internal sealed class ClassicMemberRules(
     private static ErrorCode CheckLeaving(
         ConsumerGroup group, LeaveGroupRequest.MemberIdentity identity, List<ConsumerMember> gone, out ConsumerMember? member)
     {
-        // An administrator names a static member of either protocol by its instance alone.
+        // An admin client identifies a static member of either protocol by instance id alone.
         member = identity.MemberId.Length == 0 && identity.GroupInstanceId is { } instanceId ? group.FindStatic(instanceId) : group.Find(identity.MemberId);
         if (member is null || gone.Contains(member)) return ErrorCode.UnknownMemberId;
         if (identity.MemberId.Length == 0) return ErrorCode.None;
@@ -159,7 +159,7 @@ internal sealed class ClassicMemberRules(
         return isNew && group.MembersCount >= context.Settings.Consumer.MembersMax ? ErrorCode.GroupMaxSizeReached : ErrorCode.None;
     }
 
-    /// <summary>The group may go back to the classic protocol, where its members have to agree on an assignor.</summary>
+    /// <summary>Classic members need an assignor in common, because the group may be downgraded to the classic protocol.</summary>
     private static bool HasProtocolInCommon(ConsumerGroup group, JoinGroupRequest request)
     {
         var others = group.Members.Where(member => member.IsClassic && member.Id != request.MemberId).ToList();
@@ -203,10 +203,10 @@ internal sealed class ClassicMemberRules(
     private ErrorCode CheckSync(ConsumerGroup group, ConsumerMember member, SyncGroupRequest request, in Moment now)
     {
         if (request.ProtocolType is not null && request.ProtocolType != EmbeddedConsumerProtocol.ProtocolType) return ErrorCode.InconsistentGroupProtocol;
-        if (request.ProtocolName is not null && request.ProtocolName != member.Metadata.Classic!.Protocols[0].Name) // checked
+        if (request.ProtocolName is not null && request.ProtocolName != member.Metadata.Classic!.Protocols[0].Name) // validated earlier
             return ErrorCode.InconsistentGroupProtocol;
 
-        // Who has to give something up has joined already; it gives that up first.
+        // A member with unrevoked partitions needs this assignment first, so that it revokes them before it rejoins.
         if (group.Epoch <= member.Current.Epoch || member.Current.State == MemberState.UnrevokedPartitions) return ErrorCode.None;
         timers.AwaitRejoin(group, member, now);
         return ErrorCode.RebalanceInProgress;

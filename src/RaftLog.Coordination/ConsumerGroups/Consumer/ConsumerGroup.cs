@@ -7,16 +7,16 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// A group whose partitions the coordinator assigns (KIP-848). All of it but <see cref="SeenTopics"/> and <see cref="MatchedTopics"/> is durable and made by
-/// <see cref="Replay"/>; timers are the coordinator's.
+/// A group whose partitions the coordinator assigns (KIP-848). Except for <see cref="SeenTopics"/>, <see cref="MatchedTopics"/> and
+/// <c>EmptySinceMs</c>, its state is durable and built by <see cref="Replay"/>. The coordinator owns the timers.
 /// </summary>
 /// <remarks>
-/// Three epochs. The group's rises with every change of what is to be assigned or to whom. The target's is the group epoch it was made for. A
-/// member's says how far it has got: it reaches the target's once it has given up what others shall have.
+/// The group epoch is bumped whenever members, subscriptions or subscribed topics change. The target epoch is the group epoch for which the target
+/// assignment was computed. A member's epoch reaches the target epoch once the member has revoked the partitions outside its target. Invariants:
 /// <list type="number">
-/// <item>A partition has at most one owner: who is assigned it, or was and has not yet given it up.</item>
-/// <item>The target's epoch is at most the group's.</item>
-/// <item>A static name belongs to one member.</item>
+/// <item>A partition has at most one owner: the member that is assigned it or has yet to revoke it.</item>
+/// <item>The target epoch is at most the group epoch.</item>
+/// <item>An instance id belongs to one member.</item>
 /// </list>
 /// </remarks>
 internal sealed class ConsumerGroup(string id) : Group(id)
@@ -43,19 +43,19 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     /// <summary>The hash of the subscribed topics at the time of <see cref="Epoch"/>.</summary>
     internal long MetadataHash => _epoch?.MetadataHash ?? 0;
 
-    /// <summary>The group epoch the target was made for; 0 before the first.</summary>
+    /// <summary>The group epoch for which the target assignment was computed; 0 if there is none yet.</summary>
     internal int TargetEpoch => _target?.Epoch ?? 0;
 
-    /// <summary>The topics that <see cref="MetadataHash"/> has been compared with; soft.</summary>
+    /// <summary>The topic view that <see cref="MetadataHash"/> was last checked against. Not persisted.</summary>
     internal TopicView? SeenTopics { get; set; }
 
-    /// <summary>The topics that each regular expression was last matched against; soft.</summary>
+    /// <summary>The topic view that each regular expression was last matched against. Not persisted.</summary>
     internal Dictionary<string, TopicView> MatchedTopics { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The members by id (ordinal).</summary>
     internal IReadOnlyCollection<ConsumerMember> Members => _members.Values;
 
-    /// <summary>The regular expressions its members subscribe with, and what they stand for.</summary>
+    /// <summary>The subscribed regular expressions and the topics they match.</summary>
     internal IEnumerable<KeyValuePair<string, ResolvedPattern>> Patterns => _patterns;
 
     internal ConsumerGroupState State
@@ -72,7 +72,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     internal override bool IsRebalancing => State is ConsumerGroupState.Assigning or ConsumerGroupState.Reconciling;
 
-    /// <summary>Whether it has members, all of them of the classic protocol.</summary>
+    /// <summary>True if the group is not empty and all members use the classic protocol.</summary>
     internal bool IsAllClassic => _members.Count > 0 && _members.Values.All(static member => member.IsClassic);
 
     internal ConsumerMember? Find(string memberId) => _members.GetValueOrDefault(memberId);
@@ -82,17 +82,17 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     internal ResolvedPattern? FindPattern(string pattern) => _patterns.GetValueOrDefault(pattern);
 
-    /// <summary>Whether nobody, or this member, has a partition.</summary>
+    /// <summary>True if the partition is unowned or owned by this member.</summary>
     internal bool IsFreeFor(ConsumerMember member, TopicIdPartition partition) =>
         !_owners.TryGetValue(partition, out var owner) || owner == member.Id;
 
-    /// <summary>The topics a member reads: those it names and those its expression stands for.</summary>
+    /// <summary>The topics a member subscribes to, by name or by regular expression.</summary>
     internal IEnumerable<string> TopicsOf(ConsumerMember member) =>
         member.Metadata.Pattern is { } pattern && FindPattern(pattern) is { } resolved
             ? member.Metadata.Topics.Concat(resolved.Topics).Distinct(StringComparer.Ordinal)
             : member.Metadata.Topics;
 
-    /// <summary>Takes in a record of this group.</summary>
+    /// <summary>Replays a record of this group.</summary>
     internal void Replay(GroupRecord record)
     {
         switch (record)
@@ -128,14 +128,14 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     internal override ErrorCode CheckOffsetCommit(in OffsetCommitter committer, IReadOnlyList<OffsetCommitRequest.Topic> topics)
     {
-        // An administrator, while nobody reads.
+        // An admin client may commit while the group is empty.
         if (committer.GenerationOrEpoch < 0 && _members.Count == 0) return ErrorCode.None;
 
-        // A producer that names no consumer (before KIP-447) is fenced by its transactional id alone.
+        // A producer that sends no consumer group metadata (before KIP-447) is fenced by its transactional id alone.
         if (committer is { IsTransactional: true, GenerationOrEpoch: < 0, MemberId: "", InstanceId: null }) return ErrorCode.None;
         if (Find(committer.MemberId) is not { } member) return ErrorCode.UnknownMemberId;
 
-        // Earlier versions call the epoch a generation, and their clients would not understand what becomes of it.
+        // Earlier versions treat the epoch as a generation, and their clients would not understand member epoch errors.
         if (!committer.IsTransactional && !member.IsClassic && committer.Version < EpochFromVersion) return ErrorCode.UnsupportedVersion;
         var error = CheckEpoch(member, committer.GenerationOrEpoch);
         return error != ErrorCode.None && HadThemAlready(member, committer.GenerationOrEpoch, topics) ? ErrorCode.None : error;
@@ -153,7 +153,9 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     internal override bool IsSubscribedTo(string topic) => _members.Values.Any(member => TopicsOf(member).Contains(topic, StringComparer.Ordinal));
 
-    /// <summary>When it lost its last member, or the coordinator began to lead it without any, in ms since 1970; soft, since Kafka's records do not say.</summary>
+    /// <summary>
+    /// The time the group became empty, or was loaded empty, in Unix ms. Not persisted, because Kafka's records have no such field.
+    /// </summary>
     internal long EmptySinceMs { get; set; }
 
     internal override long? ExpiresFrom(CommittedOffset committed) =>
@@ -171,7 +173,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         decision.Append(new ConsumerGroupRecord(Id, null));
     }
 
-    /// <summary>The records that end a member, in Kafka's order.</summary>
+    /// <summary>The tombstones that delete a member, in Kafka's order.</summary>
     internal IEnumerable<GroupRecord> EndOf(ConsumerMember member)
     {
         if (member.HasCurrent) yield return new CurrentAssignmentRecord(Id, member.Id, null);
@@ -192,7 +194,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         }
     }
 
-    /// <summary>Nobody: every request of either protocol is answered when its records are committed.</summary>
+    /// <summary>Always empty: requests of either protocol complete as soon as their records are committed.</summary>
     internal override IEnumerable<ITicket> TakeWaiting() => [];
 
     private static ErrorCode CheckEpoch(ConsumerMember member, int epoch)
@@ -202,15 +204,15 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     }
 
     /// <summary>
-    /// Whether all partitions were the member's at an earlier epoch of its own, and still are (KIP-1251): a commit that crosses the heartbeat
-    /// that raises the epoch counts, since nobody else can have committed in between.
+    /// True if the member has owned all the partitions since the given older epoch (KIP-1251). An offset commit that races with an epoch bump is then
+    /// safe to accept, because no other member can have committed in between.
     /// </summary>
     private static bool HadThemAlready(ConsumerMember member, int epoch, IReadOnlyList<OffsetCommitRequest.Topic> topics) =>
         epoch < member.Current.Epoch
         && topics.All(topic => topic.Partitions.TrueForAll(
             row => member.Current.Since.Find(new TopicIdPartition(topic.TopicId, row.PartitionIndex)) <= epoch));
 
-    /// <summary>The member a record is about. A compacted log may hold its other records later, or no longer.</summary>
+    /// <summary>Finds or creates the member for a record. In a compacted log, the member's other records may come later or be missing.</summary>
     private ConsumerMember MemberOf(string memberId) => Find(memberId) ?? new ConsumerMember(memberId);
 
     private void ReplayMember(ConsumerMemberRecord record)
@@ -254,7 +256,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     private void ForgetStatic(string instanceId, string memberId)
     {
-        // The one who took the name over keeps it.
+        // Keep the mapping if another member has taken over the instance id.
         if (_staticMembers.GetValueOrDefault(instanceId) == memberId) _staticMembers.Remove(instanceId);
     }
 

@@ -3,7 +3,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
-/// <summary>ConsumerGroupDescribe.</summary>
+/// <summary>Handles ConsumerGroupDescribe.</summary>
 internal sealed class ConsumerGroupDescriptions(GroupContext context, ProgressRules progress)
 {
     private const sbyte ClassicMember = 0;
@@ -45,7 +45,7 @@ internal sealed class ConsumerGroupDescriptions(GroupContext context, ProgressRu
         ],
     };
 
-    /// <summary>Partitions with their topics' names; a topic that is gone has none, and is left out.</summary>
+    /// <summary>Adds topic names to partitions. Deleted topics are omitted.</summary>
     private ConsumerGroupDescribeResponse.Assignment Named(PartitionSet partitions)
     {
         var assignment = new ConsumerGroupDescribeResponse.Assignment();

@@ -3,7 +3,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
-/// <summary>The rules of consumer groups, put together.</summary>
+/// <summary>Wires together the components that implement consumer groups (KIP-848).</summary>
 internal sealed class ConsumerGroupRules
 {
     private readonly GroupContext _context;
@@ -29,12 +29,12 @@ internal sealed class ConsumerGroupRules
 
     internal ConsumerGroupDescriptions Descriptions { get; }
 
-    /// <summary>Members get their timeouts anew.</summary>
+    /// <summary>Restarts all member timers when the coordinator becomes leader.</summary>
     internal void BeginLeading(in Moment now)
     {
         foreach (var group in _context.Groups.Values.OfType<ConsumerGroup>())
         {
-            // The time it became empty is not stored. Counting from now keeps offsets too long rather than too short.
+            // The time the group became empty is not stored. Counting from now expires offsets late rather than early.
             if (group.MembersCount == 0) group.EmptySinceMs = now.UnixMs;
             foreach (var member in group.Members)
             {
@@ -45,7 +45,8 @@ internal sealed class ConsumerGroupRules
     }
 
     /// <summary>
-    /// The consumer group that a member of the classic protocol joins; null when it joins a classic one, or makes one of what is empty.
+    /// Returns the consumer group that a classic member joins. Returns null if the group is classic, empty or missing; the member then joins a
+    /// classic group.
     /// </summary>
     internal ConsumerGroup? FindJoinable(JoinGroupRequest request) => _context.FindConsumer(request.GroupId) is { MembersCount: > 0 } group ? group : null;
 }

@@ -1,26 +1,26 @@
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// Where a consumer group is; it follows from its epochs. A deleted group is gone.
+/// The state of a consumer group, derived from its epochs. A deleted group has no state.
 /// <list type="bullet">
-/// <item>Empty → Assigning: somebody joins.</item>
-/// <item>Stable, Reconciling → Assigning: the members, what they subscribe to or their topics have changed.</item>
-/// <item>Assigning → Reconciling: a member asks, and a target is made.</item>
-/// <item>Reconciling → Stable: the last member has all of its target.</item>
-/// <item>any → Empty: the last member is gone.</item>
+/// <item>Empty → Assigning: a member joins.</item>
+/// <item>Stable, Reconciling → Assigning: members, subscriptions or subscribed topics change.</item>
+/// <item>Assigning → Reconciling: a member's request triggers a new target assignment.</item>
+/// <item>Reconciling → Stable: the last member reaches its target assignment.</item>
+/// <item>any → Empty: the last member leaves.</item>
 /// </list>
 /// </summary>
 internal enum ConsumerGroupState : byte
 {
-    /// <summary>No members; perhaps offsets.</summary>
+    /// <summary>No members. The group may still have offsets.</summary>
     Empty,
 
-    /// <summary>The target is older than the group.</summary>
+    /// <summary>The target epoch is lower than the group epoch.</summary>
     Assigning,
 
-    /// <summary>There is a target, and members are on their way to it.</summary>
+    /// <summary>Members are converging on the target assignment.</summary>
     Reconciling,
 
-    /// <summary>Every member has its target.</summary>
+    /// <summary>Every member has its target assignment.</summary>
     Stable,
 }

@@ -3,10 +3,10 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// A member of a consumer group: what it said, what it shall have, what it has. Immutable; each part is a record of its own, which may
-/// not be there.
+/// A consumer group member: its metadata, target assignment and current assignment. Immutable. Each part is stored as a separate record, which may be
+/// absent.
 /// </summary>
-/// <param name="Id">Its id.</param>
+/// <param name="Id">The member id.</param>
 internal sealed record ConsumerMember(string Id)
 {
     /// <summary>The epoch of a static member that has left and is expected back (KIP-848).</summary>
@@ -26,12 +26,12 @@ internal sealed record ConsumerMember(string Id)
 
     public bool HasTarget { get; init; }
 
-    /// <summary>Whether it speaks the classic protocol (JoinGroup, SyncGroup).</summary>
+    /// <summary>True if the member uses the classic protocol (JoinGroup, SyncGroup).</summary>
     internal bool IsClassic => Metadata.Classic is not null;
 
-    /// <summary>Whether any record of it is left.</summary>
+    /// <summary>True if any of the member's records still exists.</summary>
     internal bool IsStored => HasMetadata || HasCurrent || HasTarget;
 
-    /// <summary>Whether it has all of its target.</summary>
+    /// <summary>True if the member has its full target assignment.</summary>
     internal bool IsReconciledTo(int targetEpoch) => Current.State == MemberState.Stable && Current.Epoch == targetEpoch;
 }

@@ -5,11 +5,11 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 /// <summary>The timers of consumer groups' members.</summary>
 internal sealed class ConsumerTimers(GroupContext context)
 {
-    /// <summary>Waits for the member's next sign of life.</summary>
+    /// <summary>Restarts the member's session timer.</summary>
     internal void Touch(ConsumerGroup group, ConsumerMember member, in Moment now) =>
         Set(group, member, GroupTimerKind.ConsumerSession, SessionTimeoutMs(member), now);
 
-    /// <summary>How long was waited for a member that is gone for this reason; 0 when nobody waited.</summary>
+    /// <summary>The timeout that expired for a member removed for this reason; 0 if the reason is not a timeout.</summary>
     internal int WaitedMs(ConsumerMember member, GroupRebalanceReason reason) => reason switch
     {
         GroupRebalanceReason.MemberExpired => SessionTimeoutMs(member),
@@ -17,7 +17,7 @@ internal sealed class ConsumerTimers(GroupContext context)
         _ => 0,
     };
 
-    /// <summary>Waits for the member to give up what it has to, if it has to.</summary>
+    /// <summary>Starts the revocation timer if the member has unrevoked partitions, and cancels it otherwise.</summary>
     internal void AwaitRevocation(ConsumerGroup group, ConsumerMember member, in Moment now)
     {
         if (member.Current.State == MemberState.UnrevokedPartitions)
@@ -26,24 +26,24 @@ internal sealed class ConsumerTimers(GroupContext context)
             Cancel(group, member.Id, GroupTimerKind.ConsumerRevocation);
     }
 
-    /// <summary>Waits for a classic member that was told to join again; the first time counts.</summary>
+    /// <summary>Starts a classic member's rejoin timer, unless it is already running.</summary>
     internal void AwaitRejoin(ConsumerGroup group, ConsumerMember member, in Moment now)
     {
         if (context.Timers.IsSet(new GroupTimer(group.Id, GroupTimerKind.ConsumerRejoin, member.Id))) return;
         Set(group, member, GroupTimerKind.ConsumerRejoin, member.Metadata.RebalanceTimeoutMs, now);
     }
 
-    /// <summary>A classic member has joined: waits for it to fetch its assignment.</summary>
+    /// <summary>Starts the sync timer after a classic member has joined.</summary>
     internal void AwaitSync(ConsumerGroup group, ConsumerMember member, in Moment now)
     {
         Cancel(group, member.Id, GroupTimerKind.ConsumerRejoin);
         Set(group, member, GroupTimerKind.ConsumerSync, member.Metadata.RebalanceTimeoutMs, now);
     }
 
-    /// <summary>A classic member has fetched its assignment.</summary>
+    /// <summary>Cancels the sync timer after a classic member's SyncGroup.</summary>
     internal void SyncArrived(ConsumerGroup group, ConsumerMember member) => Cancel(group, member.Id, GroupTimerKind.ConsumerSync);
 
-    /// <summary>The member is away for a while; its session goes on.</summary>
+    /// <summary>Cancels all timers except the session timer, for a member that leaves temporarily or rejoins.</summary>
     internal void StopAllButSession(ConsumerGroup group, string memberId)
     {
         Cancel(group, memberId, GroupTimerKind.ConsumerRevocation);
@@ -51,7 +51,7 @@ internal sealed class ConsumerTimers(GroupContext context)
         Cancel(group, memberId, GroupTimerKind.ConsumerSync);
     }
 
-    /// <summary>The member is gone.</summary>
+    /// <summary>Cancels all timers of a removed member.</summary>
     internal void Stop(ConsumerGroup group, string memberId)
     {
         Cancel(group, memberId, GroupTimerKind.ConsumerSession);

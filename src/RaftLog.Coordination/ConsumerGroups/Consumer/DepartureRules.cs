@@ -3,10 +3,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
-/// <summary>How members of a consumer group go: by their own account, or because they were not heard from in time.</summary>
+/// <summary>Removes consumer group members that leave or time out.</summary>
 internal sealed class DepartureRules(GroupContext context, ProgressRules progress, ConsumerTimers timers, MigrationRules migrations)
 {
-    /// <summary>Removes members. Their partitions are free at once: they have left, or their time to give them up is over.</summary>
+    /// <summary>Removes members and releases their partitions immediately, since they have left or timed out.</summary>
     internal void Remove(ConsumerGroup group, IReadOnlyCollection<ConsumerMember> members, GroupRebalanceReason reason, in Moment now)
     {
         if (members.Count == 0) return;
@@ -22,7 +22,7 @@ internal sealed class DepartureRules(GroupContext context, ProgressRules progres
         else progress.MembersGone(group, reason);
     }
 
-    /// <summary>A static member goes for a while: it keeps its place and its partitions until its session ends (KIP-848).</summary>
+    /// <summary>Handles a static member's temporary leave. It keeps its membership and partitions until its session expires (KIP-848).</summary>
     internal void GoAway(ConsumerGroup group, ConsumerMember member)
     {
         var away = member.Current with { Epoch = ConsumerMember.AwayEpoch, State = MemberState.Stable, PendingRevocation = PartitionSet.Empty };
@@ -30,7 +30,7 @@ internal sealed class DepartureRules(GroupContext context, ProgressRules progres
         timers.StopAllButSession(group, member.Id);
     }
 
-    /// <summary>A timer of a member is due.</summary>
+    /// <summary>Removes a member whose timer has expired.</summary>
     internal void TimedOut(GroupTimerKind kind, string groupId, string memberId, in Moment now)
     {
         if (context.FindConsumer(groupId) is not { } group || group.Find(memberId) is not { } member) return;

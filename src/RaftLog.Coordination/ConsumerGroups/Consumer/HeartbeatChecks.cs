@@ -3,12 +3,12 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
-/// <summary>What is wrong with a ConsumerGroupHeartbeat by itself, with Kafka's texts.</summary>
+/// <summary>Stateless validation of ConsumerGroupHeartbeat requests, with Kafka's error messages.</summary>
 internal static class HeartbeatChecks
 {
     private const short OwnIdFromVersion = 1;
 
-    /// <summary>Why a request is refused whatever the group; null when it may be decided.</summary>
+    /// <summary>Returns the validation error, or null if the request is valid.</summary>
     internal static Refusal? Check(short version, ConsumerGroupHeartbeatRequest request, ConsumerGroupSettings settings)
     {
         if (request.GroupId.Length == 0) return Invalid("GroupId can't be empty.");
@@ -30,7 +30,7 @@ internal static class HeartbeatChecks
         };
     }
 
-    /// <summary>There is no room for another member.</summary>
+    /// <summary>The error for a group that has reached its maximum size.</summary>
     internal static Refusal IsFull(int membersMax) => new(
         ErrorCode.GroupMaxSizeReached, $"The consumer group has reached its maximum capacity of {membersMax} members.");
 

@@ -12,7 +12,7 @@ internal sealed class HeartbeatRules(
 {
     private const int JoinEpoch = 0;
 
-    /// <summary>How often a member comes that has nothing to read because a topic of its does not exist yet.</summary>
+    /// <summary>The heartbeat interval of a member that has no partitions because a subscribed topic does not exist yet.</summary>
     private const int AwaitingTopicIntervalMs = 500;
 
     internal void Decide(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in Moment now)
@@ -65,7 +65,7 @@ internal sealed class HeartbeatRules(
             return new Refusal(ErrorCode.InvalidRequest, "The subscription is too large to be stored.");
         if (group is null && migrations.TryBegin(request.GroupId, now, out group) is { } inconvertible) return inconvertible;
 
-        if (isJoining) TakePlace(group!, request, memberId); // made when there was none
+        if (isJoining) TakePlace(group!, request, memberId); // created above if missing
         var reason = Put(group!, record);
         if (lookup is not null && lookup.Pattern == metadata.Pattern) progress.StoreMatches(group!, lookup, now);
         progress.Refresh(group!, reason, now);
@@ -84,12 +84,12 @@ internal sealed class HeartbeatRules(
         if (lookup.Result is null) return new Refusal(ErrorCode.CoordinatorLoadInProgress, "Too many regular expressions are waiting to be matched. Try again.");
         if (lookup.Result.Problem is not { } problem) return null;
 
-        // The message has to fit into a string of the protocol.
+        // The message must fit into a protocol string.
         var shown = lookup.Pattern.Length > PatternCompiler.LengthMax ? "..." : lookup.Pattern;
         return new Refusal(ErrorCode.InvalidRegularExpression, $"SubscribedTopicRegex `{shown}` is not a valid regular expression: {problem}.");
     }
 
-    /// <summary>The member whose static name a joining one has taken over; null when there is none.</summary>
+    /// <summary>Returns the other member that currently holds the request's instance id, or null.</summary>
     private static ConsumerMember? FormerSelf(ConsumerGroup? group, ConsumerGroupHeartbeatRequest request) =>
         request.InstanceId is { } instanceId && group?.FindStatic(instanceId) is { } present && present.Id != request.MemberId ? present : null;
 
@@ -97,7 +97,7 @@ internal sealed class HeartbeatRules(
     {
         if (FormerSelf(group, request) is { } former)
         {
-            // A classic member says nothing when it goes for a while: the newcomer takes its place, as one of its own protocol would.
+            // A classic static member shuts down without notifying the coordinator, so the new member replaces it, as in the classic protocol.
             return former.IsClassic || former.Current.Epoch == ConsumerMember.AwayEpoch
                 ? null
                 : new Refusal(
@@ -129,7 +129,8 @@ internal sealed class HeartbeatRules(
                 $"The consumer group member has a greater member epoch ({epoch}) than the one known by the group coordinator ({member.Current.Epoch}).");
         }
 
-        // The answer with the newer epoch may have been lost; it is the same member as long as it holds nothing it must not have.
+        // The response with the newer epoch may have been lost. Accept the previous epoch if the member owns only partitions that are still assigned
+        // to it.
         if (epoch == member.Current.PreviousEpoch && owned is not null && owned.IsSubsetOf(member.Current.Assigned)) return null;
         return new Refusal(
             ErrorCode.FencedMemberEpoch,
@@ -155,7 +156,7 @@ internal sealed class HeartbeatRules(
 
     private static ImmutableArray<string> Ordered(List<string> names) => [.. names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
 
-    /// <summary>Whoever joins holds nothing, whatever its former self held.</summary>
+    /// <summary>Resets a rejoining or replaced member: a joining client owns no partitions, regardless of what it owned before.</summary>
     private void TakePlace(ConsumerGroup group, ConsumerGroupHeartbeatRequest request, string memberId)
     {
         if (FormerSelf(group, request) is { } former)
@@ -169,7 +170,7 @@ internal sealed class HeartbeatRules(
         }
     }
 
-    /// <summary>Stores what the member says, if it is new; why that changes the group, if it does.</summary>
+    /// <summary>Stores the member's metadata if it has changed. Returns the reason to rebalance, or null.</summary>
     private GroupRebalanceReason? Put(ConsumerGroup group, ConsumerMemberRecord record)
     {
         var before = group.Find(record.MemberId);
@@ -183,7 +184,7 @@ internal sealed class HeartbeatRules(
     private void AnswerMember(
         in GroupCaller caller, ConsumerGroupHeartbeatRequest request, ConsumerGroup group, ConsumerMember? before, string memberId, in Moment now)
     {
-        var member = group.Find(memberId)!; // put there
+        var member = group.Find(memberId)!; // stored by Put
         timers.Touch(group, member, now);
         var response = new ConsumerGroupHeartbeatResponse
         {
@@ -192,7 +193,7 @@ internal sealed class HeartbeatRules(
             HeartbeatIntervalMs = HeartbeatIntervalOf(group, member),
         };
 
-        // A request with all fields set asks for a full answer: the client joins, or does not know whether an earlier request succeeded.
+        // A request with all fields set needs a full response: the client is joining, or does not know whether an earlier request succeeded.
         var saysAll = request.MemberEpoch == JoinEpoch
             || (request.RebalanceTimeoutMs != -1
                 && (request.SubscribedTopicNames is not null || request.SubscribedTopicRegex is not null)
@@ -200,14 +201,14 @@ internal sealed class HeartbeatRules(
         var isBehind = before is null || request.MemberEpoch != before.Current.Epoch;
         if (saysAll || isBehind || !before!.Current.Assigned.Equals(member.Current.Assigned)) response.Assignment = RowsOf(member.Current.Assigned);
 
-        // A member that shows the epoch it has was told so by an answer that was committed; to say no more than that needs no commit.
+        // The member learned its current epoch from a committed response, so a response that only repeats the epoch need not wait for a commit.
         if (response.Assignment is null && context.Decision.Records.Count == 0) context.Decision.NeedNotWait();
         context.Decision.Answer(caller.Ticket, response);
     }
 
     /// <summary>
-    /// Only by a heartbeat does a member learn of its partitions. Many a consumer is started before its topic is there, and creates that itself a
-    /// moment after it has joined: it would look at nothing for a whole interval.
+    /// Shortens the interval while a member waits for a topic. Assignments arrive only in heartbeat responses, and many consumers create their topic
+    /// just after joining. They would otherwise be idle for a whole interval.
     /// </summary>
     private int HeartbeatIntervalOf(ConsumerGroup group, ConsumerMember member)
     {

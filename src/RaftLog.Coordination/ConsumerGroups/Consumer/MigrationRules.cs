@@ -6,21 +6,21 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// How groups change between the protocols while their members read (KIP-848): a classic group becomes a consumer group when the first member
-/// of that protocol joins, and goes back when the last one leaves. In between each member speaks its own.
+/// Migrates groups online between the two protocols (KIP-848). A classic group is upgraded when the first consumer-protocol member joins, and
+/// downgraded when the last one leaves. In between, members of both protocols coexist.
 /// </summary>
 internal sealed class MigrationRules(GroupContext context, ProgressRules progress, RebalanceRules rebalances, ConsumerTimers timers)
 {
     private static readonly string?[] UsualAssignors = ["range", "roundrobin", "sticky", "cooperative-sticky"];
 
-    /// <summary>Makes the group that a member of the consumer protocol joins: a new one, or one of what is there.</summary>
-    /// <returns>Why there can be none; null when there is one.</returns>
+    /// <summary>Creates the group for a joining consumer-protocol member, or upgrades the existing classic group.</summary>
+    /// <returns>The error, or null on success.</returns>
     internal Refusal? TryBegin(string groupId, in Moment now, out ConsumerGroup? group)
     {
         group = null;
         if (context.FindClassic(groupId) is not { State: not ClassicGroupState.Empty } classic)
         {
-            // A group that only keeps offsets, has no members left, or waits for its first one, does not count as classic.
+            // An empty classic group is replaced, not upgraded. This includes groups with only offsets or pending members.
             if (context.FindClassic(groupId) is { } empty)
             {
                 rebalances.StopTimers(empty);
@@ -36,13 +36,12 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
         return null;
     }
 
-    /// <summary>Whether a group that has lost members is a classic one now.</summary>
+    /// <summary>True if only classic members remain and the settings allow a downgrade.</summary>
     internal bool CanDowngrade(ConsumerGroup group) =>
         context.Settings.Consumer.IsDowngradeEnabled && group.IsAllClassic && group.MembersCount <= context.Settings.MembersMax;
 
     /// <summary>
-    /// Makes a classic group of one that has members of that protocol only, and has it rebalance: epochs and assignments are theirs to agree
-    /// on from now.
+    /// Converts a group with only classic members to a classic group, and starts a rebalance so that the members take over assignment.
     /// </summary>
     internal void Downgrade(ConsumerGroup group, in Moment now)
     {
@@ -51,7 +50,7 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
         context.Decision.Retract(group.Id);
         group.AppendEnd(context.Decision);
 
-        var protocol = members[0].Metadata.Classic!.Protocols // all are classic
+        var protocol = members[0].Metadata.Classic!.Protocols // all members are classic
             .First(offered => members.All(member => member.Metadata.Classic!.Protocols.Any(other => other.Name == offered.Name)));
         var stored = new StoredClassicGroup(
             EmbeddedConsumerProtocol.ProtocolType,
@@ -75,7 +74,7 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
         rebalances.Prepare(classic, GroupRebalanceReason.Downgraded, now);
     }
 
-    /// <summary>An assignment as members of the classic protocol read it.</summary>
+    /// <summary>Serializes a member's assignment for the classic protocol.</summary>
     internal byte[] EmbeddedAssignment(ConsumerMember member) => EmbeddedConsumerProtocol.WriteAssignment(
         new ConsumerProtocolAssignment
         {
@@ -88,7 +87,7 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
         },
         member.Metadata.Classic!.Protocols[0].Metadata); // classic members only
 
-    /// <summary>Partitions that are named by their topics' names; unknown ones are left out.</summary>
+    /// <summary>Resolves partitions from topic names to topic ids. Unknown topics are omitted.</summary>
     internal PartitionSet SetOf(IEnumerable<(string Topic, List<int> Partitions)> rows)
     {
         var partitions = new List<TopicIdPartition>();
@@ -104,7 +103,7 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
 
     private StoredClassicMember StoredOf(ConsumerMember member, string protocol)
     {
-        var classic = member.Metadata.Classic!; // all are classic
+        var classic = member.Metadata.Classic!; // all members are classic
         return new StoredClassicMember(
             member.Id,
             member.Metadata.InstanceId,
@@ -133,7 +132,7 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
                 return NotConvertible(classic, $"what member {member.Id} says or was assigned cannot be read");
             }
 
-            // The user data of a custom assignor would be lost. The usual assignors keep nothing there that the coordinator does not know.
+            // A custom assignor's user data would be lost. The standard assignors' user data holds nothing that the coordinator does not know.
             if (assignment.UserData is { IsEmpty: false } && !UsualAssignors.Contains(classic.ProtocolName)) return NotConvertible(classic, "its members use an assignor of their own");
             migrants.Add(new Migrant(member, subscription, assignment));
         }
@@ -185,6 +184,6 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
         Classic = new ClassicMembership(member.SessionTimeoutMs, member.Protocols),
     };
 
-    /// <summary>A classic member with what it said and was assigned, read.</summary>
+    /// <summary>A classic member with its parsed subscription and assignment.</summary>
     private readonly record struct Migrant(ClassicMember Member, ConsumerProtocolSubscription Subscription, ConsumerProtocolAssignment Assignment);
 }

@@ -5,16 +5,16 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// How a consumer group gets on: a change raises its epoch, the epoch asks for a target, and each member that comes takes its next step
-/// towards that.
+/// Drives consumer group rebalances: a change bumps the group epoch, the new epoch triggers a target assignment, and each heartbeat reconciles its
+/// member one step towards the target.
 /// </summary>
 /// <remarks>
-/// The steps of one decision build on each other, so a record is replayed as it is decided; when the shell replays it again, with its place
-/// in the log, nothing changes but that.
+/// The steps of one decision build on each other, so each record is replayed as soon as it is generated. The host later replays it again, which
+/// changes nothing.
 /// </remarks>
 internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
 {
-    /// <summary>Decides a record.</summary>
+    /// <summary>Adds a record to the decision and replays it.</summary>
     internal void Decide(ConsumerGroup group, GroupRecord record)
     {
         context.Decision.Append(record);
@@ -22,11 +22,10 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
     }
 
     /// <summary>
-    /// Looks whether the topics have changed, raises the epoch if they have or there is another reason, and makes a target when there is
-    /// none for the epoch.
+    /// Bumps the group epoch if the subscribed topics have changed or a reason is given. Then computes the target assignment if it is out of date.
     /// </summary>
     /// <param name="group">The group.</param>
-    /// <param name="reason">Why the epoch rises in any case; null for no such reason.</param>
+    /// <param name="reason">A reason to bump the epoch unconditionally, or null.</param>
     /// <param name="now">The time.</param>
     internal void Refresh(ConsumerGroup group, GroupRebalanceReason? reason, in Moment now)
     {
@@ -59,7 +58,7 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
         group.SeenTopics = null;
     }
 
-    /// <summary>Raises the epoch because members are gone; the next one that comes has a target made.</summary>
+    /// <summary>Bumps the group epoch after members were removed. The next member's request computes the target assignment.</summary>
     internal void MembersGone(ConsumerGroup group, GroupRebalanceReason reason)
     {
         DropUnusedPatterns(group);
@@ -67,24 +66,22 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
         if (group.MembersCount == 0) context.Observer.RebalanceCompleted(group.Id, group.Epoch, members: 0);
     }
 
-    /// <summary>Somebody new has been stored.</summary>
+    /// <summary>Reports a newly stored member to the observer.</summary>
     internal GroupRebalanceReason Joined(ConsumerGroup group, string memberId)
     {
-        context.Observer.MemberJoined(MemberIdentity.Of(group, group.Find(memberId)!), group.MembersCount); // the callers have put it there
+        context.Observer.MemberJoined(MemberIdentity.Of(group, group.Find(memberId)!), group.MembersCount); // stored by the caller
         return GroupRebalanceReason.MemberJoined;
     }
 
-    /// <summary>
-    /// Takes a member to where it is next.
-    /// </summary>
+    /// <summary>Advances a member by one reconciliation step.</summary>
     /// <param name="group">The group.</param>
     /// <param name="memberId">The member.</param>
-    /// <param name="owned">What it says it holds; null when it did not say.</param>
+    /// <param name="owned">The partitions the member reports as owned; null if not reported.</param>
     /// <param name="now">The time.</param>
-    /// <returns>False when it has to begin anew.</returns>
+    /// <returns>False if the member must rejoin.</returns>
     internal bool TryReconcile(ConsumerGroup group, string memberId, PartitionSet? owned, in Moment now)
     {
-        var member = group.Find(memberId)!; // the callers have put it there
+        var member = group.Find(memberId)!; // stored by the caller
         if (Reconciliation.Next(group, member, owned) is not { } next) return false;
         if (member.HasCurrent && next == member.Current) return true;
         Decide(group, new CurrentAssignmentRecord(group.Id, memberId, next));
@@ -93,7 +90,7 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
         return true;
     }
 
-    /// <summary>Puts a static member's new self in the place of its former one, which held what it has and holds nothing now.</summary>
+    /// <summary>Replaces a restarted static member. The new member inherits the assignment, but has nothing to revoke.</summary>
     internal void Replace(ConsumerGroup group, ConsumerMember former, string newId)
     {
         foreach (var record in group.EndOf(former)) Decide(group, record);
@@ -104,11 +101,11 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
         context.Observer.MemberJoined(MemberIdentity.Of(group, former), group.MembersCount);
     }
 
-    /// <summary>A member begins anew: what it was assigned is still its own, and it holds none of it.</summary>
+    /// <summary>Resets a rejoining member's epoch. The member keeps its assignment, but has nothing to revoke.</summary>
     internal void BeginAnew(ConsumerGroup group, ConsumerMember member) =>
         Decide(group, new CurrentAssignmentRecord(group.Id, member.Id, Anew(member.Current)));
 
-    /// <summary>The assignor most members ask for; the broker's first one when none does, or it is not offered any more.</summary>
+    /// <summary>Returns the configured assignor that most members request, or the first configured assignor if none is requested.</summary>
     internal string AssignorOf(ConsumerGroup group)
     {
         var offered = context.Settings.Consumer.Assignors;
@@ -142,8 +139,8 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
     }
 
     /// <summary>
-    /// A hash (FNV-1a, 64 bits) of the subscribed topics that exist: names, ids and how many partitions. Only compared with itself; zero
-    /// for no topics, as in Kafka.
+    /// A 64-bit FNV-1a hash of the names, ids and partition counts of the existing subscribed topics. Used only to detect changes. Zero for no
+    /// topics, as in Kafka.
     /// </summary>
     private long HashOf(ConsumerGroup group)
     {
@@ -193,7 +190,7 @@ internal sealed class ProgressRules(GroupContext context, ConsumerTimers timers)
         CheckComplete(members, counts, targets);
         for (var i = 0; i < members.Count; i++)
         {
-            var member = group.Find(members[i].Id)!; // just seen
+            var member = group.Find(members[i].Id)!; // enumerated above
             if (!member.HasTarget || !member.Target.Equals(targets[i]))
                 Decide(group, new TargetAssignmentRecord(group.Id, member.Id, targets[i]));
         }

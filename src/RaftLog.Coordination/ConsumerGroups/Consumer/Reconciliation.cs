@@ -3,16 +3,16 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
-/// How a member gets from what it has to what it shall have (KIP-848, "reconciliation"): first it gives up what is not in its target, and
-/// only when it has said that it did, it gets what is, as far as others have given that up.
+/// Reconciles a member's current assignment with its target (KIP-848). The member first revokes the partitions outside its target. Once it has
+/// acknowledged that, it receives new partitions as other members release them.
 /// </summary>
 internal static class Reconciliation
 {
-    /// <summary>Where a member is next.</summary>
-    /// <param name="group">Its group, with the newest target.</param>
+    /// <summary>Computes a member's next assignment state.</summary>
+    /// <param name="group">The member's group, with the latest target assignment.</param>
     /// <param name="member">The member.</param>
-    /// <param name="owned">What it says it holds; null when it did not say.</param>
-    /// <returns>The present state when nothing can be done yet; null for a member that has to begin anew.</returns>
+    /// <param name="owned">The partitions the member reports as owned; null if not reported.</param>
+    /// <returns>The next state; the current state if no progress is possible yet; null if the member must rejoin.</returns>
     internal static MemberAssignment? Next(ConsumerGroup group, ConsumerMember member, PartitionSet? owned)
     {
         var current = member.Current;
@@ -23,17 +23,17 @@ internal static class Reconciliation
             case MemberState.UnrevokedPartitions:
                 if (owned is null || owned.Overlaps(current.PendingRevocation)) return current;
 
-                // Each round of giving up has an epoch of its own, so that commits from before it are refused.
+                // Each revocation round gets a new epoch, so that stale offset commits are rejected.
                 return Advance(group, member, current.Epoch + 1, owned);
             case MemberState.UnreleasedPartitions:
                 return Advance(group, member, current.Epoch, owned);
             default:
-                // A state of a later release: safe is only who holds nothing.
+                // An unknown state from a later release. Continuing is safe only if the member owns nothing.
                 return owned is { IsEmpty: true } ? Advance(group, member, group.TargetEpoch, owned) : null;
         }
     }
 
-    /// <summary>Whether partitions a member shall get are with others still, and none has become free.</summary>
+    /// <summary>True if other members still own all of this member's missing target partitions.</summary>
     internal static bool IsWaitingForOthers(ConsumerGroup group, ConsumerMember member)
     {
         foreach (var partition in member.Target.Except(member.Current.Assigned).Partitions)
@@ -71,7 +71,7 @@ internal static class Reconciliation
             Since = current.Since.Next(kept, gained, group.TargetEpoch),
         };
 
-        // Nothing but the memory of how it came to this epoch would change; the member may still need that.
+        // If only PreviousEpoch would change, keep the current state: the member may still send that epoch.
         return next with { PreviousEpoch = current.PreviousEpoch } == current ? current : next;
     }
 }

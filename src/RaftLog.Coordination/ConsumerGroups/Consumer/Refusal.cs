@@ -2,7 +2,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
-/// <summary>Why a request is refused.</summary>
-/// <param name="Error">The code.</param>
-/// <param name="Message">The same in words, for whoever reads the client's log.</param>
+/// <summary>The error with which a request is rejected.</summary>
+/// <param name="Error">The error code.</param>
+/// <param name="Message">The error message, for the client's log.</param>
 internal sealed record Refusal(ErrorCode Error, string Message);

@@ -1,4 +1,4 @@
 namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 
-/// <summary>What an offset is committed for.</summary>
+/// <summary>The key of a committed offset.</summary>
 internal readonly record struct OffsetKey(string GroupId, string Topic, int Partition);

@@ -5,7 +5,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 
-/// <summary>Committing, reading, deleting and forgetting offsets; the same for groups of either protocol.</summary>
+/// <summary>Commits, fetches, deletes and expires offsets, for groups of either protocol.</summary>
 internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalances)
 {
     private const long None = -1;
@@ -14,7 +14,8 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         var error = CheckCommit(caller.Version, request, isTransactional);
 
-        // A producer knows one word for a consumer that is behind its group (KIP-447). That it lives does not show that the consumer does.
+        // Producers expect ILLEGAL_GENERATION for a stale consumer (KIP-447). A transactional commit does not prove that the consumer is alive, so it
+        // does not extend the session.
         if (isTransactional && error is ErrorCode.StaleMemberEpoch or ErrorCode.GroupIdNotFound) error = ErrorCode.IllegalGeneration;
         if (!isTransactional && error == ErrorCode.None) Touch(request, now);
         var expiresAtMs = request.RetentionTimeMs < 0 ? None : now.UnixMs + request.RetentionTimeMs;
@@ -43,14 +44,16 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         context.Decision.Answer(caller.Ticket, response);
     }
 
-    /// <summary>Reads offsets: those asked for, or all with a list of null. What was never committed is -1, without an error (KP-66).</summary>
+    /// <summary>
+    /// Fetches the requested offsets, or all offsets if the topic list is null. A partition with no committed offset gets -1 and no error (KP-66).
+    /// </summary>
     internal void DecideFetch(in GroupCaller caller, OffsetFetchRequest.Group request, bool requireStable)
     {
         var response = new OffsetFetchResponse.Group { GroupId = request.GroupId };
         if (context.TryFind(request.GroupId, out var group)) response.ErrorCode = group.CheckOffsetFetch(request.MemberId, request.MemberEpoch);
         if (response.ErrorCode != ErrorCode.None)
         {
-            // An error of the group says it all.
+            // A group-level error has no partition results.
         }
         else if (request.Topics is { } topics)
         {
@@ -89,7 +92,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         {
             foreach (var topic in request.Topics)
             {
-                var error = group!.IsSubscribedTo(topic.Name) ? ErrorCode.GroupSubscribedToTopic : ErrorCode.None; // no error, so found
+                var error = group!.IsSubscribedTo(topic.Name) ? ErrorCode.GroupSubscribedToTopic : ErrorCode.None; // non-null on success
                 var rows = new OffsetDeleteResponse.Topic { Name = topic.Name };
                 foreach (var partition in topic.Partitions)
                 {
@@ -104,7 +107,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         context.Decision.Answer(caller.Ticket, response);
     }
 
-    /// <summary>The records that end every offset of a group, also those of open transactions; how many.</summary>
+    /// <summary>Appends tombstones for all of a group's offsets, including those in open transactions. Returns their count.</summary>
     internal int ForgetAll(string groupId)
     {
         var forgotten = 0;
@@ -117,7 +120,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         return forgotten;
     }
 
-    /// <summary>What a group has committed for topics that are still the same.</summary>
+    /// <summary>A group's committed offsets, except those for topics that have since been recreated.</summary>
     internal IEnumerable<(string Topic, int Partition, CommittedOffset Committed)> Valid(string groupId)
     {
         foreach (var (topic, partition, stored) in context.Offsets.Of(groupId))
@@ -126,7 +129,9 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         }
     }
 
-    /// <summary>The positions of <see cref="Valid"/>, in its order. This is asked of all groups at once, so it makes little besides its answer.</summary>
+    /// <summary>
+    /// Returns the same offsets as <see cref="Valid"/>, in the same order. Called for all groups at once, so it minimizes allocations.
+    /// </summary>
     internal List<OffsetSample> Sample(string groupId)
     {
         var rows = context.Offsets.Unsorted(groupId);
@@ -140,8 +145,8 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         return samples;
     }
 
-    /// <summary>The records that end the offsets of topics that have been deleted: of these and not of others that have their names by now.</summary>
-    /// <param name="topics">The topics' names by their ids.</param>
+    /// <summary>Appends tombstones for the offsets of deleted topics. Offsets of a recreated topic with the same name are kept.</summary>
+    /// <param name="topics">The deleted topics' names, by id.</param>
     internal void DecideTopicsDeleted(IReadOnlyDictionary<Guid, string> topics)
     {
         var names = topics.Values.ToHashSet(StringComparer.Ordinal);
@@ -152,7 +157,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         }
     }
 
-    /// <summary>Forgets what has expired of a group, and the group itself when nothing is left of it (KIP-211).</summary>
+    /// <summary>Deletes a group's expired offsets, and the group itself if it has no offsets or members left (KIP-211).</summary>
     internal void DecideExpiry(Group group, in Moment now)
     {
         var isSomethingLeft = context.Offsets.HasUnstable(group.Id);
@@ -183,8 +188,8 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     }
 
     /// <summary>
-    /// Whether an offset was committed for a topic that is gone, and another has its name: who went on from there would skip what the new one
-    /// holds. A name that is not there says nothing; the metadata may only be behind.
+    /// True if the topic was deleted and recreated after the commit. Resuming from the offset would skip records of the new topic. An unknown name
+    /// does not count, because the metadata may be stale.
     /// </summary>
     private bool IsOfFormerTopic(string name, CommittedOffset committed) =>
         committed.TopicId != Guid.Empty && context.Topics.TryGet(name, out var present) && present.Id != committed.TopicId;
@@ -197,11 +202,11 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
                 new OffsetCommitter(version, request.MemberId, request.GroupInstanceId, request.GenerationIdOrMemberEpoch, isTransactional), request.Topics);
         }
 
-        // A client that is no member may commit to a group that does not exist. That creates the group.
+        // A non-member may commit to a group that does not exist, which creates the group.
         return request.GenerationIdOrMemberEpoch < 0 ? ErrorCode.None : ErrorCode.GroupIdNotFound;
     }
 
-    /// <summary>To a classic member's coordinator a commit is as good as a heartbeat.</summary>
+    /// <summary>In a classic group, an offset commit counts as a heartbeat.</summary>
     private void Touch(OffsetCommitRequest request, in Moment now)
     {
         if (context.FindClassic(request.GroupId) is { State: ClassicGroupState.Stable or ClassicGroupState.PreparingRebalance } group

@@ -3,17 +3,18 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 
 /// <summary>
-/// The committed offsets of every group of one coordinator, and those that open transactions will commit. Durable state: changed by the
-/// replay of records only.
+/// The committed offsets of one coordinator's groups, and the pending offsets of open transactions. Durable state, changed only by replaying records.
 /// </summary>
-/// <remarks>Of the records of a key that were not aborted the last counts, wherever its marker lies. That is the one that compaction keeps.</remarks>
+/// <remarks>
+/// For each key the last non-aborted record wins, regardless of the position of its commit marker. Compaction keeps the same record.
+/// </remarks>
 internal sealed class OffsetStore
 {
     private readonly Dictionary<string, Dictionary<string, Dictionary<int, StoredOffset>>> _groups = new(StringComparer.Ordinal);
     private readonly PendingOffsets _pending = new();
     private long _replayed;
 
-    /// <summary>How many offsets are stored.</summary>
+    /// <summary>The number of stored offsets.</summary>
     internal int Count { get; private set; }
 
     /// <summary>A committed offset; null when there is none.</summary>
@@ -22,16 +23,16 @@ internal sealed class OffsetStore
             ? stored.Committed
             : null;
 
-    /// <summary>Whether a transaction that is still open is about to commit this offset.</summary>
+    /// <summary>True if an open transaction has a pending offset for this partition.</summary>
     internal bool IsUnstable(string groupId, string topic, int partition) => _pending.Has(new OffsetKey(groupId, topic, partition));
 
-    /// <summary>Whether the group has any offset, committed or about to be.</summary>
+    /// <summary>True if the group has any committed or pending offset.</summary>
     internal bool Has(string groupId) => _groups.ContainsKey(groupId) || _pending.Has(groupId);
 
-    /// <summary>Whether an open transaction is about to commit offsets of the group.</summary>
+    /// <summary>True if an open transaction has pending offsets for the group.</summary>
     internal bool HasUnstable(string groupId) => _pending.Has(groupId);
 
-    /// <summary>Everything a group has committed, by topic (ordinal) and partition.</summary>
+    /// <summary>A group's committed offsets, sorted by topic (ordinal) and partition.</summary>
     internal IEnumerable<(string Topic, int Partition, StoredOffset Stored)> Of(string groupId)
     {
         if (!_groups.TryGetValue(groupId, out var topics)) yield break;
@@ -41,7 +42,7 @@ internal sealed class OffsetStore
         }
     }
 
-    /// <summary>What <see cref="Of"/> has, in any order.</summary>
+    /// <summary>The same offsets as <see cref="Of"/>, unsorted.</summary>
     internal (string Topic, int Partition, CommittedOffset Committed)[] Unsorted(string groupId)
     {
         if (!_groups.TryGetValue(groupId, out var topics)) return [];
@@ -57,21 +58,21 @@ internal sealed class OffsetStore
         return all;
     }
 
-    /// <summary>The groups that have offsets, committed or about to be.</summary>
+    /// <summary>The groups that have committed or pending offsets.</summary>
     internal IEnumerable<string> Groups => _groups.Keys.Union(_pending.Groups, StringComparer.Ordinal);
 
-    /// <summary>What a group has offsets for, committed or about to be.</summary>
+    /// <summary>The keys of a group's committed and pending offsets.</summary>
     internal IEnumerable<OffsetKey> KeysOf(string groupId) =>
         Of(groupId).Select(row => new OffsetKey(groupId, row.Topic, row.Partition)).Union(_pending.KeysOf(groupId));
 
-    /// <summary>All that a tombstone for the key would end: the committed offset, and those of open transactions.</summary>
+    /// <summary>The offsets that a tombstone for the key would delete: the committed offset and any pending offsets.</summary>
     internal IEnumerable<CommittedOffset> AllOf(OffsetKey key)
     {
         if (TryGet(key, out var stored)) yield return stored.Committed;
         foreach (var pending in _pending.Of(key)) yield return pending.Committed;
     }
 
-    /// <summary>Takes in a record.</summary>
+    /// <summary>Replays a non-transactional record.</summary>
     internal void Replay(OffsetRecord record)
     {
         var key = new OffsetKey(record.GroupId, record.Topic, record.Partition);
@@ -85,14 +86,14 @@ internal sealed class OffsetStore
         _pending.Remove(key);
     }
 
-    /// <summary>Takes in a record of a transactional batch: it counts once the transaction has committed.</summary>
+    /// <summary>Replays a transactional record, which stays pending until the transaction commits.</summary>
     internal void ReplayInTransaction(OffsetRecord record, long producerId)
     {
         if (record.Committed is not { } committed) return;
         _pending.Put(producerId, new OffsetKey(record.GroupId, record.Topic, record.Partition), new StoredOffset(committed, ++_replayed));
     }
 
-    /// <summary>A transaction has ended: its offsets count, unless something later was committed meanwhile, or are forgotten.</summary>
+    /// <summary>Applies a transaction's pending offsets on commit, unless later records superseded them. Discards them on abort.</summary>
     internal void ReplayTransactionEnd(long producerId, bool isCommitted)
     {
         foreach (var (key, stored) in _pending.Take(producerId))
@@ -127,5 +128,5 @@ internal sealed class OffsetStore
     }
 }
 
-/// <summary>A committed offset, and its place among the records replayed.</summary>
+/// <summary>A committed offset and its position in replay order.</summary>
 internal readonly record struct StoredOffset(CommittedOffset Committed, long Place);

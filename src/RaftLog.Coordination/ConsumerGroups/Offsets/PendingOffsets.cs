@@ -1,12 +1,12 @@
 namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 
-/// <summary>The offsets of open transactions: for each partition of a group, the last that each producer has sent.</summary>
+/// <summary>The pending offsets of open transactions: each producer's latest offset for each group and partition.</summary>
 internal sealed class PendingOffsets
 {
     private readonly Dictionary<string, Dictionary<OffsetKey, Dictionary<long, StoredOffset>>> _groups = new(StringComparer.Ordinal);
     private readonly Dictionary<long, HashSet<OffsetKey>> _producers = [];
 
-    /// <summary>The groups that have any.</summary>
+    /// <summary>The groups that have pending offsets.</summary>
     internal IEnumerable<string> Groups => _groups.Keys;
 
     internal bool Has(string groupId) => _groups.ContainsKey(groupId);
@@ -26,13 +26,13 @@ internal sealed class PendingOffsets
         sent.Add(key);
     }
 
-    /// <summary>Takes a key out of every transaction.</summary>
+    /// <summary>Removes a key from every open transaction.</summary>
     internal void Remove(in OffsetKey key)
     {
         if (_groups.TryGetValue(key.GroupId, out var keys) && keys.Remove(key) && keys.Count == 0) _groups.Remove(key.GroupId);
     }
 
-    /// <summary>Gives out what is left of a producer's transaction, and forgets it.</summary>
+    /// <summary>Removes and returns a producer's pending offsets.</summary>
     internal List<(OffsetKey Key, StoredOffset Stored)> Take(long producerId)
     {
         List<(OffsetKey, StoredOffset)> taken = [];

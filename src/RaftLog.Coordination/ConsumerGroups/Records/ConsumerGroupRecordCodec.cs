@@ -2,7 +2,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Records;
 
-/// <summary>The records of consumer groups (types 3, 5 to 8 and 16) as Kafka's messages, both ways. All of them have one version, 0.</summary>
+/// <summary>Converts consumer group records (types 3, 5 to 8 and 16) to and from Kafka's messages. All have only version 0.</summary>
 internal static class ConsumerGroupRecordCodec
 {
     internal static ConsumerGroupMetadataValue WireOf(StoredConsumerGroup stored) => new() { Epoch = stored.Epoch, MetadataHash = stored.MetadataHash };

@@ -4,14 +4,14 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 
 /// <summary>A consumer group (record type 3).</summary>
 /// <param name="GroupId">The group.</param>
-/// <param name="Stored">Its epoch; null when the group is deleted or no longer of this type.</param>
+/// <param name="Stored">The group epoch; null when the group is deleted or downgraded.</param>
 public sealed record ConsumerGroupRecord(string GroupId, StoredConsumerGroup? Stored) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
     public override bool IsEnd => Stored is null;
 }
 
-/// <summary>The epoch of a consumer group: what its members want, and the topics they want it of, have changed so often.</summary>
+/// <summary>The group epoch, which is bumped whenever members, subscriptions or subscribed topics change.</summary>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="MetadataHash">A hash of the subscribed topics at that time.</param>
 public sealed record StoredConsumerGroup(int Epoch, long MetadataHash);
@@ -19,16 +19,16 @@ public sealed record StoredConsumerGroup(int Epoch, long MetadataHash);
 /// <summary>A member of a consumer group (record type 5).</summary>
 /// <param name="GroupId">The group.</param>
 /// <param name="MemberId">The member.</param>
-/// <param name="Stored">What it wants; null when it is no member any more.</param>
+/// <param name="Stored">The member's metadata; null for a tombstone.</param>
 public sealed record ConsumerMemberRecord(string GroupId, string MemberId, ConsumerMemberMetadata? Stored) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
     public override bool IsEnd => Stored is null;
 }
 
-/// <summary>The epoch a group's target assignment was made for (record type 6).</summary>
+/// <summary>The epoch of a group's target assignment (record type 6).</summary>
 /// <param name="GroupId">The group.</param>
-/// <param name="Stored">The epoch; null when the group is deleted or no longer of this type.</param>
+/// <param name="Stored">The epoch; null when the group is deleted or downgraded.</param>
 public sealed record TargetEpochRecord(string GroupId, StoredTargetEpoch? Stored) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
@@ -36,77 +36,77 @@ public sealed record TargetEpochRecord(string GroupId, StoredTargetEpoch? Stored
 }
 
 /// <summary>The epoch of a target assignment.</summary>
-/// <param name="Epoch">The group epoch it was made for.</param>
-/// <param name="MadeAtMs">When, in ms since 1970; 0 in records of Kafka before 4.3.</param>
+/// <param name="Epoch">The group epoch for which the assignment was computed.</param>
+/// <param name="MadeAtMs">The time it was computed, in Unix ms; 0 in records written by Kafka before 4.3.</param>
 public sealed record StoredTargetEpoch(int Epoch, long MadeAtMs);
 
-/// <summary>What a member shall have (record type 7).</summary>
+/// <summary>A member's target assignment (record type 7).</summary>
 /// <param name="GroupId">The group.</param>
 /// <param name="MemberId">The member.</param>
-/// <param name="Target">The partitions; null when it is no member any more.</param>
+/// <param name="Target">The partitions; null for a tombstone.</param>
 public sealed record TargetAssignmentRecord(string GroupId, string MemberId, PartitionSet? Target) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
     public override bool IsEnd => Target is null;
 }
 
-/// <summary>What a member has (record type 8).</summary>
+/// <summary>A member's current assignment (record type 8).</summary>
 /// <param name="GroupId">The group.</param>
 /// <param name="MemberId">The member.</param>
-/// <param name="Current">Its epoch and partitions; null when it is no member any more.</param>
+/// <param name="Current">The member's epoch and partitions; null for a tombstone.</param>
 public sealed record CurrentAssignmentRecord(string GroupId, string MemberId, MemberAssignment? Current) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
     public override bool IsEnd => Current is null;
 }
 
-/// <summary>The topics a regular expression stands for (record type 16).</summary>
+/// <summary>The topics that a regular expression matches (record type 16).</summary>
 /// <param name="GroupId">The group.</param>
 /// <param name="Pattern">The expression, as its subscribers wrote it.</param>
-/// <param name="Resolved">The topics; null when nobody subscribes with it any more.</param>
+/// <param name="Resolved">The topics; null when no member uses the expression any more.</param>
 public sealed record ResolvedPatternRecord(string GroupId, string Pattern, ResolvedPattern? Resolved) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
     public override bool IsEnd => Resolved is null;
 }
 
-/// <summary>What a regular expression was resolved to.</summary>
+/// <summary>The result of resolving a regular expression.</summary>
 /// <param name="Topics">The topics' names, in ordinal order.</param>
-/// <param name="Version">Kafka's number of the metadata it was resolved with; this release writes 0.</param>
-/// <param name="ResolvedAtMs">When, in ms since 1970.</param>
+/// <param name="Version">In Kafka, the version of the metadata image used to resolve it. RaftLog writes 0.</param>
+/// <param name="ResolvedAtMs">The time it was resolved, in Unix ms.</param>
 public sealed record ResolvedPattern(ImmutableArray<string> Topics, long Version, long ResolvedAtMs);
 
-/// <summary>What a member of a consumer group said of itself. Compared by content.</summary>
+/// <summary>The metadata that a consumer group member supplied. Compared by content.</summary>
 public sealed record ConsumerMemberMetadata
 {
-    /// <summary>Its static name (KIP-345); null for a dynamic member.</summary>
+    /// <summary>The <c>group.instance.id</c> (KIP-345); null for a dynamic member.</summary>
     public string? InstanceId { get; init; }
 
-    /// <summary>Where it runs; null when it did not say.</summary>
+    /// <summary>The member's rack; null if not provided.</summary>
     public string? RackId { get; init; }
 
-    /// <summary>Its client's name for itself.</summary>
+    /// <summary>The client id.</summary>
     public required string ClientId { get; init; }
 
-    /// <summary>Its client's address.</summary>
+    /// <summary>The client's address.</summary>
     public required string ClientHost { get; init; }
 
-    /// <summary>The topics it subscribes to by name, in ordinal order, each once.</summary>
+    /// <summary>The subscribed topic names, distinct and in ordinal order.</summary>
     public ImmutableArray<string> Topics { get; init; } = [];
 
-    /// <summary>The regular expression it subscribes with; null for none.</summary>
+    /// <summary>The subscribed regular expression, or null.</summary>
     public string? Pattern { get; init; }
 
-    /// <summary>How long it may take to give up partitions, in ms.</summary>
+    /// <summary>The time allowed for revoking partitions, in ms.</summary>
     public int RebalanceTimeoutMs { get; init; } = -1;
 
-    /// <summary>The assignor it asks for; null for the broker's choice.</summary>
+    /// <summary>The requested server-side assignor; null for no preference.</summary>
     public string? ServerAssignor { get; init; }
 
-    /// <summary>What it said when it joined by the classic protocol; null for a member of the consumer protocol.</summary>
+    /// <summary>A classic member's JoinGroup parameters; null for a consumer-protocol member.</summary>
     public ClassicMembership? Classic { get; init; }
 
-    /// <summary>Whether both want the same topics.</summary>
+    /// <summary>True if both have the same subscription.</summary>
     internal bool HasSubscriptionOf(ConsumerMemberMetadata other) =>
         Pattern == other.Pattern && Topics.AsSpan().SequenceEqual(other.Topics.AsSpan());
 
@@ -122,9 +122,9 @@ public sealed record ConsumerMemberMetadata
     public override int GetHashCode() => HashCode.Combine(InstanceId, ClientId, Pattern, Topics.Length);
 }
 
-/// <summary>How a member of the classic protocol takes part in a consumer group. Compared by content.</summary>
-/// <param name="SessionTimeoutMs">How long it may be silent.</param>
-/// <param name="Protocols">What it offers, in its order of preference.</param>
+/// <summary>The JoinGroup parameters of a classic member in a consumer group. Compared by content.</summary>
+/// <param name="SessionTimeoutMs">The session timeout.</param>
+/// <param name="Protocols">The supported protocols, in order of preference.</param>
 public sealed record ClassicMembership(int SessionTimeoutMs, ImmutableArray<MemberProtocol> Protocols)
 {
     /// <inheritdoc/>
@@ -144,33 +144,35 @@ public sealed record ClassicMembership(int SessionTimeoutMs, ImmutableArray<Memb
     public override int GetHashCode() => HashCode.Combine(SessionTimeoutMs, Protocols.Length);
 }
 
-/// <summary>Where a member of a consumer group is on its way to its target; numbered as Kafka stores it.</summary>
+/// <summary>The reconciliation state of a consumer group member, numbered as Kafka stores it.</summary>
 public enum MemberState : byte
 {
-    /// <summary>It has what it had to get at its epoch.</summary>
+    /// <summary>The member has its full assignment for its epoch.</summary>
     Stable = 0,
 
-    /// <summary>It has been told to give up partitions and has not said that it did.</summary>
+    /// <summary>The member must revoke partitions, and has not acknowledged the revocation yet.</summary>
     UnrevokedPartitions = 1,
 
-    /// <summary>Partitions it shall get are still with others.</summary>
+    /// <summary>Other members still own some of the member's target partitions.</summary>
     UnreleasedPartitions = 2,
 
-    /// <summary>A state of a release that is not known here.</summary>
+    /// <summary>An unknown state, written by a later release.</summary>
     Unknown = 127,
 }
 
-/// <summary>What a member of a consumer group has. Compared by content.</summary>
-/// <param name="Epoch">The epoch it is to show in its requests; 0 before it got anything, -2 for a static member that is away.</param>
-/// <param name="PreviousEpoch">The epoch before: what it shows when the answer that moved it on got lost.</param>
-/// <param name="State">Where it is on its way.</param>
-/// <param name="Assigned">What it may read.</param>
-/// <param name="PendingRevocation">What it has to give up, and may still hold.</param>
+/// <summary>The current assignment of a consumer group member. Compared by content.</summary>
+/// <param name="Epoch">
+/// The member epoch expected in requests; 0 before the first assignment, -2 for a static member that has left temporarily.
+/// </param>
+/// <param name="PreviousEpoch">The previous epoch, which the member still sends if the response with the new epoch was lost.</param>
+/// <param name="State">The reconciliation state.</param>
+/// <param name="Assigned">The assigned partitions.</param>
+/// <param name="PendingRevocation">The partitions that the member must revoke and may still own.</param>
 public sealed record MemberAssignment(int Epoch, int PreviousEpoch, MemberState State, PartitionSet Assigned, PartitionSet PendingRevocation)
 {
-    /// <summary>What a member has before it got anything.</summary>
+    /// <summary>The state before the first assignment.</summary>
     public static MemberAssignment None { get; } = new(0, 0, MemberState.Stable, PartitionSet.Empty, PartitionSet.Empty);
 
-    /// <summary>Since which epoch it has had each partition, those that it has to give up among them.</summary>
+    /// <summary>The epoch at which each partition was assigned, including partitions pending revocation.</summary>
     public PartitionEpochs Since { get; init; } = PartitionEpochs.Unknown;
 }

@@ -1,12 +1,9 @@
 namespace RaftLog.Coordination.ConsumerGroups.Records;
 
-/// <summary>
-/// One record of <c>__consumer_offsets</c>: a key, and the key's new value or its end. <see cref="GroupRecordCodec"/> knows how it lies
-/// in bytes.
-/// </summary>
-/// <param name="GroupId">The group it belongs to, and by which its partition is found.</param>
+/// <summary>One record of <c>__consumer_offsets</c>: a key with a new value, or a tombstone. <see cref="GroupRecordCodec"/> serializes it.</summary>
+/// <param name="GroupId">The group id, which also determines the record's partition.</param>
 public abstract record GroupRecord(string GroupId)
 {
-    /// <summary>Whether it ends its key: it has no value.</summary>
+    /// <summary>True for a tombstone.</summary>
     public abstract bool IsEnd { get; }
 }

@@ -8,10 +8,10 @@ using static RaftLog.Coordination.StoredMessages;
 namespace RaftLog.Coordination.ConsumerGroups.Records;
 
 /// <summary>
-/// Records of <c>__consumer_offsets</c> in Kafka's own format (<see cref="StoredMessages"/>), so that whatever reads that topic reads ours.
-/// Offsets are written in version 4, which has the topic's id (3 when that is not known; 1 when they carry an expiry of their own), classic
-/// groups in 3, all of consumer groups (KIP-848) in the one there is. All of Kafka's versions are read; what this release does not know is
-/// skipped, as Kafka does.
+/// Serializes <c>__consumer_offsets</c> records in Kafka's format (<see cref="StoredMessages"/>), so that existing tools can read the topic. Offsets
+/// are written in version 4, which includes the topic id (version 3 if the id is unknown, version 1 with an explicit expiry time). Classic groups are
+/// written in version 3, and consumer groups (KIP-848) in version 0. All of Kafka's versions are read; unknown types and versions are skipped, as in
+/// Kafka.
 /// </summary>
 public static class GroupRecordCodec
 {
@@ -32,7 +32,7 @@ public static class GroupRecordCodec
     private const short ClassicGroupVersion = 3;
     private const short ConsumerVersion = 0;
 
-    /// <summary>The key's bytes and the value's; a null value ends the key.</summary>
+    /// <summary>Serializes the key and value. A null value is a tombstone.</summary>
     public static (byte[] Key, byte[]? Value) Write(GroupRecord record) => record switch
     {
         OffsetRecord offset => (KeyOf(offset), ValueOf(offset.Committed)),
@@ -64,17 +64,15 @@ public static class GroupRecordCodec
         _ => throw new InvariantBrokenException($"A record of kind {record?.GetType().Name} has no bytes."),
     };
 
-    /// <summary>How many bytes key and value take together.</summary>
+    /// <summary>The combined size of the key and value, in bytes.</summary>
     public static int SizeOf(GroupRecord record)
     {
         var (key, value) = Write(record);
         return key.Length + (value?.Length ?? 0);
     }
 
-    /// <summary>
-    /// Reads a record; null when it is of a kind or version this release does not know. Nothing it returns is a slice of the input.
-    /// </summary>
-    /// <exception cref="MalformedMessageException">The bytes are not what their type and version say.</exception>
+    /// <summary>Parses a record. Returns null for an unknown type or version. The result does not reference the input buffers.</summary>
+    /// <exception cref="MalformedMessageException">The bytes do not match the record's type and version.</exception>
     public static GroupRecord? Read(byte[] key, byte[]? value)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -210,7 +208,7 @@ public static class GroupRecordCodec
             member.GroupInstanceId,
             member.ClientId,
             member.ClientHost,
-            // Version 0 knew one timeout only.
+            // Version 0 has no rebalance timeout.
             member.RebalanceTimeout < 0 ? member.SessionTimeout : member.RebalanceTimeout,
             member.SessionTimeout,
             member.Subscription.ToArray(),

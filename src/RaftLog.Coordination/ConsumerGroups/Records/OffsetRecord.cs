@@ -6,7 +6,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 /// <param name="GroupId">The group.</param>
 /// <param name="Topic">The topic, by name.</param>
 /// <param name="Partition">The partition.</param>
-/// <param name="Committed">The offset; null when it is forgotten.</param>
+/// <param name="Committed">The offset; null for a tombstone.</param>
 public sealed record OffsetRecord(string GroupId, string Topic, int Partition, CommittedOffset? Committed) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>

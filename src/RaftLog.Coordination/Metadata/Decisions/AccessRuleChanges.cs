@@ -5,13 +5,13 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Rules, created and deleted.</summary>
+/// <summary>Creates and deletes ACLs.</summary>
 internal static class AccessRuleChanges
 {
-    /// <summary>How many rules one request may create or delete: they are one entry of the log.</summary>
+    /// <summary>The maximum number of ACLs one request may create or delete, because they are written as one log entry.</summary>
     private const int RulesPerRequestMax = 10_000;
 
-    /// <summary>Comparisons of a filter with an ACL. They run on the controller's pump, and take about 0.2 s.</summary>
+    /// <summary>The maximum number of filter-to-ACL comparisons per request. This many take about 0.2 s on the controller's pump.</summary>
     private const long ComparisonsMax = 10_000_000;
 
     /// <summary>The response lists an ACL once for each filter that matches it.</summary>
@@ -19,7 +19,7 @@ internal static class AccessRuleChanges
 
     private const string NoRulesYet = "The cluster keeps no ACLs before each of its brokers runs a release that knows them";
 
-    /// <summary>One result for each rule. What is refused leaves the others alone.</summary>
+    /// <summary>Returns one result per ACL. An invalid ACL does not affect the others.</summary>
     public static Decision<ImmutableArray<CreateRuleResult>> Create(MetadataImage image, ImmutableArray<AccessRule> rules)
     {
         var results = ImmutableArray.CreateBuilder<CreateRuleResult>(rules.Length);
@@ -37,7 +37,7 @@ internal static class AccessRuleChanges
         return new([], [.. rules.Select(_ => tooMany)]);
     }
 
-    /// <summary>One result for each filter. A rule that several of them mean is in the result of each.</summary>
+    /// <summary>Returns one result per filter. An ACL that matches several filters is listed in each of their results.</summary>
     public static Decision<ImmutableArray<DeleteRulesResult>> Delete(MetadataImage image, ImmutableArray<AccessRuleFilter> filters)
     {
         var (rules, matches) = (image.AccessRules.ToArray(), 0);
@@ -59,7 +59,7 @@ internal static class AccessRuleChanges
 
         if (gone.Count <= RulesPerRequestMax) return new([.. gone.Select(static rule => new DeleteAccessRuleRecord(rule))], results.MoveToImmutable());
 
-        // A part of it would be easily missed.
+        // Reject the whole request, because a partial deletion could go unnoticed.
         return RejectAll($"Cannot remove more than {RulesPerRequestMax} acls in a single delete operation.");
 
         IEnumerable<AccessRule> Candidates(AccessRuleFilter filter) => filter is { Name: { } name, Pattern: not AclPattern.Match } ? byName[name] : rules;

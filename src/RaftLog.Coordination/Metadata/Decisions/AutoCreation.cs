@@ -5,7 +5,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Topics that come into being because somebody asked for them: by Metadata, or by a coordinator.</summary>
+/// <summary>Auto-creates topics for Metadata requests and for coordinators.</summary>
 internal static class AutoCreation
 {
     public static Decision<ImmutableArray<CreateTopicResult>> Decide(

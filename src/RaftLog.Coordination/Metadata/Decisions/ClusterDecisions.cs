@@ -6,13 +6,13 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Brokers coming and going, producer ids, features and the format level.</summary>
+/// <summary>Handles broker registration, producer id allocation, features and the format level.</summary>
 internal static class ClusterDecisions
 {
-    /// <summary>How many producer ids a broker gets at once; Kafka's number.</summary>
+    /// <summary>The number of producer ids allocated to a broker at a time, as in Kafka.</summary>
     public const int ProducerIdBlockSize = 1000;
 
-    /// <summary>The first records of a new cluster; none when it has been formed.</summary>
+    /// <summary>Returns the bootstrap records of a new cluster; none if it is already bootstrapped.</summary>
     public static Decision<MetadataResult> Form(MetadataImage image, ImmutableSortedSet<int> voters, int formatLevelMax)
     {
         if (image.FormatLevel > 0) return new([], MetadataResult.Done);
@@ -28,7 +28,7 @@ internal static class ClusterDecisions
     }
 
     /// <param name="image">The metadata.</param>
-    /// <param name="broker">What is to be registered.</param>
+    /// <param name="broker">The broker to register.</param>
     /// <param name="formatLevelMax">The newest format level that the controller can run.</param>
     public static Decision<MetadataResult> Register(MetadataImage image, BrokerImage broker, int formatLevelMax)
     {
@@ -75,7 +75,7 @@ internal static class ClusterDecisions
     }
 
     /// <param name="image">The metadata.</param>
-    /// <param name="node">The broker that is gone for good.</param>
+    /// <param name="node">The broker to remove permanently.</param>
     /// <param name="formatLevelMax">The newest format level that the controller can run.</param>
     public static Decision<MetadataResult> Unregister(MetadataImage image, NodeId node, int formatLevelMax) => image.TryGetBroker(node, out _)
         ? new([new UnregisterBrokerRecord(node), .. Raise(image, image.Brokers.Remove(node.Value).Values, formatLevelMax)], MetadataResult.Done)
@@ -112,8 +112,8 @@ internal static class ClusterDecisions
     }
 
     /// <summary>
-    /// The format level rises, for good, with the last broker that learns to run it, be it by an upgrade or because the one
-    /// that held it back is gone.
+    /// Raises the format level, irreversibly, once every registered broker supports a higher level. This happens when the last old broker is upgraded
+    /// or unregistered.
     /// </summary>
     private static ImmutableArray<MetadataRecord> Raise(MetadataImage image, IEnumerable<BrokerImage> brokers, int formatLevelMax)
     {

@@ -8,7 +8,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>AlterConfigs (key 33) and IncrementalAlterConfigs (key 44), for topics and brokers.</summary>
-/// <remarks>Each resource succeeds or fails as a whole and by itself; setting a config to the value it is set to writes nothing.</remarks>
+/// <remarks>Each resource is altered atomically and independently of the others. Setting a config to its existing value writes no record.</remarks>
 internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup)
 {
     private readonly List<MetadataRecord> _records = [];
@@ -143,7 +143,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
 
         foreach (var (name, value) in after)
         {
-            // A broker of a later release may have stored one that this release does not know.
+            // A later release may have stored a config that this release does not know.
             if ((TopicConfigRules.CheckLength(value) ?? target.Registry.Find(name)?.Check(value)) is { } wrong)
             {
                 return Refuse(target, ErrorCode.InvalidConfig, wrong);
@@ -202,7 +202,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         return null;
     }
 
-    /// <summary>The list that APPEND and SUBTRACT start from: what is in effect, so that one appends to what one sees.</summary>
+    /// <summary>Returns the list that APPEND and SUBTRACT modify: the effective value, which is the value the user sees.</summary>
     private string Current(Target target, ConfigDefinition definition)
     {
         if (target.Configs.TryGetValue(definition.Name, out var own)) return own;
@@ -239,7 +239,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
 
     private static AlterConfigsResult Refuse(ConfigResource resource, ErrorCode error, string message) => new(resource, error, message);
 
-    /// <summary>A resource that exists, and what is set on it.</summary>
+    /// <summary>An existing resource and its overrides.</summary>
     private sealed record Target(
         ConfigResource Resource,
         ConfigRegistry Registry,

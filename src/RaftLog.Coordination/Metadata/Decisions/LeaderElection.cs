@@ -5,17 +5,17 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>
-/// ElectLeaders (key 43) of the type preferred, and which leaders are not the preferred ones. Decides nothing durable: the leader is asked to
-/// hand over, and the group's own election follows.
+/// Handles preferred ElectLeaders (key 43), and finds partitions that are not led by their preferred leader. Writes no records: the current leader
+/// transfers leadership, and a Raft election follows.
 /// </summary>
 /// <param name="image">The metadata.</param>
-/// <param name="leaderOf">Who leads a partition, which may be known better than it has been reported.</param>
+/// <param name="leaderOf">Returns a partition's leader, which may be more recent than the leader in the metadata.</param>
 internal sealed class LeaderElection(MetadataImage image, Func<RaftGroupId, (NodeId Leader, Term Epoch)> leaderOf)
 {
-    /// <summary>Kafka's text.</summary>
+    /// <summary>Kafka's error message.</summary>
     internal const string NotNeeded = "Leader election not needed for topic partition.";
 
-    /// <param name="partitions">Which partitions; null for all, of which those that need no election are left out of the answer.</param>
+    /// <param name="partitions">The partitions, or null for all. With null, partitions that need no election are omitted from the response.</param>
     public ImmutableArray<ElectionResult> Decide(ImmutableArray<(string Topic, int Partition)>? partitions)
     {
         var results = ImmutableArray.CreateBuilder<ElectionResult>();
@@ -37,7 +37,7 @@ internal sealed class LeaderElection(MetadataImage image, Func<RaftGroupId, (Nod
         return results.ToImmutable();
     }
 
-    /// <summary>Finds the topic of a partition that a request names; otherwise the answer is what is wrong with the name.</summary>
+    /// <summary>Looks up a requested partition's topic. Returns an error result if the partition does not exist; otherwise null.</summary>
     internal static ElectionResult? Find(MetadataImage image, string name, int partition, out TopicImage? topic)
     {
         if (!image.TryGetTopic(name, out topic)) return new(name, partition, ErrorCode.UnknownTopicOrPartition, $"No such topic as {name}");

@@ -6,10 +6,10 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Who is to vote in the metadata group, and how many replicas internal topics have as a consequence.</summary>
+/// <summary>Manages the voter set of the metadata group, and the replication factor of internal topics, which depends on it.</summary>
 /// <remarks>
-/// An operator's removal is kept as a config of that broker, which turns its automatic vote off; adding it by hand takes the config back. So
-/// it is there for people to see, lasts as long as the registration, and needs no record that a neighbouring release would not know.
+/// Removing a voter sets a dynamic config that disables auto-join for that broker; adding the voter manually deletes the config. A config is visible
+/// to operators, lasts as long as the registration, and needs no new record type that an adjacent release could not read.
 /// </remarks>
 internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
 {
@@ -25,9 +25,9 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
         return new([new MetadataVotersRecord(voters), .. Remember(voters), .. RaiseInternalTopics(voters.Count)], MetadataResult.Done);
     }
 
-    /// <summary>The seeds that get a vote by themselves at this moment; empty for none.</summary>
+    /// <summary>Returns the seed brokers that should auto-join the voter set now; may be empty.</summary>
     /// <remarks>
-    /// Two voters depend on each other, where one depends on nobody. So as long as further seeds are on their way, the number stays odd.
+    /// Two voters are less available than one, because both must be up. So the voter count is kept odd while more seeds are expected.
     /// </remarks>
     public static ImmutableSortedSet<int> FindSeats(MetadataImage image, ImmutableSortedSet<int> seeds)
     {
@@ -62,8 +62,8 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
         new(new NodeId(node), [new ConfigChange(BrokerConfigs.ControllerQuorumAutoJoinEnable, value)]);
 
     /// <summary>
-    /// Internal topics were created with as many replicas as there were voters, up to their configured number, and get more as soon as there are
-    /// more. A partition with another number than that has it from an operator, and keeps it.
+    /// Adds replicas to internal topics when voters are added. These topics have one replica per voter, up to the configured replication factor. A
+    /// partition with a different replica count was changed by an operator, and is skipped.
     /// </summary>
     private ImmutableArray<MetadataRecord> RaiseInternalTopics(int voters)
     {

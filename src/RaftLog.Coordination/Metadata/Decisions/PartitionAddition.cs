@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>CreatePartitions (key 37): the count asked for is the new total.</summary>
+/// <summary>Handles CreatePartitions (key 37). The requested count is the new total.</summary>
 internal static class PartitionAddition
 {
     public static Decision<ImmutableArray<CreatePartitionsResult>> Decide(

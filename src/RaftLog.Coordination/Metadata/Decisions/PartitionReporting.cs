@@ -5,15 +5,14 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>What leaders say of their partitions, and the moves that are seen to have ended by it.</summary>
+/// <summary>Applies partition state reports from leaders, and completes reassignments that have reached their target.</summary>
 internal static class PartitionReporting
 {
     /// <summary>Bounds the size of an entry.</summary>
     public const int RowsMax = 10_000;
 
     /// <summary>
-    /// Reports may be repeated, be late and overtake each other: a row that says nothing new, or less than is known, is passed over, and
-    /// so is one of a topic that has been deleted meanwhile.
+    /// Reports may be duplicated, delayed or reordered. Rows that are unchanged or stale, or whose topic has been deleted, are ignored.
     /// </summary>
     public static Decision<MetadataResult> Decide(MetadataImage image, NodeId reporter, ImmutableArray<PartitionReportRow> rows)
     {
@@ -50,7 +49,7 @@ internal static class PartitionReporting
         return new(records.ToImmutable(), MetadataResult.Done);
     }
 
-    /// <summary>What a row says; null when it cannot be true of any group.</summary>
+    /// <summary>Converts a row to a state. Returns null if the row is invalid.</summary>
     private static ReportedState? StateOf(NodeId reporter, PartitionReportRow row)
     {
         var isMember = row.Voters.Any(voter => voter.Node == reporter) || row.Learners.Any(learner => learner.Node == reporter);
@@ -59,7 +58,7 @@ internal static class PartitionReporting
         {
             Leader = reporter,
             LeaderEpoch = row.LeaderEpoch,
-            // A leader that was voted out still leads until its successor is found. It counts as in sync for as long as it is a member.
+            // A leader that was removed from the voters leads until it has a successor. It stays in the ISR as long as it is a member.
             InSync = [.. row.InSync.Where(node => row.Voters.Any(voter => voter.Node == node && !voter.IsWitness) || (isMember && node == reporter)).Distinct()],
             Voters = [.. row.Voters.Distinct()],
             Learners = [.. row.Learners.Distinct()],

@@ -5,10 +5,10 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Quotas, set and removed.</summary>
+/// <summary>Sets and removes client quotas.</summary>
 internal static class QuotaAlterations
 {
-    /// <summary>One result for each entity, in the order of the request: all that is asked of an entity is done, or nothing.</summary>
+    /// <summary>Returns one result per entity, in request order. Each entity is altered atomically.</summary>
     public static Decision<ImmutableArray<QuotaAlterationResult>> Decide(
         MetadataImage image, ImmutableArray<QuotaAlteration> alterations, bool validateOnly)
     {
@@ -24,7 +24,7 @@ internal static class QuotaAlterations
         return new(validateOnly ? [] : records.ToImmutable(), results.ToImmutable());
     }
 
-    /// <summary>What differs from what is there; null when nothing does.</summary>
+    /// <summary>Returns a record with the quotas that actually change; null if none do.</summary>
     private static SetQuotasRecord? RecordOf(MetadataImage image, QuotaAlteration row)
     {
         var quotas = image.Quotas.GetValueOrDefault(row.Entity, MetadataImage.NoQuotas);
@@ -44,10 +44,10 @@ internal static class QuotaAlterations
         return text is null ? default : (ErrorCode.InvalidRequest, text);
     }
 
-    /// <summary>Why a quota cannot be; null when it can.</summary>
+    /// <summary>Validates a quota change. Returns the error message, or null.</summary>
     private static string? Check(QuotaEntity entity, QuotaChange change)
     {
-        // What is not there can be removed, whatever its name.
+        // A removal is valid for any name, even if the quota does not exist.
         if (change.Value is not { } value) return null;
         var (name, isOfAddress) = (change.Name, entity.Address is not null);
         switch (name)
@@ -70,12 +70,12 @@ internal static class QuotaAlterations
         return value % 1 > 1e-6 ? $"{name} cannot be a fractional value." : null;
     }
 
-    /// <summary>False also for what is no number.</summary>
+    /// <summary>Also false for NaN.</summary>
     private static bool IsPositive(double value) => value > 0;
 
     private static string TooSmall(string name) => $"Quota {name} must be greater than 0";
 
-    /// <summary>The entity as Kafka's texts have it.</summary>
+    /// <summary>Formats the entity as in Kafka's error messages.</summary>
     private static string Describe(QuotaEntity entity)
     {
         (string Type, QuotaName? Name)[] parts = [("client-id", entity.ClientId), ("ip", entity.Address), ("user", entity.User)];

@@ -6,22 +6,22 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>AlterPartitionReassignments (key 45), and moves that the controller itself wants. Checks in Kafka's order.</summary>
+/// <summary>Handles AlterPartitionReassignments (key 45) and controller-initiated reassignments. Validates in the same order as Kafka.</summary>
 /// <remarks>
-/// A move is a stored target; the partition's leader carries it out and reports (ADR 0008). A cancelled move that has changed
-/// the group already is taken back the same way, with the assignment for its target.
+/// A reassignment is stored as a target replica set; the partition leader executes it and reports progress (ADR 0008). If a cancelled reassignment
+/// has already changed the Raft group, it is rolled back by setting the target to the original assignment.
 /// </remarks>
 internal sealed class Reassignment(MetadataImage image)
 {
-    /// <summary>How many partitions get or change their witness at the same time.</summary>
+    /// <summary>The maximum number of partitions that add or replace a witness concurrently.</summary>
     private const int WitnessMovesMax = 100;
 
     private readonly Dictionary<RaftGroupId, ImmutableArray<ReplicaIdentity>> _targets = [];
     private readonly Dictionary<RaftGroupId, bool> _ended = [];
     private readonly Dictionary<Guid, WitnessPlacement> _witnesses = [];
 
-    /// <param name="rows">What is asked, a later row of the same partition after an earlier one.</param>
-    /// <param name="allowFactorChange">Whether a partition may get another number of replicas.</param>
+    /// <param name="rows">The requested reassignments. Rows for the same partition are applied in order.</param>
+    /// <param name="allowFactorChange">Whether the replication factor may change.</param>
     public Decision<ImmutableArray<ReassignmentResult>> Decide(ImmutableArray<PartitionReassignment> rows, bool allowFactorChange)
     {
         var results = ImmutableArray.CreateBuilder<ReassignmentResult>(rows.Length);
@@ -30,8 +30,8 @@ internal sealed class Reassignment(MetadataImage image)
     }
 
     /// <summary>
-    /// A broker has come back with an empty data directory: where its old self had replicas, or was to have them, the new one shall. Partitions
-    /// whose only replica it had are left alone, since nobody has what was in them.
+    /// Reassigns a broker's current and target replicas to its new identity, after it returns with an empty data directory. Partitions whose only
+    /// replica was on that broker are skipped, because there is no copy to recover from.
     /// </summary>
     public ImmutableArray<MetadataRecord> Readmit(ReplicaIdentity before, ReplicaIdentity after)
     {
@@ -50,11 +50,12 @@ internal sealed class Reassignment(MetadataImage image)
     }
 
     /// <summary>
-    /// Partitions of an even number of copies that have no witness get one, and a witness whose broker was unregistered goes to another (ADR 0012).
-    /// A few at a time, since a large cluster may have thousands.
+    /// Adds missing witnesses to partitions with an even number of data replicas, and replaces witnesses on unregistered brokers (ADR 0012). Works in
+    /// batches, since a large cluster may have thousands.
     /// </summary>
     /// <remarks>
-    /// It also returns a partition to its assignment. A cancellation ends a reassignment by the last report, and the leader may have changed the voters since.
+    /// Also restores a partition whose voters differ from its assignment. This can happen because a cancellation is based on the last report, and the
+    /// leader may have changed the voters since.
     /// </remarks>
     public ImmutableArray<MetadataRecord> KeepWitnesses()
     {
@@ -80,20 +81,23 @@ internal sealed class Reassignment(MetadataImage image)
         return _witnesses[topic.Id] = new WitnessPlacement(image, topic.Id);
     }
 
-    /// <summary>An odd number of voters on brokers that are registered: nothing is to be done.</summary>
+    /// <summary>True if the number of voters is odd and the witness, if any, is on a registered broker.</summary>
     private bool HasItsWitness(PartitionImage partition)
     {
         var last = partition.Assignment[^1];
         return partition.Assignment.Length % 2 == 1 && (!last.IsWitness || image.TryGetBroker(last.Node, out _));
     }
 
-    /// <summary>A partition without a majority could not take in a witness, and would keep others waiting.</summary>
+    /// <summary>A partition without a live majority could not add a witness, and would occupy a slot that other partitions need.</summary>
     private bool CanMove(PartitionImage partition) =>
         partition.State.IsReported && IsLive(partition.Leader) && partition.State.Voters.Count(voter => IsLive(voter.Node)) > partition.State.Voters.Length / 2;
 
     private bool IsLive(NodeId node) => image.TryGetBroker(node, out var broker) && !broker.IsFenced;
 
-    /// <summary>Partitions that have <paramref name="before"/> copies, or are on the way there, are to have <paramref name="after"/>.</summary>
+    /// <summary>
+    /// Raises the replication factor to <paramref name="after"/> for partitions that have, or are being reassigned to, <paramref name="before"/> data
+    /// replicas.
+    /// </summary>
     public void Raise(TopicImage topic, int before, int after)
     {
         if (after <= before || ReplicaPlacement.Refuse(image, (short)after) is not null) return;
@@ -105,7 +109,7 @@ internal sealed class Reassignment(MetadataImage image)
         }
     }
 
-    /// <summary>What has been decided.</summary>
+    /// <summary>Returns the records for the accumulated changes.</summary>
     public ImmutableArray<MetadataRecord> Records()
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
@@ -126,7 +130,7 @@ internal sealed class Reassignment(MetadataImage image)
         var partition = AsDecided(group, topic.Partitions[row.Partition]);
         if (row.Replicas is not { } brokers)
         {
-            // A move that is being taken back cannot be cancelled again.
+            // A reassignment that is being rolled back cannot be cancelled again.
             var before = Current(partition.Assignment.Copies());
             if (!partition.IsReassigning || partition.Target.Copies().SequenceEqual(before))
                 return Refuse(ErrorCode.NoReassignmentInProgress, "No partition reassignment is in progress.");
@@ -161,14 +165,14 @@ internal sealed class Reassignment(MetadataImage image)
             return;
         }
 
-        // The group is there already: nothing but the order, which names the preferred leader, can differ.
+        // The Raft group already has the target replicas. Only their order, which determines the preferred leader, can differ.
         var isKept = partition.Assignment.SequenceEqual(target);
         if (isKept && !image.TopicsById[group.TopicId].Partitions[group.Partition].IsMoving) return;
         if (!isKept) _targets[group] = target;
         _ended[group] = !isKept;
     }
 
-    /// <summary>The partition with what has been decided about it by earlier rows of the request.</summary>
+    /// <summary>Returns the partition with the request's earlier rows applied.</summary>
     private PartitionImage AsDecided(RaftGroupId group, PartitionImage partition)
     {
         if (_targets.TryGetValue(group, out var target)) partition = partition with { Target = target };
@@ -176,7 +180,7 @@ internal sealed class Reassignment(MetadataImage image)
         return isReached ? partition with { Assignment = partition.Target, Target = [] } : partition with { Target = [] };
     }
 
-    /// <summary>The same brokers as they are registered now; one that is not keeps the identity it had.</summary>
+    /// <summary>Maps replicas to their brokers' current identities. A replica on an unregistered broker is unchanged.</summary>
     private ImmutableArray<ReplicaIdentity> Current(ImmutableArray<ReplicaIdentity> replicas) =>
         [.. replicas.Select(replica => image.TryGetBroker(replica.Node, out var broker) ? broker.Identity : replica)];
 

@@ -2,16 +2,15 @@ using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Chooses where partitions go, or checks where somebody wants them. Deterministic.</summary>
+/// <summary>Places new partitions on brokers, and validates manual assignments. Deterministic.</summary>
 /// <remarks>
-/// Brokers are lined up with their racks taking turns. Partition p prefers the broker at (start + p); its followers come from the
-/// brokers after it, at a distance that grows by one each time the line has been gone through, so that the partitions of a lost
-/// broker fall to all others. A replica goes to a rack that has none of the partition yet as long as there is one. Fenced brokers
-/// get replicas only when there are not enough others, and are never preferred leaders.
+/// Brokers are put in a list that alternates between racks. The preferred leader of partition p is at index (start + p). Followers are taken from the
+/// brokers after it, with a shift that grows on each pass through the list, so that a failed broker's load spreads over all the others. Racks without
+/// a replica of the partition are used first. Fenced brokers get replicas only if there are too few live brokers, and are never preferred leaders.
 /// </remarks>
 internal static class ReplicaPlacement
 {
-    /// <summary>Where a topic's first partition starts: spreads single-partition topics, and is the same on every replica.</summary>
+    /// <summary>Derives the start index from the topic id. This spreads single-partition topics, and gives the same result on every broker.</summary>
     public static int StartOf(Guid topicId)
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -20,7 +19,7 @@ internal static class ReplicaPlacement
         return bytes[0] | (bytes[1] << 8) | (bytes[2] << 16);
     }
 
-    /// <summary>Says why <paramref name="replicationFactor"/> replicas cannot be placed; null when they can.</summary>
+    /// <summary>Returns an error message if <paramref name="replicationFactor"/> replicas cannot be placed; otherwise null.</summary>
     public static string? Refuse(MetadataImage image, short replicationFactor)
     {
         if (image.Brokers.Count < replicationFactor)
@@ -34,7 +33,7 @@ internal static class ReplicaPlacement
             : null;
     }
 
-    /// <summary>Places <paramref name="count"/> partitions from number <paramref name="firstPartition"/> on.</summary>
+    /// <summary>Places <paramref name="count"/> partitions, starting at <paramref name="firstPartition"/>.</summary>
     public static ImmutableArray<ImmutableArray<ReplicaIdentity>> Place(
         MetadataImage image, Guid topicId, int firstPartition, int count, short replicationFactor)
     {
@@ -52,13 +51,13 @@ internal static class ReplicaPlacement
         return partitions.MoveToImmutable();
     }
 
-    /// <summary>Checks one partition's given replicas and looks them up.</summary>
+    /// <summary>Validates one partition's manual assignment and resolves its replicas.</summary>
     /// <param name="image">The metadata.</param>
-    /// <param name="brokers">The node ids asked for.</param>
+    /// <param name="brokers">The requested broker ids.</param>
     /// <param name="partition">The partition's number, for the message.</param>
-    /// <param name="replicasOfOthers">How many replicas the partitions before it have; null for the first.</param>
+    /// <param name="replicasOfOthers">The replica count of the preceding partitions; null for the first partition.</param>
     /// <param name="replicas">The replicas, in the order given.</param>
-    /// <returns>What is wrong, in Kafka's words; null when nothing is.</returns>
+    /// <returns>Kafka's error message, or null if the assignment is valid.</returns>
     public static string? CheckAssignment(
         MetadataImage image,
         ImmutableArray<int> brokers,
@@ -98,7 +97,7 @@ internal static class ReplicaPlacement
         return null;
     }
 
-    /// <summary>Brokers by number, their racks taking turns; brokers that name no rack count as one more rack.</summary>
+    /// <summary>Orders brokers by id, alternating between racks. Brokers without a rack form one additional rack.</summary>
     private static List<BrokerImage> LineUp(IEnumerable<BrokerImage> brokers)
     {
         var racks = brokers.GroupBy(static broker => broker.Rack ?? "", StringComparer.Ordinal)
@@ -129,7 +128,7 @@ internal static class ReplicaPlacement
         return [.. chosen.Select(static broker => broker.Identity)];
     }
 
-    /// <summary>The first broker behind the leader that is free: live before fenced, a new rack before a used one.</summary>
+    /// <summary>Picks the next unused broker after the leader, preferring live brokers, then unused racks.</summary>
     private static BrokerImage Next(List<BrokerImage> line, List<BrokerImage> chosen, int leader, int shift)
     {
         BrokerImage? best = null;

@@ -5,15 +5,15 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>Users' credentials, given and taken.</summary>
+/// <summary>Sets and deletes SCRAM credentials.</summary>
 internal static class ScramAlterations
 {
-    /// <summary>Every login of the user carries the salt, and every snapshot both.</summary>
+    /// <summary>Salts and user names are bounded because every authentication sends the salt, and every snapshot contains both.</summary>
     private const int SaltBytesMax = 1024;
 
     private const int NameCharsMax = 1024;
 
-    /// <summary>One result for each user, in the order of the request: all that is asked of a user is done, or nothing.</summary>
+    /// <summary>Returns one result per user, in request order. Each user is altered atomically.</summary>
     public static Decision<ImmutableArray<ScramAlterationResult>> Decide(MetadataImage image, ImmutableArray<ScramAlteration> alterations)
     {
         var results = ImmutableArray.CreateBuilder<ScramAlterationResult>();
@@ -58,7 +58,7 @@ internal static class ScramAlterations
         if (row.User.Length > NameCharsMax) return (ErrorCode.UnacceptableCredential, "Username is too long");
         if (credential.Salt.Length is 0 or > SaltBytesMax) return (ErrorCode.UnacceptableCredential, "Salt must have between 1 and 1024 bytes");
 
-        // Nobody could ever log in with it.
+        // A key of the wrong length could never authenticate.
         return credential.StoredKey.Length == ScramCredential.HashBytesOf(row.Mechanism)
             ? default
             : (ErrorCode.UnacceptableCredential, "Salted password has not the length of the mechanism's hash");

@@ -4,13 +4,13 @@ using RaftLog.Coordination.Configs;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>What a topic's configs must fulfil together. Texts are Kafka's where it has the rule.</summary>
+/// <summary>Validates a topic's configs as a set. Uses Kafka's error messages where Kafka has the same check.</summary>
 internal static class TopicConfigRules
 {
     /// <summary>The longest value that is stored, in bytes of UTF-8; Kafka's bound.</summary>
     public const int ValueBytesMax = short.MaxValue;
 
-    /// <summary>Says what is wrong with the overrides of one topic; null when nothing is.</summary>
+    /// <summary>Validates one topic's overrides. Returns the error message, or null.</summary>
     public static string? Check(ImmutableSortedDictionary<string, string> configs, bool isInternal)
     {
         foreach (var (name, value) in configs)
@@ -47,5 +47,5 @@ internal static class TopicConfigRules
         : null;
 
     private static long Number(ImmutableSortedDictionary<string, string> configs, string name) =>
-        long.Parse((configs.GetValueOrDefault(name) ?? TopicConfigs.Registry.Find(name)!.Default!).Trim(), CultureInfo.InvariantCulture); // as it was checked
+        long.Parse((configs.GetValueOrDefault(name) ?? TopicConfigs.Registry.Find(name)!.Default!).Trim(), CultureInfo.InvariantCulture); // already validated
 }

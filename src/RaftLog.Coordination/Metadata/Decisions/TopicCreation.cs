@@ -7,10 +7,10 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>CreateTopics (key 19) and topics created on demand. Checks in Kafka's order, and answers in its words.</summary>
+/// <summary>Handles CreateTopics (key 19) and auto-creation, with Kafka's validation order and error messages.</summary>
 internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, ReplicaLimit? limit = null, TopicVeto? veto = null)
 {
-    /// <summary>Kafka's bound on what one request may create; it also bounds the size of an entry.</summary>
+    /// <summary>Kafka's limit on the partitions one request may create. It also bounds the size of a log entry.</summary>
     public const int PartitionsPerRequestMax = 10_000;
 
     private readonly List<MetadataRecord> _records = [];
@@ -18,7 +18,7 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
     private readonly BrokerSettings _defaults = lookup.BrokerSettings(image);
     private readonly ConfigDescriber _describer = new(lookup);
 
-    // As it will be with what has been decided so far: later topics of a request see the earlier ones.
+    // Includes the records generated so far, so that later topics in a request see the earlier ones.
     private MetadataImage _image = image;
 
     public Decision<ImmutableArray<CreateTopicResult>> Decide(ImmutableArray<NewTopic> topics, bool validateOnly)
@@ -37,7 +37,7 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
         return new(validateOnly ? [] : [.. _records], [.. _results]);
     }
 
-    /// <summary>A coordinator's topic, made to measure: as many replicas as its config asks for, at most one per seed broker.</summary>
+    /// <summary>Creates a coordinator's internal topic with the configured replication factor, capped at the number of seed brokers.</summary>
     public Decision<CreateTopicResult> DecideInternal(string name, Guid id, int seedBrokers)
     {
         Invariant.Check(TopicNames.IsInternal(name));
@@ -48,7 +48,7 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
             Name = name,
             Id = id,
             Partitions = isTransactions ? _defaults.TransactionTopicPartitions : _defaults.OffsetsTopicPartitions,
-            // The caller asks again until as many brokers are there (ADR 0008).
+            // The caller retries until enough brokers are registered (ADR 0008).
             ReplicationFactor = (short)Math.Min(_defaults.ReplicationFactorOf(name), Math.Max(1, seedBrokers)),
             Configs =
             [

@@ -5,7 +5,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>DeleteTopics (key 20): by name, or by id from version 6 on.</summary>
+/// <summary>Handles DeleteTopics (key 20), by name or, starting at version 6, by id.</summary>
 internal static class TopicDeletion
 {
     public static Decision<ImmutableArray<DeleteTopicResult>> Decide(

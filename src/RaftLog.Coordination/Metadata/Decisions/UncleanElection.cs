@@ -7,10 +7,10 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>
-/// ElectLeaders (key 43) of the type unclean: a partition whose majority is lost for good goes on from the best log that is left (ADR 0013).
+/// Handles unclean ElectLeaders (key 43): a partition that has permanently lost its majority recovers from the best surviving log (ADR 0013).
 /// </summary>
 /// <param name="image">The metadata.</param>
-/// <param name="survey">What the live brokers hold.</param>
+/// <param name="survey">The state of the replica logs on the live brokers.</param>
 internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
 {
     private readonly ILookup<RaftGroupId, ReplicaLog> _logs = survey.Logs.ToLookup(static log => log.Group);
@@ -18,7 +18,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
 
     private bool IsKnownToAll => image.FormatLevel >= ClusterFeatures.SurvivorsLevel;
 
-    /// <param name="partitions">Which partitions; null for all, of which those that have a leader are left out of the answer.</param>
+    /// <param name="partitions">The partitions, or null for all. With null, partitions that have a leader are omitted from the response.</param>
     public Decision<ImmutableArray<ElectionResult>> Decide(ImmutableArray<(string Topic, int Partition)>? partitions)
     {
         var results = partitions is { } named
@@ -38,12 +38,13 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         var best = BestOf(logs);
         if (best is null) return Refuse(ErrorCode.EligibleLeadersNotAvailable, "Eligible topic partition leaders are not available: no live broker has a sound log of it.");
 
-        // Refilling voters are left out: a broker of 0.1.0 does not count them, and a wrong "yes" would keep the partition offline permanently.
+        // Exclude refilling voters: a 0.1.0 broker does not count them, and wrongly predicting an election would keep the partition offline
+        // permanently.
         if (ElectionForecast.Elects(logs.FindAll(static log => !log.IsRefilling), partition.State))
             return Refuse(ErrorCode.EligibleLeadersNotAvailable, "A majority of its voters is there, and elects a leader without losing records.");
         var highest = Math.Max(partition.LeaderEpoch.Value, logs.Max(static log => log.Term.Value));
 
-        // A partition has room for two thousand such steps.
+        // The 32-bit leader epoch allows about two thousand unclean elections per partition.
         if (highest > int.MaxValue - (2 * Term.UncleanElectionStep)) return Refuse(ErrorCode.EligibleLeadersNotAvailable, "The partition has no leader epochs left for it.");
         var survivor = new PartitionSurvivor(
             best.Replica, new Term(highest + Term.UncleanElectionStep), best.End, logs.Where(static log => !log.IsDamaged).Select(static log => log.End).Aggregate(Offset.Max));
@@ -53,7 +54,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         ElectionResult Refuse(ErrorCode error, string message) => new(topic.Name, partition.Index, error, message);
     }
 
-    /// <summary>Why nobody can say yet which log is the best; null when nothing is in the way.</summary>
+    /// <summary>Returns the reason the best log cannot be determined yet, or null.</summary>
     private string? Obstacle(PartitionImage partition, List<ReplicaLog> logs)
     {
         if (!IsKnownToAll)
@@ -81,8 +82,8 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
     }
 
     /// <summary>
-    /// The log with the highest last term, then index, contains every acknowledged entry that any of them has (Raft §5.4.1). That a replica is suspect, or is
-    /// being filled, says what it may lack, which shows in its log; so it only decides between equals.
+    /// The log with the highest last term, then index, contains every acknowledged entry that any of the logs has (Raft §5.4.1). Suspect or refilling
+    /// status only breaks ties, because any missing entries already show in the log position.
     /// </summary>
     private static ReplicaLog? BestOf(List<ReplicaLog> logs) => logs
         .Where(static log => !log.IsDamaged && !log.Replica.IsWitness && !(log.IsRefilling && log.LastIndex == LogIndex.Zero))
@@ -97,7 +98,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         records.Add(new SurvivorsRecord([.. _chosen.Select(static row => new SurvivorRow(row.Key, row.Value.Survivor))]));
         records.Add(new PartitionStatesRecord([.. _chosen.Select(static row => new PartitionStateRow(row.Key, Alone(row.Value.Survivor, row.Value.LastIndex)))]));
 
-        // The others come back as new replicas, by an ordinary move.
+        // The other replicas rejoin as new replicas, through an ordinary reassignment.
         var targets = ImmutableArray.CreateBuilder<PartitionTarget>();
         var ended = ImmutableArray.CreateBuilder<EndedMove>();
         foreach (var (group, (partition, survivor, lastIndex)) in _chosen)
@@ -123,7 +124,9 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         ReportNumber = 0,
     };
 
-    /// <summary>Where older releases are, nobody was asked, and the last report has to do.</summary>
+    /// <summary>
+    /// Estimates from the last report whether the partition has a leader. Used in clusters with older releases, which are not surveyed.
+    /// </summary>
     private bool SeemsLed(PartitionImage partition) =>
         IsLive(partition.Leader) && partition.State.Voters.Count(voter => IsLive(voter.Node)) > partition.State.Voters.Length / 2;
 

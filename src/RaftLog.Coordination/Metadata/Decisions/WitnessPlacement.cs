@@ -5,12 +5,12 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>
-/// Chooses the brokers that hold the witnesses of one topic (ADR 0012). An even number of copies needs a witness on a broker that holds none of them.
-/// Deterministic.
+/// Chooses the brokers that host one topic's witnesses (ADR 0012). A partition with an even number of data replicas needs a witness on a different
+/// broker. Deterministic.
 /// </summary>
 /// <remarks>
-/// A live broker comes before a fenced one, then one in a rack without a copy, then one with fewer witnesses of the topic. Among equals the choice
-/// starts at another broker for each topic.
+/// Prefers live brokers, then racks without a data replica, then brokers with fewer of the topic's witnesses. Ties are broken by a rotation derived
+/// from the topic id.
 /// </remarks>
 internal sealed class WitnessPlacement
 {
@@ -25,13 +25,13 @@ internal sealed class WitnessPlacement
         foreach (var partition in topic.Partitions) Count((partition.IsMoving ? partition.Target : partition.Assignment).FindWitness());
     }
 
-    /// <summary>Gives each of the new partitions the witness it needs; where no broker is free, it gets none.</summary>
+    /// <summary>Adds a witness to each new partition that needs one, if a broker is available.</summary>
     public ImmutableArray<ImmutableArray<ReplicaIdentity>> Complete(ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions, int firstPartition) =>
         [.. partitions.Select((copies, i) => NeedsWitness(copies) ? Add(copies, Choose(copies, firstPartition + i, onlyLive: false)) : copies)];
 
     /// <summary>
-    /// The copies that a partition is to have, with the witness they need. The partition keeps the one it has as long as its broker is registered and
-    /// gets no copy. Another one has to be live: the move ends only when it is there.
+    /// Adds a witness to a partition's target replicas if they need one. The current witness is kept if its broker is registered and gets no data
+    /// replica. A new witness must be on a live broker, because the reassignment completes only once the witness has joined.
     /// </summary>
     public ImmutableArray<ReplicaIdentity> Complete(ImmutableArray<ReplicaIdentity> copies, PartitionImage partition)
     {

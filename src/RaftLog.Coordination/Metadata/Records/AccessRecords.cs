@@ -1,15 +1,15 @@
 namespace RaftLog.Coordination.Metadata.Records;
 
-/// <summary>Adds a rule that was not there.</summary>
-/// <param name="Rule">The rule.</param>
+/// <summary>Adds a new ACL.</summary>
+/// <param name="Rule">The ACL.</param>
 public sealed record AddAccessRuleRecord(AccessRule Rule) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.AddAccessRule;
 }
 
-/// <summary>Deletes a rule that was there.</summary>
-/// <param name="Rule">The rule: it is its own key.</param>
+/// <summary>Deletes an existing ACL.</summary>
+/// <param name="Rule">The ACL, identified by all of its fields.</param>
 public sealed record DeleteAccessRuleRecord(AccessRule Rule) : MetadataRecord
 {
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata.Records;
 
-/// <summary>Sets the cluster's format level (ADR 0008). It only rises.</summary>
+/// <summary>Sets the cluster's format level (ADR 0008), which can only increase.</summary>
 /// <param name="Level">At least 1.</param>
 public sealed record FormatLevelRecord(int Level) : MetadataRecord
 {
@@ -13,15 +13,15 @@ public sealed record FormatLevelRecord(int Level) : MetadataRecord
 
 /// <summary>Finalizes a Kafka feature at a level.</summary>
 /// <param name="Name">Such as <c>metadata.version</c>.</param>
-/// <param name="Level">At least 1; 0 takes it back.</param>
-/// <param name="Epoch">The finalized features' epoch from here on.</param>
+/// <param name="Level">The level; 0 disables the feature.</param>
+/// <param name="Epoch">The new finalized features epoch.</param>
 public sealed record FeatureLevelRecord(string Name, short Level, long Epoch) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.FeatureLevel;
 }
 
-/// <summary>Registers a broker, or replaces all that was said about it.</summary>
+/// <summary>Registers a broker, or replaces its registration.</summary>
 /// <param name="Broker">The registration.</param>
 public sealed record RegisterBrokerRecord(BrokerImage Broker) : MetadataRecord
 {
@@ -29,16 +29,16 @@ public sealed record RegisterBrokerRecord(BrokerImage Broker) : MetadataRecord
     public override MetadataRecordType Type => MetadataRecordType.RegisterBroker;
 }
 
-/// <summary>Fences a registered broker, or takes the fence away.</summary>
+/// <summary>Fences or unfences a registered broker.</summary>
 /// <param name="Node">The broker.</param>
-/// <param name="IsFenced">What it is from here on.</param>
+/// <param name="IsFenced">True to fence, false to unfence.</param>
 public sealed record FenceBrokerRecord(NodeId Node, bool IsFenced) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.FenceBroker;
 }
 
-/// <summary>Removes a broker for good: its configs go, and no deletion waits for it any longer.</summary>
+/// <summary>Removes a broker permanently. Its configs are deleted, and topic deletions no longer wait for its confirmation.</summary>
 /// <param name="Node">The broker.</param>
 public sealed record UnregisterBrokerRecord(NodeId Node) : MetadataRecord
 {
@@ -46,16 +46,16 @@ public sealed record UnregisterBrokerRecord(NodeId Node) : MetadataRecord
     public override MetadataRecordType Type => MetadataRecordType.UnregisterBroker;
 }
 
-/// <summary>Sets or removes configs of one broker or of all.</summary>
-/// <param name="Node">The broker; <see cref="NodeId.None"/> for the default of all.</param>
-/// <param name="Changes">Each name once; null removes.</param>
+/// <summary>Sets or removes per-broker or cluster-wide dynamic configs.</summary>
+/// <param name="Node">The broker; <see cref="NodeId.None"/> for the cluster-wide default.</param>
+/// <param name="Changes">At most one change per name. A null value removes the config.</param>
 public sealed record SetBrokerConfigsRecord(NodeId Node, ImmutableArray<ConfigChange> Changes) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.SetBrokerConfigs;
 }
 
-/// <summary>Hands a broker the producer ids up to <paramref name="NextProducerId"/> (exclusive).</summary>
+/// <summary>Allocates the producer ids up to <paramref name="NextProducerId"/> (exclusive) to a broker.</summary>
 /// <param name="Node">The broker; <see cref="NodeId.None"/> in a snapshot.</param>
 /// <param name="NextProducerId">The first id that is still free afterwards.</param>
 public sealed record AllocateProducerIdsRecord(NodeId Node, long NextProducerId) : MetadataRecord
@@ -64,10 +64,8 @@ public sealed record AllocateProducerIdsRecord(NodeId Node, long NextProducerId)
     public override MetadataRecordType Type => MetadataRecordType.AllocateProducerIds;
 }
 
-/// <summary>
-/// Says which brokers are to vote in the metadata group. Who does is the group's own configuration; its leader brings that in line.
-/// </summary>
-/// <param name="Nodes">Their numbers, at least one.</param>
+/// <summary>Sets the metadata group's desired voters. The group's leader then changes the Raft configuration to match.</summary>
+/// <param name="Nodes">The voters' broker ids; at least one.</param>
 public sealed record MetadataVotersRecord(ImmutableSortedSet<int> Nodes) : MetadataRecord
 {
     /// <inheritdoc/>

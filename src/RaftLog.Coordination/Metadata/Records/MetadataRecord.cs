@@ -1,6 +1,6 @@
 namespace RaftLog.Coordination.Metadata.Records;
 
-/// <summary>The kinds of metadata records. The numbers are on disk and on the peer wire: they are never reused.</summary>
+/// <summary>The metadata record types. The numbers appear on disk and in the peer protocol, so they must never be reused.</summary>
 public enum MetadataRecordType
 {
     /// <summary>Not a record.</summary>
@@ -83,6 +83,6 @@ public abstract record MetadataRecord
     {
     }
 
-    /// <summary>Which change it is.</summary>
+    /// <summary>The record type.</summary>
     public abstract MetadataRecordType Type { get; }
 }

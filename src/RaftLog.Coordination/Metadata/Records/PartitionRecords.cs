@@ -3,57 +3,57 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata.Records;
 
-/// <summary>What is known of one partition from here on.</summary>
+/// <summary>The new state of one partition.</summary>
 /// <param name="Group">The partition.</param>
-/// <param name="State">What its leader reported.</param>
+/// <param name="State">The state that its leader reported.</param>
 public readonly record struct PartitionStateRow(RaftGroupId Group, ReportedState State);
 
 /// <summary>
-/// What leaders reported of their partitions. A row's epoch is higher than the one it replaces, or the same with the same leader.
+/// Partition states reported by leaders. Each row has a higher leader epoch than the state it replaces, or the same epoch and leader.
 /// </summary>
-/// <param name="Rows">Partitions of topics that exist, each once.</param>
+/// <param name="Rows">Existing partitions, without duplicates.</param>
 public sealed record PartitionStatesRecord(ImmutableArray<PartitionStateRow> Rows) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.PartitionStates;
 }
 
-/// <summary>Where one partition is to move.</summary>
+/// <summary>The reassignment target of one partition.</summary>
 /// <param name="Group">The partition.</param>
 /// <param name="Target">Its future voters, preferred leader first; not empty.</param>
 public readonly record struct PartitionTarget(RaftGroupId Group, ImmutableArray<ReplicaIdentity> Target);
 
-/// <summary>Begins moves, or turns those under way somewhere else. The partitions' leaders carry them out.</summary>
-/// <param name="Rows">Partitions of topics that exist, each once.</param>
+/// <summary>Starts reassignments or replaces their targets. The partition leaders execute them.</summary>
+/// <param name="Rows">Existing partitions, without duplicates.</param>
 public sealed record SetTargetsRecord(ImmutableArray<PartitionTarget> Rows) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.SetTargets;
 }
 
-/// <summary>Which replica one partition goes on from.</summary>
+/// <summary>The replica that one partition recovers from.</summary>
 /// <param name="Group">The partition.</param>
 /// <param name="Survivor">The replica.</param>
 public readonly record struct SurvivorRow(RaftGroupId Group, PartitionSurvivor Survivor);
 
 /// <summary>
-/// Partitions that have lost their majority for good go on from one replica each (ADR 0013). Written from
-/// <see cref="Configs.ClusterFeatures.SurvivorsLevel"/> on.
+/// Records unclean elections: each partition has permanently lost its majority and recovers from one replica (ADR 0013). Requires
+/// <see cref="Configs.ClusterFeatures.SurvivorsLevel"/>.
 /// </summary>
-/// <param name="Rows">Partitions of topics that exist, each once.</param>
+/// <param name="Rows">Existing partitions, without duplicates.</param>
 public sealed record SurvivorsRecord(ImmutableArray<SurvivorRow> Rows) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.Survivors;
 }
 
-/// <summary>A move that has ended.</summary>
+/// <summary>A completed or cancelled reassignment.</summary>
 /// <param name="Group">The partition.</param>
-/// <param name="IsReached">True when the target is the assignment from here on; false when the assignment stays what it was.</param>
+/// <param name="IsReached">True if the target becomes the assignment; false if the assignment is unchanged.</param>
 public readonly record struct EndedMove(RaftGroupId Group, bool IsReached);
 
-/// <summary>Ends moves.</summary>
-/// <param name="Rows">Partitions that are moving, each once.</param>
+/// <summary>Ends reassignments.</summary>
+/// <param name="Rows">Partitions with a reassignment in progress, without duplicates.</param>
 public sealed record ClearTargetsRecord(ImmutableArray<EndedMove> Rows) : MetadataRecord
 {
     /// <inheritdoc/>

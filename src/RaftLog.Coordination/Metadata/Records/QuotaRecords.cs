@@ -7,9 +7,9 @@ namespace RaftLog.Coordination.Metadata.Records;
 /// <param name="Value">Its new value; null removes it.</param>
 public readonly record struct QuotaChange(string Name, double? Value);
 
-/// <summary>Changes quotas of one entity; the last one that goes takes the entity along.</summary>
-/// <param name="Entity">Whom they are for.</param>
-/// <param name="Changes">What changes; the other quotas stay.</param>
+/// <summary>Changes one entity's quotas. Removing the last quota removes the entity.</summary>
+/// <param name="Entity">The quota entity.</param>
+/// <param name="Changes">The quotas to set or remove. Other quotas are unchanged.</param>
 public sealed record SetQuotasRecord(QuotaEntity Entity, ImmutableArray<QuotaChange> Changes) : MetadataRecord
 {
     /// <inheritdoc/>

@@ -12,7 +12,9 @@ public readonly record struct ConfigChange(string Name, string? Value);
 /// <param name="Name">A name that no topic has.</param>
 /// <param name="Id">An id that no topic ever had.</param>
 /// <param name="IsInternal">Whether it belongs to a coordinator.</param>
-/// <param name="Partitions">The voters of each partition, preferred leader first; neither is empty.</param>
+/// <param name="Partitions">
+/// The voters of each partition, preferred leader first. There is at least one partition, each with at least one voter.
+/// </param>
 public sealed record CreateTopicRecord(
     string Name, Guid Id, bool IsInternal, ImmutableArray<ImmutableArray<ReplicaIdentity>> Partitions) : MetadataRecord
 {
@@ -20,9 +22,9 @@ public sealed record CreateTopicRecord(
     public override MetadataRecordType Type => MetadataRecordType.CreateTopic;
 }
 
-/// <summary>Adds partitions behind a topic's last one.</summary>
+/// <summary>Appends partitions to a topic.</summary>
 /// <param name="TopicId">The topic.</param>
-/// <param name="FirstPartition">How many it had.</param>
+/// <param name="FirstPartition">The index of the first new partition, which equals the previous partition count.</param>
 /// <param name="Partitions">The voters of each new partition.</param>
 public sealed record AddPartitionsRecord(
     Guid TopicId, int FirstPartition, ImmutableArray<ImmutableArray<ReplicaIdentity>> Partitions) : MetadataRecord
@@ -32,20 +34,20 @@ public sealed record AddPartitionsRecord(
 }
 
 /// <summary>
-/// Deletes a topic. Its id stays listed until every broker registered at this point has applied the deletion: a replica goes
-/// because a committed record says so, never because its topic is missing (ADR 0008).
+/// Deletes a topic. Its id stays in the image until every broker registered at this point has applied the deletion. A broker deletes a replica only
+/// because of a committed record, never just because the topic is missing (ADR 0008).
 /// </summary>
 /// <param name="Name">The topic's name.</param>
-/// <param name="TopicId">The topic's id; both must match.</param>
+/// <param name="TopicId">The topic id, which must belong to that name.</param>
 public sealed record DeleteTopicRecord(string Name, Guid TopicId) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.DeleteTopic;
 }
 
-/// <summary>A broker has applied deletions: what it had of those topics is in its trash or gone.</summary>
+/// <summary>Confirms that a broker has deleted its replicas of these topics, or moved them to the trash.</summary>
 /// <param name="Node">The broker.</param>
-/// <param name="TopicIds">The deleted topics; ids no longer listed are passed over.</param>
+/// <param name="TopicIds">The deleted topics. Ids that are no longer tracked are ignored.</param>
 public sealed record ConfirmTopicDeletionsRecord(NodeId Node, ImmutableArray<Guid> TopicIds) : MetadataRecord
 {
     /// <inheritdoc/>
@@ -54,14 +56,16 @@ public sealed record ConfirmTopicDeletionsRecord(NodeId Node, ImmutableArray<Gui
 
 /// <summary>Sets or removes configs of a topic.</summary>
 /// <param name="TopicId">The topic.</param>
-/// <param name="Changes">Each name once; null removes.</param>
+/// <param name="Changes">At most one change per name. A null value removes the config.</param>
 public sealed record SetTopicConfigsRecord(Guid TopicId, ImmutableArray<ConfigChange> Changes) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.SetTopicConfigs;
 }
 
-/// <summary>A deletion that brokers are still awaited for. Occurs in snapshots only, where the deletion itself is past.</summary>
+/// <summary>
+/// A topic deletion that some brokers have yet to confirm. Appears only in snapshots, which do not contain the original deletion record.
+/// </summary>
 /// <param name="Topic">The deleted topic.</param>
 public sealed record RetainDeletedTopicRecord(DeletedTopicImage Topic) : MetadataRecord
 {

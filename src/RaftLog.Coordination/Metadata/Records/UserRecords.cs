@@ -1,8 +1,8 @@
 namespace RaftLog.Coordination.Metadata.Records;
 
-/// <summary>Gives a user a credential, or another one; a user is whoever has one.</summary>
+/// <summary>Sets or replaces a user's SCRAM credential. The first credential creates the user.</summary>
 /// <param name="User">The user's name.</param>
-/// <param name="Mechanism">What it is for.</param>
+/// <param name="Mechanism">The SCRAM mechanism.</param>
 /// <param name="Credential">The credential.</param>
 public sealed record SetScramCredentialRecord(string User, ScramMechanism Mechanism, ScramCredential Credential) : MetadataRecord
 {
@@ -10,9 +10,9 @@ public sealed record SetScramCredentialRecord(string User, ScramMechanism Mechan
     public override MetadataRecordType Type => MetadataRecordType.SetScramCredential;
 }
 
-/// <summary>Takes a credential from a user; the last one takes the user along.</summary>
+/// <summary>Deletes a user's SCRAM credential. Deleting the last credential removes the user.</summary>
 /// <param name="User">The user's name.</param>
-/// <param name="Mechanism">What it was for.</param>
+/// <param name="Mechanism">The SCRAM mechanism.</param>
 public sealed record DeleteScramCredentialRecord(string User, ScramMechanism Mechanism) : MetadataRecord
 {
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
-/// <summary>Between the records about rules and their layouts. Both say a whole rule.</summary>
+/// <summary>Converts ACL records to and from their wire layouts. Both the add and the delete record contain the full ACL.</summary>
 internal static class AccessMapping
 {
     public static AddAccessRuleLayout ToLayout(AddAccessRuleRecord record) => new()
@@ -39,7 +39,7 @@ internal static class AccessMapping
         var rule = new AccessRule(
             principal, (AclResource)resource, (AclPattern)pattern, name, host, (AclOperation)operation, (AclPermission)permission);
 
-        // A rule that this release took for another one could open what it is to close.
+        // Reject unknown values: a misinterpreted ACL could grant access that it was meant to deny.
         var isSound = rule.Resource is >= AclResource.Topic and <= AclResource.User
             && rule.Pattern is (AclPattern.Literal or AclPattern.Prefixed)
             && rule.Operation is >= AclOperation.All and <= AclOperation.TwoPhaseCommit

@@ -4,7 +4,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
-/// <summary>Between the records about partitions' leaders and moves and their layouts; a part of <see cref="RecordMapping"/>.</summary>
+/// <summary>Converts partition state and reassignment records to and from their wire layouts. Part of <see cref="RecordMapping"/>.</summary>
 internal static class PartitionMapping
 {
     public static PartitionStatesLayout ToLayout(PartitionStatesRecord record)
@@ -145,7 +145,7 @@ internal static class PartitionMapping
         if (!condition) throw MetadataFormatException.Inconsistent(what);
     }
 
-    /// <summary>The topics a record speaks of, each once.</summary>
+    /// <summary>The distinct topics that a record references.</summary>
     private sealed class TopicTable(List<Guid> ids)
     {
         private readonly Dictionary<Guid, int> _positions = [];

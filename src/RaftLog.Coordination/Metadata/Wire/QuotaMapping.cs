@@ -2,7 +2,7 @@ using RaftLog.Coordination.Metadata.Records;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
-/// <summary>Between the record about quotas and its layout.</summary>
+/// <summary>Converts the quota record to and from its wire layout.</summary>
 internal static class QuotaMapping
 {
     private const sbyte User = 1;

@@ -2,8 +2,8 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
-// How each metadata record lies in its body: Kafka's compact encoding, written by the generator. A field is only ever added with a
-// new version of its record, never as a tag: an old broker must stop at what it does not know, not pass over it.
+// The body layout of each metadata record, in Kafka's compact encoding; the codecs are generated. Add a field only with a new record version, never
+// as a tagged field: an old broker must stop at an unknown field, not skip it.
 
 [WireRecord("0", Flexible = "0+", RecordType = 1)]
 internal sealed partial class FormatLevelLayout
@@ -46,7 +46,7 @@ internal sealed partial class RegisterBrokerLayout
     [Field("0+")]
     public partial int FormatLevelMax { get; set; }
 
-    /// <summary>Null for a broker that is alone.</summary>
+    /// <summary>Null for a standalone broker.</summary>
     [Field("0+", Nullable = "0+")]
     public partial string? PeerHost { get; set; }
 
@@ -91,8 +91,8 @@ internal sealed partial class UnregisterBrokerLayout
 }
 
 /// <summary>
-/// The voters of consecutive partitions: each replica identity once, then one flat list of positions in it, so that a topic of
-/// thousands of partitions fits one entry.
+/// Stores each distinct replica identity once, and the partitions' voters as a flat list of indexes into that table, so that a topic with thousands
+/// of partitions fits in one entry.
 /// </summary>
 [WireRecord("0", Flexible = "0+", RecordType = 6)]
 internal sealed partial class CreateTopicLayout
@@ -237,7 +237,7 @@ internal sealed partial class PartitionStatesLayout
     [Field("0+")]
     public partial List<Row> Rows { get; set; }
 
-    /// <summary>Topics and replicas by their position in the tables above.</summary>
+    /// <summary>References topics and replicas by index into the tables above.</summary>
     internal sealed partial class Row
     {
         [Field("0+")]
@@ -284,7 +284,7 @@ internal sealed partial class SetTargetsLayout
     [Field("0+")]
     public partial List<Row> Rows { get; set; }
 
-    /// <summary>Topics and replicas by their position in the tables above.</summary>
+    /// <summary>References topics and replicas by index into the tables above.</summary>
     internal sealed partial class Row
     {
         [Field("0+")]

@@ -4,10 +4,12 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
-/// <summary>Between records and their layouts, field by field; values no release writes are refused.</summary>
+/// <summary>Converts metadata records to and from their wire layouts. Rejects values that no release writes.</summary>
 internal static class RecordMapping
 {
-    /// <summary>The version every record is written in. When one gets another, this becomes a choice by format level.</summary>
+    /// <summary>
+    /// The version in which every record is written. Once a record has a second version, the format level must select between them.
+    /// </summary>
     public const short WrittenVersion = 0;
 
     public static bool IsKnown(uint type) => type is >= 1 and <= (uint)MetadataRecordType.SetQuotas;

@@ -3,12 +3,12 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
-/// <summary>The replicas a record speaks of, each once, over two lists of its layout; rows name them by position.</summary>
+/// <summary>The distinct replicas that a record references, stored in two parallel lists of its layout. Rows refer to replicas by index.</summary>
 internal sealed class ReplicaTable(List<int> nodes, List<Guid> uuids)
 {
     private readonly Dictionary<ReplicaIdentity, short> _positions = [];
 
-    /// <summary>The positions of replicas, which join the table in the order of their first mention.</summary>
+    /// <summary>Returns the replicas' indexes, adding new replicas to the table in order of first use.</summary>
     public List<short> PositionsOf(ImmutableArray<ReplicaIdentity> replicas)
     {
         var positions = new List<short>(replicas.Length);

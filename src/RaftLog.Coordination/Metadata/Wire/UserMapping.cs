@@ -3,7 +3,10 @@ using RaftLog.Coordination.Metadata.Records;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
-/// <summary>Between the records about users and their layouts. What is read is copied: a slice would keep a whole snapshot in memory.</summary>
+/// <summary>
+/// Converts SCRAM credential records to and from their wire layouts. Bytes are copied on read, because a slice would keep the whole snapshot in
+/// memory.
+/// </summary>
 internal static class UserMapping
 {
     public static SetScramCredentialLayout ToLayout(SetScramCredentialRecord record) => new()

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
-/// <summary>The voters of consecutive partitions as the four flat lists of a layout.</summary>
+/// <summary>Encodes the voters of consecutive partitions as four flat lists.</summary>
 internal static class VoterTable
 {
-    /// <summary>Spreads <paramref name="partitions"/> over the lists. Replicas are listed in the order of their first mention.</summary>
+    /// <summary>Flattens <paramref name="partitions"/> into the lists. Replicas are listed in order of first use.</summary>
     public static void Write(
         ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions,
         List<int> nodes,
@@ -21,8 +21,8 @@ internal static class VoterTable
         }
     }
 
-    /// <summary>Puts the partitions together again.</summary>
-    /// <exception cref="MetadataFormatException">The lists contradict each other.</exception>
+    /// <summary>Rebuilds the partitions from the lists.</summary>
+    /// <exception cref="MetadataFormatException">The lists are inconsistent.</exception>
     public static ImmutableArray<ImmutableArray<ReplicaIdentity>> Read(
         List<int> nodes, List<Guid> uuids, List<short> counts, List<short> voters)
     {

@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.ConsumerGroups.Consumer.Assignors;
 
-/// <summary>The assignors there are.</summary>
+/// <summary>The built-in server-side assignors.</summary>
 internal static class BuiltInAssignors
 {
     private static readonly ImmutableArray<IAssignor> All = [new UniformAssignor(), new RangeAssignor()];
 
-    /// <summary>The assignor of a name; null when there is none.</summary>
+    /// <summary>Returns the assignor with this name, or null.</summary>
     internal static IAssignor? Find(string name)
     {
         foreach (var assignor in All)

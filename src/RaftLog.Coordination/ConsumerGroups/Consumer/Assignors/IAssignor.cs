@@ -1,13 +1,11 @@
 namespace RaftLog.Coordination.ConsumerGroups.Consumer.Assignors;
 
-/// <summary>
-/// Shares the partitions of topics out among those who read them: each exactly once, to a member that reads its topic. Deterministic.
-/// </summary>
+/// <summary>Assigns each partition to exactly one member that subscribes to its topic. Deterministic.</summary>
 internal interface IAssignor
 {
-    /// <summary>The name members ask for it by.</summary>
+    /// <summary>The name by which members select the assignor.</summary>
     string Name { get; }
 
-    /// <summary>What each member shall have, in the order of the members.</summary>
+    /// <summary>Returns each member's target assignment, in the order of the input members.</summary>
     IReadOnlyList<PartitionSet> Assign(AssignorInput input);
 }

@@ -1,9 +1,9 @@
 namespace RaftLog.Coordination.ConsumerGroups.Consumer.Assignors;
 
 /// <summary>
-/// Each topic by itself: its readers, in the order of their names, get neighbouring partitions, the first ones one more where it does not come
-/// out even. Members with equal subscriptions get the same numbers of topics with equally many partitions, so that what belongs together is
-/// read together. Static members are ordered by their static names, so that a restart changes nothing.
+/// Assigns contiguous ranges of each topic's partitions to its subscribers, in id order; the first subscribers get one extra if the count does not
+/// divide evenly. Topics with the same subscribers and partition count are co-partitioned. Static members are ordered by instance id, so a restart
+/// does not change the assignment.
 /// </summary>
 internal sealed class RangeAssignor : IAssignor
 {

@@ -1,13 +1,12 @@
 namespace RaftLog.Coordination.ConsumerGroups.Consumer.Assignors;
 
 /// <summary>
-/// Everybody the same number of partitions, as far as subscriptions allow, and as few as possible change hands: members keep what they
-/// have, what nobody has goes to whoever has least, and then partitions move from members to such that have at least two fewer.
+/// Balances partition counts as far as subscriptions allow, moving as few partitions as possible. Members keep their partitions, and unassigned
+/// partitions go to the least loaded member. Then partitions move to members that have at least two fewer than the current owner.
 /// </summary>
 /// <remarks>
-/// With equal subscriptions the loads differ by at most one, and no more partitions move than that takes. Topics with the same readers form
-/// a <em>pool</em>, whose members are kept in the order of their loads; equal subscriptions make one pool, so that a target costs
-/// about as many steps as there are partitions, times the logarithm of the members.
+/// With identical subscriptions, loads differ by at most one and movement is minimal. Topics with the same subscribers form a <em>pool</em>, whose
+/// members are sorted by load. Identical subscriptions form one pool, so an assignment takes about O(partitions × log members).
 /// </remarks>
 internal sealed class UniformAssignor : IAssignor
 {
@@ -15,12 +14,12 @@ internal sealed class UniformAssignor : IAssignor
 
     public IReadOnlyList<PartitionSet> Assign(AssignorInput input) => new Sharing(input).Share();
 
-    /// <summary>Topics with the same readers.</summary>
+    /// <summary>Topics with the same subscribers.</summary>
     private sealed class Pool(IReadOnlyList<int> readers)
     {
         private readonly Dictionary<int, List<TopicIdPartition>> _held = readers.ToDictionary(static member => member, static _ => new List<TopicIdPartition>());
 
-        /// <summary>The readers, least loaded first; of equals in the order of the members.</summary>
+        /// <summary>The subscribers, least loaded first; ties are in member order.</summary>
         internal SortedSet<(int Load, int Member)> ByLoad { get; } = [.. readers.Select(static member => (0, member))];
 
         internal int ReadersCount => readers.Count;
@@ -28,7 +27,8 @@ internal sealed class UniformAssignor : IAssignor
         internal List<TopicIdPartition> HeldBy(int member) => _held[member];
 
         /// <summary>
-        /// The most loaded reader that can give something up, and the least loaded one, if that makes them more equal; null when the pool is level.
+        /// Returns the most loaded member that has a partition in this pool, and the least loaded member, if a move improves the balance. Otherwise
+        /// returns null.
         /// </summary>
         internal (int From, int To)? FindMove()
         {
@@ -43,7 +43,7 @@ internal sealed class UniformAssignor : IAssignor
         }
     }
 
-    /// <summary>One sharing-out.</summary>
+    /// <summary>The state of one assignment computation.</summary>
     private sealed class Sharing
     {
         private readonly AssignorInput _input;
@@ -67,7 +67,7 @@ internal sealed class UniformAssignor : IAssignor
             GiveOutFree();
             while (LevelOnce())
             {
-                // What one pool gains by a move, another may lose.
+                // A move in one pool may unbalance another, so repeat.
             }
 
             return [.. Enumerable.Range(0, _loads.Length).Select(i => PartitionSet.Of(_poolsOf[i].SelectMany(pool => pool.HeldBy(i))))];
@@ -100,7 +100,9 @@ internal sealed class UniformAssignor : IAssignor
             }
         }
 
-        /// <summary>Members keep what they have, if it still exists and they still read it; of two that claim it, the first.</summary>
+        /// <summary>
+        /// Members keep the partitions that still exist and are still subscribed. If two members have the same partition, the first keeps it.
+        /// </summary>
         private void KeepPresent()
         {
             for (var i = 0; i < _input.Members.Count; i++)
@@ -114,7 +116,7 @@ internal sealed class UniformAssignor : IAssignor
             }
         }
 
-        /// <summary>The topics with the fewest readers first: the others have more choice.</summary>
+        /// <summary>Assigns the unassigned partitions, starting with the most constrained topics: those with the fewest subscribers.</summary>
         private void GiveOutFree()
         {
             foreach (var (topic, pool) in _poolOf.OrderBy(static row => row.Value.ReadersCount).ThenBy(static row => row.Key))
@@ -127,7 +129,10 @@ internal sealed class UniformAssignor : IAssignor
             }
         }
 
-        /// <summary>Each move makes the sum of the squared loads smaller, so this ends. True when anything moved.</summary>
+        /// <summary>
+        /// Balances each pool once, and returns true if any partition moved. Each move reduces the sum of the squared loads, which guarantees
+        /// termination.
+        /// </summary>
         private bool LevelOnce()
         {
             var hasMoved = false;
