@@ -1,12 +1,11 @@
 namespace RaftLog.Protocol;
 
-/// <summary>What each API offers to clients, and which header goes with which version.</summary>
+/// <summary>The supported versions of each API, and the header version for each API version.</summary>
 public static class Apis
 {
     /// <summary>
-    /// The versions to advertise for an API that is served. They equal the versions of its messages but for Produce:
-    /// librdkafka below 2.11.1
-    /// compresses only when Produce 0 is advertised (KAFKA-18659), so 0 to 2 are, and are refused when used.
+    /// The versions to advertise for a served API. These are the supported versions, except for Produce. librdkafka before 2.11.1 compresses only if
+    /// Produce v0 is advertised (KAFKA-18659), so v0-2 are advertised but rejected when used.
     /// </summary>
     public static VersionRange AdvertisedVersions(ApiKey api)
     {
@@ -26,9 +25,8 @@ public static class Apis
     public static short RequestHeaderVersion(ApiKey api, short version) => IsFlexible(api, version) ? (short)2 : (short)1;
 
     /// <summary>
-    /// The version of the response header that precedes <paramref name="version"/> of the API. ApiVersions always has 0:
-    /// a client that asked
-    /// in a version the broker does not know must still be able to read the answer (KIP-511).
+    /// The response header version for <paramref name="version"/> of the API. ApiVersions always uses header v0, so that a client that sent an
+    /// unsupported version can still parse the response (KIP-511).
     /// </summary>
     public static short ResponseHeaderVersion(ApiKey api, short version) =>
         api != ApiKey.ApiVersions && IsFlexible(api, version) ? (short)1 : (short)0;

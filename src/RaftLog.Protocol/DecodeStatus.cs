@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol;
 
-/// <summary>What came of decoding a frame.</summary>
+/// <summary>The result of decoding a frame.</summary>
 public enum DecodeStatus
 {
     /// <summary>Decoded.</summary>
@@ -10,12 +10,12 @@ public enum DecodeStatus
     UnknownApi,
 
     /// <summary>
-    /// The API is known, the version is not. Kafka closes the connection, except for ApiVersions, which is answered in v0 with
-    /// <see cref="ErrorCode.UnsupportedVersion"/> and the range it has (KIP-511).
+    /// The API is known, but the version is unsupported. Kafka closes the connection, except that ApiVersions gets a v0 response with
+    /// <see cref="ErrorCode.UnsupportedVersion"/> and the supported range (KIP-511).
     /// </summary>
     UnsupportedVersion,
 
-    /// <summary>The bytes are not what they claim to be. The connection is closed.</summary>
+    /// <summary>The frame is malformed. The connection is closed.</summary>
     Malformed,
 
     /// <summary>The request exceeds <see cref="KafkaReader.ElementsMax"/>. The connection is closed.</summary>

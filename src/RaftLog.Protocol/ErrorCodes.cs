@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol;
 
-/// <summary>What is known about each <see cref="ErrorCode"/> besides its number.</summary>
+/// <summary>The name, default message and retry behaviour of each <see cref="ErrorCode"/>.</summary>
 public static class ErrorCodes
 {
     private static readonly ErrorFacts[] Facts = CreateFacts();
@@ -8,13 +8,13 @@ public static class ErrorCodes
     /// <summary>The name in the protocol: <c>NOT_LEADER_OR_FOLLOWER</c>; the number for a code that is not known.</summary>
     public static string ProtocolName(this ErrorCode code) => Find(code)?.Name ?? $"{(short)code}";
 
-    /// <summary>A sentence for people, for responses that carry an error message.</summary>
+    /// <summary>A human-readable description, for responses that carry an error message.</summary>
     public static string DefaultMessage(this ErrorCode code) => Find(code)?.Message ?? $"Error {(short)code}.";
 
-    /// <summary>Whether clients try again by themselves.</summary>
+    /// <summary>Whether clients retry automatically.</summary>
     public static bool IsRetriable(this ErrorCode code) => Find(code)?.IsRetriable ?? false;
 
-    /// <summary>Whether clients also fetch the metadata anew before they try again.</summary>
+    /// <summary>Whether clients refresh their metadata before retrying.</summary>
     public static bool RefreshesMetadata(this ErrorCode code) => Find(code)?.RefreshesMetadata ?? false;
 
     private static ErrorFacts? Find(ErrorCode code)
@@ -23,7 +23,7 @@ public static class ErrorCodes
         return (uint)index < (uint)Facts.Length ? Facts[index] : null;
     }
 
-    // In the order of the codes, without gaps: the code is the index.
+    // Ordered by error code, without gaps, because Find indexes the array by code.
     private static ErrorFacts[] CreateFacts() =>
     [
         new("UNKNOWN_SERVER_ERROR", "The server ran into something it did not expect while serving the request.", false, false),

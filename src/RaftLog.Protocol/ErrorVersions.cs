@@ -3,12 +3,12 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Protocol;
 
 /// <summary>
-/// Which error codes came to an API after its first versions, and what a client is told that asks in an earlier one. A client takes a code it
-/// does not know for an unknown server error and gives up, where it should have looked for another leader.
+/// Maps error codes that were added in later API versions to fallbacks for older versions. A client treats an unknown code as UNKNOWN_SERVER_ERROR
+/// and fails, even when it should retry on another leader.
 /// </summary>
 /// <remarks>
-/// Every response goes through this as it is written, so handlers answer with the code they mean. Codes that only answer a field of a later
-/// version (a leader epoch, a topic id, an instance id) need no row, nor do those for which older clients have nothing better.
+/// Every response is mapped during serialization, so handlers can return the precise code. No entry is needed for codes that only a newer request
+/// field can trigger (leader epoch, topic id, instance id), or that have no better fallback.
 /// </remarks>
 public static class ErrorVersions
 {
@@ -42,21 +42,21 @@ public static class ErrorVersions
         new(ApiKey.AddPartitionsToTxn, ErrorCode.TransactionAbortable, 5, ErrorCode.InvalidTxnState),
         new(ApiKey.TxnOffsetCommit, ErrorCode.TransactionAbortable, 4, ErrorCode.InvalidTxnState),
 
-        // KP-51: the first transactional producers give up on a coordinator that loads.
+        // KP-51: early transactional producers treat COORDINATOR_LOAD_IN_PROGRESS as fatal.
         new(ApiKey.TxnOffsetCommit, ErrorCode.CoordinatorLoadInProgress, 2, ErrorCode.CoordinatorNotAvailable),
 
-        // KIP-460: the first version knows preferred leaders only, and a partition that has its own as a success.
+        // KIP-460: v0 supports only preferred elections, and reports success if the preferred leader already leads.
         new(ApiKey.ElectLeaders, ErrorCode.ElectionNotNeeded, 1, ErrorCode.None),
         new(ApiKey.ElectLeaders, ErrorCode.EligibleLeadersNotAvailable, 1, ErrorCode.PreferredLeaderNotAvailable),
 
         // KIP-848
         new(ApiKey.OffsetCommit, ErrorCode.GroupIdNotFound, 9, ErrorCode.IllegalGeneration),
 
-        // KIP-1043: a group that is not there is one whose state is Dead.
+        // KIP-1043: older versions report a missing group as state Dead, without an error.
         new(ApiKey.DescribeGroups, ErrorCode.GroupIdNotFound, 6, ErrorCode.None),
     ];
 
-    /// <summary>The code that says <paramref name="error"/> to a client that asked in <paramref name="version"/>.</summary>
+    /// <summary>Returns the code that represents <paramref name="error"/> in a response of <paramref name="version"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ErrorCode KnownTo(ApiKey api, short version, ErrorCode error) => error == ErrorCode.None ? error : Find(api, version, error);
 

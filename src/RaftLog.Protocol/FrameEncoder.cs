@@ -36,7 +36,7 @@ public static class FrameEncoder
         return WriteRequest(output, header, request);
     }
 
-    /// <summary>Writes a request with a header that says which one it is. The caller may use the header again.</summary>
+    /// <summary>Writes a request, taking its API key and version from the header. The caller may reuse the header.</summary>
     /// <returns>The bytes written, size included.</returns>
     /// <exception cref="MessageNotEncodableException">The request cannot be written in that version; nothing has been
     /// written.</exception>

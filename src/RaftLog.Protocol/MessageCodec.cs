@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol;
 
-/// <summary>One API: its versions, and how to read either half. Writing needs no table: a message writes itself.</summary>
+/// <summary>One API's versions, and readers for its request and response. Writing needs no codec, because messages serialize themselves.</summary>
 public abstract class MessageCodec
 {
     /// <summary>The API.</summary>
@@ -9,7 +9,7 @@ public abstract class MessageCodec
     /// <summary>The API's name as in the protocol: <c>CreateTopics</c>.</summary>
     public string Name => Api.ToString();
 
-    /// <summary>The versions both halves can be read and written in.</summary>
+    /// <summary>The supported versions of the request and response.</summary>
     public abstract VersionRange Versions { get; }
 
     /// <summary>The first flexible version; <see cref="short.MaxValue"/> when there is none.</summary>
@@ -22,11 +22,11 @@ public abstract class MessageCodec
     public abstract Type ResponseType { get; }
 
     /// <summary>Reads a request's body.</summary>
-    /// <exception cref="MalformedMessageException">The bytes are not such a request.</exception>
+    /// <exception cref="MalformedMessageException">The request is malformed.</exception>
     public abstract IWireMessage ReadRequest(ref KafkaReader reader, short version);
 
     /// <summary>Reads a response's body.</summary>
-    /// <exception cref="MalformedMessageException">The bytes are not such a response.</exception>
+    /// <exception cref="MalformedMessageException">The response is malformed.</exception>
     public abstract IWireMessage ReadResponse(ref KafkaReader reader, short version);
 
     /// <summary>A request with every field at its default.</summary>
@@ -36,8 +36,7 @@ public abstract class MessageCodec
     public abstract IWireMessage NewResponse();
 }
 
-/// <summary>The codec of one API whose halves are <typeparamref name="TRequest"/> and
-/// <typeparamref name="TResponse"/>.</summary>
+/// <summary>The codec of the API with request <typeparamref name="TRequest"/> and response <typeparamref name="TResponse"/>.</summary>
 internal sealed class MessageCodec<TRequest, TResponse> : MessageCodec
     where TRequest : class, IKafkaMessage<TRequest>, new()
     where TResponse : class, IKafkaMessage<TResponse>, new()

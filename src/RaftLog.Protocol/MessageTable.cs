@@ -24,7 +24,7 @@ public static partial class MessageTable
     {
         var found = TryGet(api, out var codec);
         Invariant.Check(found);
-        return codec!; // TryGet answered true
+        return codec!; // TryGet returned true
     }
 
     private static partial MessageCodec[] CreateCodecs();

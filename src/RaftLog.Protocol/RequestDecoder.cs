@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace RaftLog.Protocol;
 
-/// <summary>Decodes request frames (the bytes after the int32 size). Never throws, whatever the bytes.</summary>
+/// <summary>Decodes request frames (the bytes after the int32 size). Never throws on malformed input.</summary>
 /// <remarks>
 /// Bytes after the body are ignored, as Kafka does. Decoded bytes and records are slices of the frame: its buffer must
 /// outlive their use.
@@ -13,10 +13,11 @@ public static class RequestDecoder
 
     /// <summary>Reads the header.</summary>
     /// <param name="frame">The frame without its size.</param>
-    /// <param name="header">The header. Complete with <see cref="DecodeStatus.Done"/>, and with
-    /// <see cref="DecodeStatus.UnsupportedVersion"/> as far as the
-    /// correlation id and client id; otherwise with defaults.</param>
-    /// <param name="bodyOffset">Where the body begins; meaningful with <see cref="DecodeStatus.Done"/> only.</param>
+    /// <param name="header">
+    /// The header. Complete for <see cref="DecodeStatus.Done"/>. For <see cref="DecodeStatus.UnsupportedVersion"/> it is valid up to and including
+    /// the correlation id and client id. Otherwise it has default values.
+    /// </param>
+    /// <param name="bodyOffset">The body's offset in the frame; valid only for <see cref="DecodeStatus.Done"/>.</param>
     public static DecodeStatus TryReadHeader(ReadOnlyMemory<byte> frame, out RequestHeader header, out int bodyOffset)
     {
         header = new RequestHeader();
@@ -42,10 +43,10 @@ public static class RequestDecoder
 
     /// <summary>Reads the body that follows a header read with <see cref="DecodeStatus.Done"/>.</summary>
     /// <param name="frame">The frame the header was read from.</param>
-    /// <param name="header">That header.</param>
-    /// <param name="bodyOffset">Where the body begins.</param>
+    /// <param name="header">The decoded header.</param>
+    /// <param name="bodyOffset">The body's offset in the frame.</param>
     /// <param name="body">The request; null unless the status is <see cref="DecodeStatus.Done"/>.</param>
-    /// <param name="problem">What is wrong with the bytes, for the log; null unless they are malformed or exceed the limit.</param>
+    /// <param name="problem">An error message to log; null unless the body is malformed or exceeds the limit.</param>
     /// <param name="elementsMax">The limit on <see cref="KafkaReader.Elements"/>.</param>
     public static DecodeStatus TryReadBody(
         ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset, out IWireMessage? body, out string? problem, long elementsMax = long.MaxValue)

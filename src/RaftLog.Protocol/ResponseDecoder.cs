@@ -1,13 +1,12 @@
 namespace RaftLog.Protocol;
 
-/// <summary>Decodes response frames (the bytes after the int32 size). Never throws, whatever the bytes.</summary>
+/// <summary>Decodes response frames (the bytes after the int32 size). Never throws on malformed input.</summary>
 public static class ResponseDecoder
 {
-    /// <summary>Reads header and body of the answer to a request.</summary>
+    /// <summary>Reads a response's header and body.</summary>
     /// <param name="frame">The frame without its size.</param>
     /// <param name="api">The API that was called.</param>
-    /// <param name="version">The version it was called in. An ApiVersions response that refuses the version is v0,
-    /// whatever was asked.</param>
+    /// <param name="version">The request's version. An ApiVersions response with UNSUPPORTED_VERSION is always v0, regardless of the request.</param>
     /// <param name="header">The header, with the correlation id.</param>
     /// <param name="body">The response; null unless the status is <see cref="DecodeStatus.Done"/>.</param>
     public static DecodeStatus TryDecode(

@@ -9,14 +9,12 @@ public static class WireFormat
 {
     private const int PrefixBytes = sizeof(short);
 
-    /// <summary>The message in <paramref name="version"/>.</summary>
-    /// <exception cref="MessageNotEncodableException">The version cannot carry it.</exception>
+    /// <summary>Encodes the message in <paramref name="version"/>.</summary>
+    /// <exception cref="MessageNotEncodableException">The message cannot be encoded in that version.</exception>
     public static byte[] Encode(IWireMessage message, short version) => Encode([], message, version);
 
-    /// <summary>
-    /// The message after an int16: the record type before a coordinator key, the version before a value.
-    /// </summary>
-    /// <exception cref="MessageNotEncodableException">The version cannot carry it.</exception>
+    /// <summary>Encodes the message with an int16 prefix: the record type for a coordinator key, or the version for a value.</summary>
+    /// <exception cref="MessageNotEncodableException">The message cannot be encoded in that version.</exception>
     public static byte[] EncodePrefixed(short prefix, IWireMessage message, short version)
     {
         Span<byte> bytes = stackalloc byte[PrefixBytes];
@@ -24,7 +22,7 @@ public static class WireFormat
         return Encode(bytes, message, version);
     }
 
-    /// <summary>Reads the int16 before a coordinator key or value; false when there are not so many bytes.</summary>
+    /// <summary>Reads the int16 prefix of a coordinator key or value. Returns false if the input is too short.</summary>
     public static bool TryReadPrefix(ReadOnlyMemory<byte> bytes, out short prefix, out ReadOnlyMemory<byte> rest)
     {
         rest = default;
@@ -34,7 +32,7 @@ public static class WireFormat
     }
 
     /// <summary>Reads one message; bytes after it are ignored, because later versions may append fields.</summary>
-    /// <exception cref="MalformedMessageException">The bytes are not such a message.</exception>
+    /// <exception cref="MalformedMessageException">The message is malformed.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The version is not declared.</exception>
     public static T Decode<T>(ReadOnlyMemory<byte> bytes, short version) where T : class, IWireMessage<T>
     {
@@ -42,8 +40,7 @@ public static class WireFormat
         return T.Read(ref reader, version);
     }
 
-    /// <summary>Reads one message as <see cref="Decode{T}"/> does; false when the version is not declared or the bytes
-    /// are not such a message.</summary>
+    /// <summary>Reads one message like <see cref="Decode{T}"/>. Returns false if the version is not declared or the message is malformed.</summary>
     public static bool TryDecode<T>(ReadOnlyMemory<byte> bytes, short version, [NotNullWhen(true)] out T? message)
         where T : class, IWireMessage<T>
     {

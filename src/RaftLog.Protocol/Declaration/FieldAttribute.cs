@@ -15,24 +15,20 @@ public sealed class FieldAttribute(string versions) : Attribute
     public string Versions { get; } = versions;
 
     /// <summary>
-    /// The versions in which null may travel. A field that may be null in all its versions starts as null unless
-    /// <see cref="Default"/> says otherwise; any other starts empty.
+    /// The versions in which the field is nullable. A field that is nullable in all its versions defaults to null unless <see cref="Default"/> is
+    /// set; other fields default to empty.
     /// </summary>
     public string? Nullable { get; init; }
 
-    /// <summary>The value a new message starts with, and that of a field the version does not carry. Zero, false or empty
-    /// when absent.</summary>
+    /// <summary>The initial value, also used when the version lacks the field. Zero, false or empty if not set.</summary>
     public object? Default { get; init; }
 
-    /// <summary>The tag under which the field travels in the tagged section; -1: it is an ordinary field. A tagged field
-    /// at its default is omitted.</summary>
+    /// <summary>The field's tag, or -1 for an untagged field. A tagged field with its default value is omitted.</summary>
     public int Tag { get; init; } = -1;
 
     /// <summary>
-    /// The field may be dropped when the version written does not carry it. Without this, writing a value other than the
-    /// default throws
-    /// <see cref="MessageNotEncodableException"/>, except in responses: the asker chose the version, so dropping is the
-    /// only answer.
+    /// Allows the field to be dropped when writing a version that lacks it. Otherwise a non-default value throws
+    /// <see cref="MessageNotEncodableException"/>. Response fields are always dropped, because the client chose the version.
     /// </summary>
     public bool Ignorable { get; init; }
 

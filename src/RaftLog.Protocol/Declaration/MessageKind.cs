@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol;
 
-/// <summary>Which half of an API a declared message is.</summary>
+/// <summary>Distinguishes requests from responses.</summary>
 public enum MessageKind
 {
     /// <summary>Sent by the client.</summary>

@@ -11,12 +11,12 @@ public sealed class WireRecordAttribute(string versions) : Attribute
     /// <summary>The versions read and written.</summary>
     public string Versions { get; } = versions;
 
-    /// <summary>Where the compact encoding with tagged fields begins, as <c>"4+"</c>; absent when no version has it.</summary>
+    /// <summary>The flexible versions (compact encoding, tagged fields), such as <c>"4+"</c>; null if there are none.</summary>
     public string? Flexible { get; init; }
 
     /// <summary>
-    /// The number that names this record's type in its log (the int16 before a coordinator key); the generator turns it into
-    /// a <c>RecordType</c> constant. -1: the record has none.
+    /// The record's type id in its log (the int16 prefix of a coordinator key), or -1 for none. The generator emits it as a <c>RecordType</c>
+    /// constant.
     /// </summary>
     public int RecordType { get; init; } = -1;
 }

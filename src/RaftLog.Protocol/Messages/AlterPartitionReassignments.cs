@@ -1,7 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>AlterPartitionReassignments (key 45), request, versions 0-1. Moves partitions to other replicas, or cancels a
-/// move.</summary>
+/// <summary>AlterPartitionReassignments (key 45), request, versions 0-1. Starts or cancels partition reassignments.</summary>
 [KafkaMessage(ApiKey.AlterPartitionReassignments, MessageKind.Request, "0-1", Flexible = "0+")]
 public sealed partial class AlterPartitionReassignmentsRequest
 {
@@ -28,7 +27,7 @@ public sealed partial class AlterPartitionReassignmentsRequest
         [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        /// <summary>Null cancels a move that is under way.</summary>
+        /// <summary>Null cancels the reassignment in progress.</summary>
         [Field("0+", Nullable = "0+")]
         public partial List<int>? Replicas { get; set; }
     }

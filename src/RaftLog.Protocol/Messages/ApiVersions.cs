@@ -1,9 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>ApiVersions (key 18), request, versions 0-4. Asks what this broker speaks; nearly every client sends it
-/// first.</summary>
-/// <remarks>The response header is always v0, also where the body is flexible, so that a client that guessed a version too
-/// high can still read the answer.</remarks>
+/// <summary>ApiVersions (key 18), request, versions 0-4. Queries the broker's supported API versions; nearly every client sends it first.</summary>
+/// <remarks>
+/// The response header is always v0, even if the body is flexible, so that a client that sent an unsupported version can still parse the response.
+/// </remarks>
 [KafkaMessage(ApiKey.ApiVersions, MessageKind.Request, "0-4", Flexible = "3+")]
 public sealed partial class ApiVersionsRequest
 {
@@ -14,7 +14,7 @@ public sealed partial class ApiVersionsRequest
     public partial string ClientSoftwareVersion { get; set; }
 }
 
-/// <summary>ApiVersions (key 18), response, versions 0-4. The advertised versions, and from v3 features.</summary>
+/// <summary>ApiVersions (key 18), response, versions 0-4. The advertised versions and, in v3+, features.</summary>
 [KafkaMessage(ApiKey.ApiVersions, MessageKind.Response, "0-4", Flexible = "3+")]
 public sealed partial class ApiVersionsResponse
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>ConsumerGroupDescribe (key 69), request, versions 0-1. Asks for the state and members of KIP-848 groups.</summary>
+/// <summary>ConsumerGroupDescribe (key 69), request, versions 0-1. Queries the state and members of KIP-848 groups.</summary>
 [KafkaMessage(ApiKey.ConsumerGroupDescribe, MessageKind.Request, "0-1", Flexible = "0+")]
 public sealed partial class ConsumerGroupDescribeRequest
 {

@@ -11,7 +11,7 @@ public sealed partial class ConsumerGroupHeartbeatRequest
     [Field("0+")]
     public partial string MemberId { get; set; }
 
-    /// <summary>0 joins, -1 leaves, -2 leaves for a while as a static member.</summary>
+    /// <summary>0 joins, -1 leaves, -2 leaves temporarily as a static member.</summary>
     [Field("0+")]
     public partial int MemberEpoch { get; set; }
 

@@ -1,8 +1,7 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>What a member of protocol type <c>consumer</c> subscribes to: the bytes of its protocol metadata, after an
-/// int16 version.</summary>
-/// <remarks>A higher version than we know is read as the highest we know: later versions only append fields.</remarks>
+/// <summary>A member's subscription for protocol type <c>consumer</c>. Encoded in the protocol metadata, after an int16 version.</summary>
+/// <remarks>An unknown higher version is parsed as the highest known version, because later versions only append fields.</remarks>
 [WireRecord("0-3")]
 public sealed partial class ConsumerProtocolSubscription
 {
@@ -31,8 +30,7 @@ public sealed partial class ConsumerProtocolSubscription
     }
 }
 
-/// <summary>What a member of protocol type <c>consumer</c> is assigned: the bytes of its assignment, after an int16
-/// version.</summary>
+/// <summary>A member's assignment for protocol type <c>consumer</c>. Encoded in the assignment bytes, after an int16 version.</summary>
 [WireRecord("0-3")]
 public sealed partial class ConsumerProtocolAssignment
 {

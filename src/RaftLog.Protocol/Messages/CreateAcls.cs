@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>CreateAcls (key 30), request, versions 1-3. Creates access rules.</summary>
+/// <summary>CreateAcls (key 30), request, versions 1-3. Creates ACLs.</summary>
 [KafkaMessage(ApiKey.CreateAcls, MessageKind.Request, "1-3", Flexible = "2+")]
 public sealed partial class CreateAclsRequest
 {
@@ -32,7 +32,7 @@ public sealed partial class CreateAclsRequest
     }
 }
 
-/// <summary>CreateAcls (key 30), response, versions 1-3. The outcome per rule, in the order asked.</summary>
+/// <summary>CreateAcls (key 30), response, versions 1-3. The outcome per ACL, in request order.</summary>
 [KafkaMessage(ApiKey.CreateAcls, MessageKind.Response, "1-3", Flexible = "2+")]
 public sealed partial class CreateAclsResponse
 {

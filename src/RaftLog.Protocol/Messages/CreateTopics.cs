@@ -18,11 +18,11 @@ public sealed partial class CreateTopicsRequest
         [Field("0+")]
         public partial string Name { get; set; }
 
-        /// <summary>-1 with an explicit assignment, or from v4 for the broker's default.</summary>
+        /// <summary>-1 with an explicit assignment or, in v4+, for the broker default.</summary>
         [Field("0+")]
         public partial int NumPartitions { get; set; }
 
-        /// <summary>-1 with an explicit assignment, or from v4 for the broker's default.</summary>
+        /// <summary>-1 with an explicit assignment or, in v4+, for the broker default.</summary>
         [Field("0+")]
         public partial short ReplicationFactor { get; set; }
 
@@ -52,8 +52,7 @@ public sealed partial class CreateTopicsRequest
     }
 }
 
-/// <summary>CreateTopics (key 19), response, versions 2-7. The outcome per topic, from v5 with its configuration, from v7
-/// with its id.</summary>
+/// <summary>CreateTopics (key 19), response, versions 2-7. The outcome per topic, with its configs (v5+) and id (v7+).</summary>
 [KafkaMessage(ApiKey.CreateTopics, MessageKind.Response, "2-7", Flexible = "5+")]
 public sealed partial class CreateTopicsResponse
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DeleteAcls (key 31), request, versions 1-3. Deletes the access rules that match filters.</summary>
+/// <summary>DeleteAcls (key 31), request, versions 1-3. Deletes the ACLs that match filters.</summary>
 [KafkaMessage(ApiKey.DeleteAcls, MessageKind.Request, "1-3", Flexible = "2+")]
 public sealed partial class DeleteAclsRequest
 {
@@ -32,7 +32,7 @@ public sealed partial class DeleteAclsRequest
     }
 }
 
-/// <summary>DeleteAcls (key 31), response, versions 1-3. The rules each filter deleted.</summary>
+/// <summary>DeleteAcls (key 31), response, versions 1-3. The ACLs each filter deleted.</summary>
 [KafkaMessage(ApiKey.DeleteAcls, MessageKind.Response, "1-3", Flexible = "2+")]
 public sealed partial class DeleteAclsResponse
 {

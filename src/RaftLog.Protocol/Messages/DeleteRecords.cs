@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DeleteRecords (key 21), request, versions 0-2. Moves the start of partitions forward.</summary>
+/// <summary>DeleteRecords (key 21), request, versions 0-2. Advances the log start offset of partitions.</summary>
 [KafkaMessage(ApiKey.DeleteRecords, MessageKind.Request, "0-2", Flexible = "2+")]
 public sealed partial class DeleteRecordsRequest
 {
@@ -30,7 +30,7 @@ public sealed partial class DeleteRecordsRequest
     }
 }
 
-/// <summary>DeleteRecords (key 21), response, versions 0-2. The new start per partition.</summary>
+/// <summary>DeleteRecords (key 21), response, versions 0-2. The new log start offset per partition.</summary>
 [KafkaMessage(ApiKey.DeleteRecords, MessageKind.Response, "0-2", Flexible = "2+")]
 public sealed partial class DeleteRecordsResponse
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DeleteTopics (key 20), request, versions 1-6. Deletes topics, from v6 also by id.</summary>
+/// <summary>DeleteTopics (key 20), request, versions 1-6. Deletes topics by name or, in v6+, by id.</summary>
 [KafkaMessage(ApiKey.DeleteTopics, MessageKind.Request, "1-6", Flexible = "4+")]
 public sealed partial class DeleteTopicsRequest
 {

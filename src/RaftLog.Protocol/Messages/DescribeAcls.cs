@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeAcls (key 29), request, versions 1-3. Asks for the access rules that match a filter.</summary>
+/// <summary>DescribeAcls (key 29), request, versions 1-3. Lists the ACLs that match a filter.</summary>
 [KafkaMessage(ApiKey.DescribeAcls, MessageKind.Request, "1-3", Flexible = "2+")]
 public sealed partial class DescribeAclsRequest
 {
@@ -26,7 +26,7 @@ public sealed partial class DescribeAclsRequest
     public partial sbyte PermissionType { get; set; }
 }
 
-/// <summary>DescribeAcls (key 29), response, versions 1-3. The matching rules by resource.</summary>
+/// <summary>DescribeAcls (key 29), response, versions 1-3. The matching ACLs by resource.</summary>
 [KafkaMessage(ApiKey.DescribeAcls, MessageKind.Response, "1-3", Flexible = "2+")]
 public sealed partial class DescribeAclsResponse
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeClientQuotas (key 48), request, versions 0-1. Asks for the quotas that match a filter.</summary>
+/// <summary>DescribeClientQuotas (key 48), request, versions 0-1. Lists the quotas that match a filter.</summary>
 [KafkaMessage(ApiKey.DescribeClientQuotas, MessageKind.Request, "0-1", Flexible = "1+")]
 public sealed partial class DescribeClientQuotasRequest
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeCluster (key 60), request, versions 0-2. Asks for the cluster's id, controller and brokers.</summary>
+/// <summary>DescribeCluster (key 60), request, versions 0-2. Queries the cluster's id, controller and brokers.</summary>
 [KafkaMessage(ApiKey.DescribeCluster, MessageKind.Request, "0-2", Flexible = "0+")]
 public sealed partial class DescribeClusterRequest
 {
@@ -14,7 +14,7 @@ public sealed partial class DescribeClusterRequest
     public partial bool IncludeFencedBrokers { get; set; }
 }
 
-/// <summary>DescribeCluster (key 60), response, versions 0-2. The cluster as the answering broker sees it.</summary>
+/// <summary>DescribeCluster (key 60), response, versions 0-2. The responding broker's view of the cluster.</summary>
 [KafkaMessage(ApiKey.DescribeCluster, MessageKind.Response, "0-2", Flexible = "0+")]
 public sealed partial class DescribeClusterResponse
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeConfigs (key 32), request, versions 1-4. Asks for the configuration of topics, brokers or groups.</summary>
+/// <summary>DescribeConfigs (key 32), request, versions 1-4. Queries the configs of topics, brokers or groups.</summary>
 [KafkaMessage(ApiKey.DescribeConfigs, MessageKind.Request, "1-4", Flexible = "4+")]
 public sealed partial class DescribeConfigsRequest
 {
@@ -21,7 +21,7 @@ public sealed partial class DescribeConfigsRequest
         [Field("0+")]
         public partial string ResourceName { get; set; }
 
-        /// <summary>Null: all of them.</summary>
+        /// <summary>Null for all configs.</summary>
         [Field("0+", Nullable = "0+")]
         public partial List<string>? ConfigurationKeys { get; set; }
     }

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeGroups (key 15), request, versions 0-6. Asks for the state and members of classic groups.</summary>
+/// <summary>DescribeGroups (key 15), request, versions 0-6. Queries the state and members of classic groups.</summary>
 [KafkaMessage(ApiKey.DescribeGroups, MessageKind.Request, "0-6", Flexible = "5+")]
 public sealed partial class DescribeGroupsRequest
 {

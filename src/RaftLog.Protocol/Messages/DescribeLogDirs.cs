@@ -1,10 +1,10 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeLogDirs (key 35), request, versions 1-4. Asks how much each replica takes on disk.</summary>
+/// <summary>DescribeLogDirs (key 35), request, versions 1-4. Queries each replica's disk usage.</summary>
 [KafkaMessage(ApiKey.DescribeLogDirs, MessageKind.Request, "1-4", Flexible = "2+")]
 public sealed partial class DescribeLogDirsRequest
 {
-    /// <summary>Null: all of them.</summary>
+    /// <summary>Null for all topics.</summary>
     [Field("0+", Nullable = "0+")]
     public partial List<DescribableLogDirTopic>? Topics { get; set; }
 

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeProducers (key 61), request, version 0. Asks for the producers active on partitions.</summary>
+/// <summary>DescribeProducers (key 61), request, version 0. Lists the active producers of partitions.</summary>
 [KafkaMessage(ApiKey.DescribeProducers, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class DescribeProducersRequest
 {

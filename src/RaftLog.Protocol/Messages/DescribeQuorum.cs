@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeQuorum (key 55), request, versions 0-2. Asks for the state of a Raft quorum.</summary>
+/// <summary>DescribeQuorum (key 55), request, versions 0-2. Queries the state of a Raft quorum.</summary>
 [KafkaMessage(ApiKey.DescribeQuorum, MessageKind.Request, "0-2", Flexible = "0+")]
 public sealed partial class DescribeQuorumRequest
 {
@@ -23,8 +23,7 @@ public sealed partial class DescribeQuorumRequest
     }
 }
 
-/// <summary>DescribeQuorum (key 55), response, versions 0-2. Leader, term, high watermark and how far each replica has
-/// come.</summary>
+/// <summary>DescribeQuorum (key 55), response, versions 0-2. Leader, term, high watermark and each replica's log end offset.</summary>
 [KafkaMessage(ApiKey.DescribeQuorum, MessageKind.Response, "0-2", Flexible = "0+")]
 public sealed partial class DescribeQuorumResponse
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeTopicPartitions (key 75), request, version 0. Asks for partitions of topics, page by page.</summary>
+/// <summary>DescribeTopicPartitions (key 75), request, version 0. Lists the partitions of topics, with pagination.</summary>
 [KafkaMessage(ApiKey.DescribeTopicPartitions, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class DescribeTopicPartitionsRequest
 {
@@ -10,7 +10,7 @@ public sealed partial class DescribeTopicPartitionsRequest
     [Field("0+", Default = 2000)]
     public partial int ResponsePartitionLimit { get; set; }
 
-    /// <summary>Null: from the first topic asked for.</summary>
+    /// <summary>Null to start at the first requested topic.</summary>
     [Field("0+", Nullable = "0+")]
     public partial CursorRow? Cursor { get; set; }
 
@@ -30,7 +30,7 @@ public sealed partial class DescribeTopicPartitionsRequest
     }
 }
 
-/// <summary>DescribeTopicPartitions (key 75), response, version 0. A page of partitions and the cursor of the next.</summary>
+/// <summary>DescribeTopicPartitions (key 75), response, version 0. A page of partitions and the cursor for the next page.</summary>
 [KafkaMessage(ApiKey.DescribeTopicPartitions, MessageKind.Response, "0", Flexible = "0+")]
 public sealed partial class DescribeTopicPartitionsResponse
 {

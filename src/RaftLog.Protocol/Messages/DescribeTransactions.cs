@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeTransactions (key 65), request, version 0. Asks for the state of transactions.</summary>
+/// <summary>DescribeTransactions (key 65), request, version 0. Queries the state of transactions.</summary>
 [KafkaMessage(ApiKey.DescribeTransactions, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class DescribeTransactionsRequest
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeUserScramCredentials (key 50), request, version 0. Asks which SCRAM credentials users have.</summary>
+/// <summary>DescribeUserScramCredentials (key 50), request, version 0. Lists users' SCRAM credentials.</summary>
 [KafkaMessage(ApiKey.DescribeUserScramCredentials, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class DescribeUserScramCredentialsRequest
 {

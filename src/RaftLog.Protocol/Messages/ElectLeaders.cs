@@ -1,7 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>ElectLeaders (key 43), request, versions 0-2. Asks for leaders to be elected: the preferred replica, or any
-/// replica that is alive.</summary>
+/// <summary>ElectLeaders (key 43), request, versions 0-2. Triggers preferred or unclean leader elections.</summary>
 [KafkaMessage(ApiKey.ElectLeaders, MessageKind.Request, "0-2", Flexible = "2+")]
 public sealed partial class ElectLeadersRequest
 {

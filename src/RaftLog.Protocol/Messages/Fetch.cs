@@ -1,7 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Fetch (key 1), request, versions 4-16. Asks for records of partitions from given offsets; waits until enough
-/// bytes are there.</summary>
+/// <summary>Fetch (key 1), request, versions 4-16. Fetches records from the given offsets, waiting until enough bytes are available.</summary>
 /// <remarks>v4 isolation level; v7 fetch sessions (KIP-227); v9 leader epoch; v11 rack (KIP-392); v12 flexible, diverging
 /// epochs; v13 names topics by id; v15 moves the replica id into a tag; v16 endpoints of new leaders.</remarks>
 [KafkaMessage(ApiKey.Fetch, MessageKind.Request, "4-16", Flexible = "12+")]
@@ -33,7 +32,7 @@ public sealed partial class FetchRequest
     [Field("7+", Ignorable = true)]
     public partial int SessionId { get; set; }
 
-    /// <summary>-1: no session; 0: open one; above: continue the session named by the id (KIP-227).</summary>
+    /// <summary>-1 for no session, 0 to create a session, positive to continue the session with that id (KIP-227).</summary>
     [Field("7+", Default = -1, Ignorable = true)]
     public partial int SessionEpoch { get; set; }
 
@@ -102,8 +101,9 @@ public sealed partial class FetchRequest
     }
 }
 
-/// <summary>Fetch (key 1), response, versions 4-16. Records per partition, with the high watermark and the aborted
-/// transactions a reader must skip.</summary>
+/// <summary>
+/// Fetch (key 1), response, versions 4-16. Records per partition, with the high watermark and the aborted transactions a consumer must skip.
+/// </summary>
 [KafkaMessage(ApiKey.Fetch, MessageKind.Response, "4-16", Flexible = "12+")]
 public sealed partial class FetchResponse
 {
@@ -157,11 +157,11 @@ public sealed partial class FetchResponse
         [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
-        /// <summary>Exclusive end of what is committed.</summary>
+        /// <summary>The exclusive end offset of committed records.</summary>
         [Field("0+")]
         public partial long HighWatermark { get; set; }
 
-        /// <summary>Exclusive end of what a read-committed consumer may see.</summary>
+        /// <summary>The exclusive end offset visible to <c>read_committed</c> consumers.</summary>
         [Field("4+", Default = -1)]
         public partial long LastStableOffset { get; set; }
 
@@ -177,14 +177,14 @@ public sealed partial class FetchResponse
         [Field("12+", Tag = 2)]
         public partial SnapshotId SnapshotId { get; set; }
 
-        /// <summary>Null for read-uncommitted readers.</summary>
+        /// <summary>Null for <c>read_uncommitted</c>.</summary>
         [Field("4+", Nullable = "4+")]
         public partial List<AbortedTransaction>? AbortedTransactions { get; set; }
 
         [Field("11+", Default = -1)]
         public partial int PreferredReadReplica { get; set; }
 
-        /// <summary>Whole batches; the first may begin before the offset asked for.</summary>
+        /// <summary>Whole batches; the first may begin before the fetch offset.</summary>
         [Field("0+", Nullable = "0+")]
         public partial WireRecords Records { get; set; }
     }

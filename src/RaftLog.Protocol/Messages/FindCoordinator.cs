@@ -1,7 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>FindCoordinator (key 10), request, versions 0-6. Asks which broker coordinates a group or a transactional
-/// id.</summary>
+/// <summary>FindCoordinator (key 10), request, versions 0-6. Finds the coordinator of a group or transactional id.</summary>
 [KafkaMessage(ApiKey.FindCoordinator, MessageKind.Request, "0-6", Flexible = "3+")]
 public sealed partial class FindCoordinatorRequest
 {
@@ -15,7 +14,7 @@ public sealed partial class FindCoordinatorRequest
     public partial List<string> CoordinatorKeys { get; set; }
 }
 
-/// <summary>FindCoordinator (key 10), response, versions 0-6. The coordinator, or from v4 one per key.</summary>
+/// <summary>FindCoordinator (key 10), response, versions 0-6. The coordinator; in v4+, one per key.</summary>
 [KafkaMessage(ApiKey.FindCoordinator, MessageKind.Response, "0-6", Flexible = "3+")]
 public sealed partial class FindCoordinatorResponse
 {

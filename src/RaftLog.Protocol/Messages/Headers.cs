@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>What precedes every request; v2 with flexible versions of an API, otherwise v1.</summary>
+/// <summary>The request header: v2 for flexible API versions, otherwise v1.</summary>
 [WireRecord("1-2", Flexible = "2+")]
 public sealed partial class RequestHeader
 {
@@ -19,7 +19,7 @@ public sealed partial class RequestHeader
     public partial string? ClientId { get; set; }
 }
 
-/// <summary>What precedes every response; v1 with flexible versions of an API, otherwise and for ApiVersions v0.</summary>
+/// <summary>The response header: v1 for flexible API versions, otherwise v0. ApiVersions always uses v0.</summary>
 [WireRecord("0-1", Flexible = "1+")]
 public sealed partial class ResponseHeader
 {

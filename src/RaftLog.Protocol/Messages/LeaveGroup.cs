@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>LeaveGroup (key 13), request, versions 0-5. Leaves a classic group; from v3 several members at once.</summary>
+/// <summary>LeaveGroup (key 13), request, versions 0-5. Leaves a classic group. v3+ can remove several members at once.</summary>
 [KafkaMessage(ApiKey.LeaveGroup, MessageKind.Request, "0-5", Flexible = "4+")]
 public sealed partial class LeaveGroupRequest
 {
@@ -26,7 +26,7 @@ public sealed partial class LeaveGroupRequest
     }
 }
 
-/// <summary>LeaveGroup (key 13), response, versions 0-5. The outcome, from v3 per member.</summary>
+/// <summary>LeaveGroup (key 13), response, versions 0-5. The outcome, per member in v3+.</summary>
 [KafkaMessage(ApiKey.LeaveGroup, MessageKind.Response, "0-5", Flexible = "4+")]
 public sealed partial class LeaveGroupResponse
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>ListConfigResources (key 74), request, versions 0-1. Asks for the resources that carry configuration.</summary>
+/// <summary>ListConfigResources (key 74), request, versions 0-1. Lists the resources that have configs.</summary>
 [KafkaMessage(ApiKey.ListConfigResources, MessageKind.Request, "0-1", Flexible = "0+")]
 public sealed partial class ListConfigResourcesRequest
 {
@@ -8,7 +8,7 @@ public sealed partial class ListConfigResourcesRequest
     public partial List<sbyte> ResourceTypes { get; set; }
 }
 
-/// <summary>ListConfigResources (key 74), response, versions 0-1. Their names and types.</summary>
+/// <summary>ListConfigResources (key 74), response, versions 0-1. The resource names and types.</summary>
 [KafkaMessage(ApiKey.ListConfigResources, MessageKind.Response, "0-1", Flexible = "0+")]
 public sealed partial class ListConfigResourcesResponse
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>ListGroups (key 16), request, versions 0-5. Asks for the groups this broker coordinates.</summary>
+/// <summary>ListGroups (key 16), request, versions 0-5. Lists the groups this broker coordinates.</summary>
 [KafkaMessage(ApiKey.ListGroups, MessageKind.Request, "0-5", Flexible = "3+")]
 public sealed partial class ListGroupsRequest
 {
@@ -11,7 +11,7 @@ public sealed partial class ListGroupsRequest
     public partial List<string> TypesFilter { get; set; }
 }
 
-/// <summary>ListGroups (key 16), response, versions 0-5. Their names, states and types.</summary>
+/// <summary>ListGroups (key 16), response, versions 0-5. The group ids, states and types.</summary>
 [KafkaMessage(ApiKey.ListGroups, MessageKind.Response, "0-5", Flexible = "3+")]
 public sealed partial class ListGroupsResponse
 {

@@ -1,7 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>ListOffsets (key 2), request, versions 1-11. Asks for offsets by timestamp, or by the special timestamps -1
-/// (end), -2 (start), -3 (largest timestamp), -4 (local start), -5 (tiered end), -6 (earliest not yet tiered).</summary>
+/// <summary>
+/// ListOffsets (key 2), request, versions 1-11. Looks up offsets by timestamp, or by the special timestamps -1 (latest), -2 (earliest), -3 (max
+/// timestamp), -4 (earliest local), -5 (latest tiered), -6 (earliest not yet tiered).
+/// </summary>
 [KafkaMessage(ApiKey.ListOffsets, MessageKind.Request, "1-11", Flexible = "6+")]
 public sealed partial class ListOffsetsRequest
 {

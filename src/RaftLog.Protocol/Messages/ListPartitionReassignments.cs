@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>ListPartitionReassignments (key 46), request, version 0. Asks for the moves under way.</summary>
+/// <summary>ListPartitionReassignments (key 46), request, version 0. Lists the reassignments in progress.</summary>
 [KafkaMessage(ApiKey.ListPartitionReassignments, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class ListPartitionReassignmentsRequest
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>ListTransactions (key 66), request, versions 0-2. Asks for the transactions this broker coordinates.</summary>
+/// <summary>ListTransactions (key 66), request, versions 0-2. Lists the transactions this broker coordinates.</summary>
 [KafkaMessage(ApiKey.ListTransactions, MessageKind.Request, "0-2", Flexible = "0+")]
 public sealed partial class ListTransactionsRequest
 {
@@ -17,7 +17,7 @@ public sealed partial class ListTransactionsRequest
     public partial string? TransactionalIdPattern { get; set; }
 }
 
-/// <summary>ListTransactions (key 66), response, versions 0-2. Their ids, producers and states.</summary>
+/// <summary>ListTransactions (key 66), response, versions 0-2. The transactional ids, producer ids and states.</summary>
 [KafkaMessage(ApiKey.ListTransactions, MessageKind.Response, "0-2", Flexible = "0+")]
 public sealed partial class ListTransactionsResponse
 {

@@ -1,12 +1,13 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Metadata (key 3), request, versions 0-13. Asks for brokers, topics and partition leaders.</summary>
-/// <remarks>In v0 an empty list of topics means all of them; from v1 null does and empty means none. v10 adds topic ids,
-/// v12 lookup by id.</remarks>
+/// <summary>Metadata (key 3), request, versions 0-13. Queries brokers, topics and partition leaders.</summary>
+/// <remarks>
+/// In v0 an empty topic list means all topics. In v1+ null means all and empty means none. v10 adds topic ids, and v12 lookup by id.
+/// </remarks>
 [KafkaMessage(ApiKey.Metadata, MessageKind.Request, "0-13", Flexible = "9+")]
 public sealed partial class MetadataRequest
 {
-    /// <summary>Null: all topics; empty: none, but all of them in v0.</summary>
+    /// <summary>Null for all topics. Empty means none, except in v0, where it means all.</summary>
     [Field("0+", Nullable = "1+")]
     public partial List<Topic>? Topics { get; set; }
 
@@ -29,8 +30,7 @@ public sealed partial class MetadataRequest
     }
 }
 
-/// <summary>Metadata (key 3), response, versions 0-13. Brokers, topics, leaders and replicas as the answering broker sees
-/// them.</summary>
+/// <summary>Metadata (key 3), response, versions 0-13. The responding broker's view of brokers, topics, leaders and replicas.</summary>
 [KafkaMessage(ApiKey.Metadata, MessageKind.Response, "0-13", Flexible = "9+")]
 public sealed partial class MetadataResponse
 {

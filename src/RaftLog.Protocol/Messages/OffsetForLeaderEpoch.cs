@@ -1,7 +1,8 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>OffsetForLeaderEpoch (key 23), request, versions 2-4. Asks where a leader epoch ended, so that a reader can
-/// detect truncation (KIP-320).</summary>
+/// <summary>
+/// OffsetForLeaderEpoch (key 23), request, versions 2-4. Looks up a leader epoch's end offset, so that a consumer can detect truncation (KIP-320).
+/// </summary>
 [KafkaMessage(ApiKey.OffsetForLeaderEpoch, MessageKind.Request, "2-4", Flexible = "4+")]
 public sealed partial class OffsetForLeaderEpochRequest
 {
@@ -33,8 +34,7 @@ public sealed partial class OffsetForLeaderEpochRequest
     }
 }
 
-/// <summary>OffsetForLeaderEpoch (key 23), response, versions 2-4. The end offset of the largest epoch not above the one
-/// asked for.</summary>
+/// <summary>OffsetForLeaderEpoch (key 23), response, versions 2-4. The end offset of the largest epoch that is at most the requested epoch.</summary>
 [KafkaMessage(ApiKey.OffsetForLeaderEpoch, MessageKind.Response, "2-4", Flexible = "4+")]
 public sealed partial class OffsetForLeaderEpochResponse
 {

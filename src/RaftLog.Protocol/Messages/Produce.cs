@@ -1,9 +1,10 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>Produce (key 0), request, versions 3-13. Appends record batches to partitions.</summary>
-/// <remarks>v7 admits zstd; v8 reports failed records one by one; v9 is flexible; v10 hints at a new leader; v12 adds the
-/// partition to the transaction by itself (KIP-890); v13 names topics by id (KIP-516). acks=0 has no response at
-/// all.</remarks>
+/// <remarks>
+/// v7 allows zstd; v8 reports per-record errors; v9 is flexible; v10 adds leader hints; v12 adds the partition to the transaction implicitly
+/// (KIP-890); v13 uses topic ids (KIP-516). With acks=0 there is no response.
+/// </remarks>
 [KafkaMessage(ApiKey.Produce, MessageKind.Request, "3-13", Flexible = "9+")]
 public sealed partial class ProduceRequest
 {
@@ -43,7 +44,7 @@ public sealed partial class ProduceRequest
     }
 }
 
-/// <summary>Produce (key 0), response, versions 3-13. Where each batch landed, or why it did not.</summary>
+/// <summary>Produce (key 0), response, versions 3-13. The base offset or error of each batch.</summary>
 [KafkaMessage(ApiKey.Produce, MessageKind.Response, "3-13", Flexible = "9+")]
 public sealed partial class ProduceResponse
 {

@@ -8,7 +8,7 @@ public sealed partial class SaslAuthenticateRequest
     public partial ReadOnlyMemory<byte> AuthBytes { get; set; }
 }
 
-/// <summary>SaslAuthenticate (key 36), response, versions 0-2. The token that answers it.</summary>
+/// <summary>SaslAuthenticate (key 36), response, versions 0-2. The server's SASL token.</summary>
 [KafkaMessage(ApiKey.SaslAuthenticate, MessageKind.Response, "0-2", Flexible = "2+")]
 public sealed partial class SaslAuthenticateResponse
 {

@@ -1,7 +1,7 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>SaslHandshake (key 17), request, versions 0-1. Chooses a SASL mechanism.</summary>
-/// <remarks>After v0 raw tokens follow on the socket; after v1 they travel in SaslAuthenticate.</remarks>
+/// <remarks>After a v0 handshake, raw tokens follow on the socket. After v1 they are wrapped in SaslAuthenticate.</remarks>
 [KafkaMessage(ApiKey.SaslHandshake, MessageKind.Request, "0-1")]
 public sealed partial class SaslHandshakeRequest
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>SyncGroup (key 14), request, versions 0-5. Fetches a member's assignment; the leader sends everybody's.</summary>
+/// <summary>SyncGroup (key 14), request, versions 0-5. Fetches a member's assignment. The group leader also sends all members' assignments.</summary>
 [KafkaMessage(ApiKey.SyncGroup, MessageKind.Request, "0-5", Flexible = "4+")]
 public sealed partial class SyncGroupRequest
 {
@@ -35,7 +35,7 @@ public sealed partial class SyncGroupRequest
     }
 }
 
-/// <summary>SyncGroup (key 14), response, versions 0-5. The assignment of the asking member.</summary>
+/// <summary>SyncGroup (key 14), response, versions 0-5. The requesting member's assignment.</summary>
 [KafkaMessage(ApiKey.SyncGroup, MessageKind.Response, "0-5", Flexible = "4+")]
 public sealed partial class SyncGroupResponse
 {

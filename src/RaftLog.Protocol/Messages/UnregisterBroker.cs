@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>UnregisterBroker (key 64), request, version 0. Removes a broker from the cluster for good.</summary>
+/// <summary>UnregisterBroker (key 64), request, version 0. Removes a broker from the cluster permanently.</summary>
 [KafkaMessage(ApiKey.UnregisterBroker, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class UnregisterBrokerRequest
 {

@@ -29,7 +29,7 @@ public sealed partial class UpdateFeaturesRequest
     }
 }
 
-/// <summary>UpdateFeatures (key 57), response, versions 0-2. The outcome, up to v1 per feature.</summary>
+/// <summary>UpdateFeatures (key 57), response, versions 0-2. The outcome, per feature in v0-1.</summary>
 [KafkaMessage(ApiKey.UpdateFeatures, MessageKind.Response, "0-2", Flexible = "0+")]
 public sealed partial class UpdateFeaturesResponse
 {

@@ -3,9 +3,8 @@ using System.Buffers;
 namespace RaftLog.Protocol;
 
 /// <summary>
-/// Record batches that write themselves into a response, so that a fetch needs no intermediate array: whatever holds the
-/// batches
-/// (cached payloads, a read buffer) copies straight to the connection's pipe.
+/// A source of record batches (cached payloads, a read buffer) that copies them directly to the connection's pipe, so that a fetch needs no
+/// intermediate array.
 /// </summary>
 public interface IRecordsSource
 {

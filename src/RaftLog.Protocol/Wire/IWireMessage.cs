@@ -24,14 +24,14 @@ public interface IWireMessage<TSelf> : IWireMessage where TSelf : class, IWireMe
     /// it.</summary>
     static abstract short FirstFlexibleVersion { get; }
 
-    /// <summary>Reads one message; what follows it stays unread.</summary>
-    /// <exception cref="MalformedMessageException">The bytes are not such a message.</exception>
+    /// <summary>Reads one message, leaving any trailing bytes unread.</summary>
+    /// <exception cref="MalformedMessageException">The message is malformed.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="version"/> lies outside
     /// <see cref="Versions"/>.</exception>
     static abstract TSelf Read(ref KafkaReader reader, short version);
 }
 
-/// <summary>A declared message that is one half of an API.</summary>
+/// <summary>A declared message that is an API's request or response.</summary>
 /// <typeparam name="TSelf">The message itself.</typeparam>
 public interface IKafkaMessage<TSelf> : IWireMessage<TSelf> where TSelf : class, IKafkaMessage<TSelf>
 {

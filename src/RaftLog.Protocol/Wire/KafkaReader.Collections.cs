@@ -6,11 +6,11 @@ namespace RaftLog.Protocol;
 public ref partial struct KafkaReader
 {
     /// <summary>
-    /// Reads an array's count and checks that so many elements can follow at all, then charges the list that will hold them.
+    /// Reads an array's count, checks that the remaining input can hold that many elements, and charges the list to the allocation budget.
     /// </summary>
     /// <param name="flexible">Whether the count is compact.</param>
-    /// <param name="elementBytesMin">The least one element takes on the wire, at least 1.</param>
-    /// <param name="slotBytes">What one element takes in the list (8 for a reference).</param>
+    /// <param name="elementBytesMin">The minimum wire size of one element; at least 1.</param>
+    /// <param name="slotBytes">The in-memory size of one list element (8 for a reference).</param>
     /// <returns>The count; -1 for null.</returns>
     public int ReadNullableCount(bool flexible, int elementBytesMin, int slotBytes)
     {
@@ -103,7 +103,7 @@ public ref partial struct KafkaReader
     }
 
     /// <summary>Enters a tagged field: until <see cref="LeaveTagged"/> nothing beyond its stated size can be read.</summary>
-    /// <returns>What to hand to <see cref="LeaveTagged"/>.</returns>
+    /// <returns>The previous limit, to pass to <see cref="LeaveTagged"/>.</returns>
     public int EnterTagged()
     {
         var size = ReadUnsignedVarint();
@@ -120,7 +120,7 @@ public ref partial struct KafkaReader
         _limit = outer;
     }
 
-    /// <summary>Steps over a tagged field this version does not know.</summary>
+    /// <summary>Skips an unknown tagged field.</summary>
     public void SkipTagged()
     {
         var size = ReadUnsignedVarint();
@@ -128,7 +128,7 @@ public ref partial struct KafkaReader
         _position += (int)size;
     }
 
-    /// <summary>Steps over a whole tagged section of which nothing is known.</summary>
+    /// <summary>Skips a whole tagged section.</summary>
     public void SkipTaggedSection()
     {
         var count = ReadTagCount();

@@ -5,11 +5,8 @@ using System.Text;
 namespace RaftLog.Protocol;
 
 /// <summary>
-/// Reads Kafka's encoding from one contiguous buffer. Nothing in it is trusted: every length and count is compared with
-/// what is left before
-/// anything is allocated, and whatever is allocated is charged against a budget, so that input can never make the reader
-/// take more
-/// than <see cref="BudgetFactor"/> times its own size plus <see cref="BudgetConstant"/> bytes.
+/// Reads Kafka's encoding from one contiguous, untrusted buffer. Every length and count is checked against the remaining bytes before allocating.
+/// Allocations are charged to a budget of <see cref="BudgetFactor"/> times the input size plus <see cref="BudgetConstant"/> bytes.
 /// </summary>
 /// <remarks>
 /// Bytes and records come back as slices of the buffer, not copies. All failures are
@@ -27,13 +24,16 @@ public ref partial struct KafkaReader
     /// <summary>Bytes that may be allocated per byte of input.</summary>
     public const int BudgetFactor = 16;
 
-    /// <summary>Bytes that may be allocated whatever the size of the input.</summary>
+    /// <summary>Bytes that may be allocated regardless of the input size.</summary>
     public const int BudgetConstant = 64 * 1024;
 
     /// <summary>Bytes of a string that count as one element.</summary>
     public const int TextBytesPerElement = 64;
 
-    /// <summary>Bytes of <see cref="EnclosingTextBytes"/> for which each element of an array counts once more. Every legal topic name is shorter.</summary>
+    /// <summary>
+    /// Each array element counts as one extra element per this many bytes of <see cref="EnclosingTextBytes"/>. Every valid topic name is shorter than
+    /// this.
+    /// </summary>
     public const int EnclosingTextBytesPerElement = 256;
 
     private readonly ReadOnlyMemory<byte> _memory;
@@ -48,9 +48,9 @@ public ref partial struct KafkaReader
     {
     }
 
-    /// <summary>Reads <paramref name="memory"/> from its start with an allocation budget of one's own.</summary>
+    /// <summary>Reads <paramref name="memory"/> from its start, with a custom allocation budget.</summary>
     /// <param name="memory">The input.</param>
-    /// <param name="allocationBytesMax">Bytes that objects, lists and texts may take together.</param>
+    /// <param name="allocationBytesMax">The total bytes that decoded objects, lists and strings may allocate.</param>
     public KafkaReader(ReadOnlyMemory<byte> memory, long allocationBytesMax)
     {
         _memory = memory;
@@ -75,8 +75,8 @@ public ref partial struct KafkaReader
     public long Elements { get; private set; }
 
     /// <summary>
-    /// The longest string of the rows around the current position. A handler hashes or copies a topic name or a group id once for each partition
-    /// below it. Readers of arrays restore the value after each element.
+    /// The length of the longest string in the enclosing structures. Tracked because a handler hashes or copies a topic name or group id once per
+    /// nested partition. Array readers restore the value after each element.
     /// </summary>
     public int EnclosingTextBytes { get; set; }
 
@@ -107,7 +107,7 @@ public ref partial struct KafkaReader
     /// <summary>Reads a uuid: 16 bytes, most significant half first.</summary>
     public Guid ReadUuid() => new(Take(16), bigEndian: true);
 
-    /// <summary>Reads an unsigned base-128 number of at most five bytes.</summary>
+    /// <summary>Reads an unsigned varint of at most five bytes.</summary>
     public uint ReadUnsignedVarint()
     {
         if (_position < _limit)
@@ -123,14 +123,14 @@ public ref partial struct KafkaReader
         return ReadLongUnsignedVarint();
     }
 
-    /// <summary>Reads a zig-zag number of 32 bits.</summary>
+    /// <summary>Reads a 32-bit zigzag varint.</summary>
     public int ReadVarint()
     {
         var raw = ReadUnsignedVarint();
         return (int)(raw >> 1) ^ -(int)(raw & 1);
     }
 
-    /// <summary>Reads a zig-zag number of 64 bits: at most ten bytes.</summary>
+    /// <summary>Reads a 64-bit zigzag varint of at most ten bytes.</summary>
     public long ReadVarlong()
     {
         ulong raw = 0;
@@ -173,7 +173,7 @@ public ref partial struct KafkaReader
     public ReadOnlyMemory<byte>? ReadNullableBytes(bool flexible)
     {
         var length = ReadLength(flexible);
-        if (length < 0) return null; // not in a conditional: there null would become an empty memory
+        if (length < 0) return null; // a ?: expression would convert null to an empty ReadOnlyMemory
         return Slice(length);
     }
 
@@ -195,10 +195,10 @@ public ref partial struct KafkaReader
         return mark == 1;
     }
 
-    /// <summary>Steps over <paramref name="length"/> bytes.</summary>
+    /// <summary>Skips <paramref name="length"/> bytes.</summary>
     public void Skip(int length) => Take(length);
 
-    /// <summary>Counts memory the caller is about to take against the budget.</summary>
+    /// <summary>Charges an upcoming allocation to the budget.</summary>
     public void Charge(int bytes)
     {
         _budget -= bytes;
@@ -264,10 +264,10 @@ public ref partial struct KafkaReader
         EnclosingTextBytes = Math.Max(EnclosingTextBytes, length);
         Charge(MemoryCost.Text(length));
 
-        // Clients name themselves in whatever encoding they run in: what is no UTF-8 is replaced, as Kafka does.
+        // Clients may send their client id in any encoding, so invalid UTF-8 is replaced, as in Kafka.
         var text = Encoding.UTF8.GetString(bytes);
 
-        // Each byte may have become three: what was read can be written again.
+        // A replacement character encodes to three bytes. Reject a string that would be too long to write back.
         if (length > short.MaxValue / 3 && Encoding.UTF8.GetByteCount(text) > Math.Max(length, short.MaxValue)) Malformed.BadLength(length);
         return text;
     }

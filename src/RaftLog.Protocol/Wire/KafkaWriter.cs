@@ -10,7 +10,7 @@ namespace RaftLog.Protocol;
 /// (<see cref="WireSize"/>), so nothing is
 /// patched afterwards and no intermediate buffer is needed.
 /// </summary>
-/// <remarks>Call <see cref="Complete"/> at the end: until then the last bytes are not the output's. Not thread-safe.</remarks>
+/// <remarks>Call <see cref="Complete"/> at the end to commit the last bytes to the output. Not thread-safe.</remarks>
 public ref struct KafkaWriter(IBufferWriter<byte> output)
 {
     private readonly IBufferWriter<byte> _output = output;
@@ -48,7 +48,7 @@ public ref struct KafkaWriter(IBufferWriter<byte> output)
     /// <summary>Writes a uuid: 16 bytes, most significant half first.</summary>
     public void WriteUuid(Guid value) => value.TryWriteBytes(Take(16), bigEndian: true, out _);
 
-    /// <summary>Writes an unsigned base-128 number.</summary>
+    /// <summary>Writes an unsigned varint.</summary>
     public void WriteUnsignedVarint(uint value)
     {
         while (value >= 0x80)
@@ -60,10 +60,10 @@ public ref struct KafkaWriter(IBufferWriter<byte> output)
         Take(1)[0] = (byte)value;
     }
 
-    /// <summary>Writes a zig-zag number of 32 bits.</summary>
+    /// <summary>Writes a 32-bit zigzag varint.</summary>
     public void WriteVarint(int value) => WriteUnsignedVarint((uint)((value << 1) ^ (value >> 31)));
 
-    /// <summary>Writes a zig-zag number of 64 bits.</summary>
+    /// <summary>Writes a 64-bit zigzag varint.</summary>
     public void WriteVarlong(long value)
     {
         var raw = (ulong)((value << 1) ^ (value >> 63));
@@ -123,7 +123,7 @@ public ref struct KafkaWriter(IBufferWriter<byte> output)
         _completed += bytes.Length;
     }
 
-    /// <summary>Hands everything written so far to the output.</summary>
+    /// <summary>Commits all written bytes to the output.</summary>
     public void Complete()
     {
         if (_used > 0) _output.Advance(_used);

@@ -1,8 +1,7 @@
 namespace RaftLog.Protocol;
 
 /// <summary>
-/// A message of ours cannot be written in the version asked for: the version is not declared, a null where it may not be,
-/// a text beyond
-/// 32,767 bytes, or a value the version has no field for. Thrown before the first byte is written.
+/// An outgoing message cannot be encoded in the requested version: the version is not declared, a non-nullable field is null, a string exceeds 32,767
+/// bytes, or the version lacks a field that is set. Thrown before the first byte is written.
 /// </summary>
 public sealed class MessageNotEncodableException(string message) : Exception(message);

@@ -3,9 +3,8 @@ using System.Buffers;
 namespace RaftLog.Protocol;
 
 /// <summary>
-/// The value of a <c>records</c> field: null, bytes, or a source that writes itself. What the reader returns is a slice
-/// of the frame, not a
-/// copy: valid as long as the frame's buffer is.
+/// The value of a <c>records</c> field: null, bytes, or an <c>IRecordsSource</c>. A decoded value is a slice of the frame, and is valid only as long
+/// as the frame's buffer.
 /// </summary>
 public readonly struct WireRecords : IEquatable<WireRecords>
 {
@@ -20,14 +19,14 @@ public readonly struct WireRecords : IEquatable<WireRecords>
         _present = true;
     }
 
-    /// <summary>Records that write themselves.</summary>
+    /// <summary>Records that a source writes directly to the output.</summary>
     public WireRecords(IRecordsSource source)
     {
         _source = source;
         _present = true;
     }
 
-    /// <summary>No records field at all, which is not the same as zero bytes.</summary>
+    /// <summary>A null records field, which differs from an empty one.</summary>
     public static WireRecords Null => default;
 
     /// <summary>Zero bytes.</summary>
@@ -39,7 +38,7 @@ public readonly struct WireRecords : IEquatable<WireRecords>
     /// <summary>Length in bytes; 0 when null.</summary>
     public int Length => _source?.Length ?? _bytes.Length;
 
-    /// <summary>The bytes; empty when null. Every value that came from a reader has them.</summary>
+    /// <summary>The bytes; empty when null. Always available for a decoded value.</summary>
     /// <exception cref="InvalidOperationException">The value is a source, which can only be written.</exception>
     public ReadOnlyMemory<byte> Bytes =>
         _source is null ? _bytes : throw new InvalidOperationException("These records are a source: they can be written, not read.");

@@ -4,17 +4,16 @@ using System.Text;
 
 namespace RaftLog.Protocol;
 
-/// <summary>Encoded sizes, for generated <c>ComputeSize</c> methods; also where a value that cannot be written is
-/// refused.</summary>
+/// <summary>Computes encoded sizes for generated <c>ComputeSize</c> methods, and rejects values that cannot be encoded.</summary>
 public static class WireSize
 {
-    /// <summary>Size of an unsigned base-128 number: 1 to 5 bytes.</summary>
+    /// <summary>Size of an unsigned varint: 1 to 5 bytes.</summary>
     public static int OfUnsignedVarint(uint value) => (BitOperations.Log2(value | 1) / 7) + 1;
 
-    /// <summary>Size of a zig-zag number of 32 bits.</summary>
+    /// <summary>Size of a 32-bit zigzag varint.</summary>
     public static int OfVarint(int value) => OfUnsignedVarint((uint)((value << 1) ^ (value >> 31)));
 
-    /// <summary>Size of a zig-zag number of 64 bits: 1 to 10 bytes.</summary>
+    /// <summary>Size of a 64-bit zigzag varint: 1 to 10 bytes.</summary>
     public static int OfVarlong(long value) => (BitOperations.Log2((ulong)((value << 1) ^ (value >> 63)) | 1) / 7) + 1;
 
     /// <summary>Size of a string with its length.</summary>
@@ -53,22 +52,22 @@ public static class WireSize
         return size;
     }
 
-    /// <summary>Refuses a null row where the version has no way to say null.</summary>
+    /// <summary>Throws for a null row in a version where it is not nullable.</summary>
     [DoesNotReturn]
     public static void ThrowNullRow(string field) =>
         throw new MessageNotEncodableException($"{field} is null, which this version has no way to say.");
 
-    /// <summary>Refuses a value that the version being written has no field for.</summary>
+    /// <summary>Throws for a field that is set but missing from the version being written.</summary>
     [DoesNotReturn]
     public static void ThrowNotCarried(string field, short version) =>
         throw new MessageNotEncodableException($"{field} is set, but version {version} does not carry it.");
 
-    /// <summary>Refuses a version that is not declared.</summary>
+    /// <summary>Throws for an attempt to write an undeclared version.</summary>
     [DoesNotReturn]
     public static void ThrowVersion(string message, short version, VersionRange versions) =>
         throw new MessageNotEncodableException($"{message} has no version {version}; it has {versions}.");
 
-    /// <summary>Refuses to read a version that is not declared; whoever read the version must check it first.</summary>
+    /// <summary>Throws for an attempt to read an undeclared version. Callers must validate the version first.</summary>
     [DoesNotReturn]
     public static void ThrowUnreadableVersion(string message, short version, VersionRange versions) =>
         throw new ArgumentOutOfRangeException(nameof(version), version, $"{message} has versions {versions}.");

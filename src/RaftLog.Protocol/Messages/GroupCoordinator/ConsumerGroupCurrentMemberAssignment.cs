@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 8 in <c>__consumer_offsets</c>. Names a member's current assignment.</summary>
+/// <summary>Key of record type 8 in <c>__consumer_offsets</c>. Identifies a member's current assignment.</summary>
 [WireRecord("0", RecordType = 8)]
 public sealed partial class ConsumerGroupCurrentMemberAssignmentKey
 {
@@ -11,8 +11,7 @@ public sealed partial class ConsumerGroupCurrentMemberAssignmentKey
     public partial string MemberId { get; set; }
 }
 
-/// <summary>Value of record type 8 in <c>__consumer_offsets</c>. The partitions the member has, and those it has yet to
-/// give up.</summary>
+/// <summary>Value of record type 8 in <c>__consumer_offsets</c>. The member's assigned partitions, and those pending revocation.</summary>
 [WireRecord("0", Flexible = "0+", RecordType = 8)]
 public sealed partial class ConsumerGroupCurrentMemberAssignmentValue
 {

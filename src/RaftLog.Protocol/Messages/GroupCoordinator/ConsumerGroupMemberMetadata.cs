@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 5 in <c>__consumer_offsets</c>. Names a member of a KIP-848 group.</summary>
+/// <summary>Key of record type 5 in <c>__consumer_offsets</c>. Identifies a member of a KIP-848 group.</summary>
 [WireRecord("0", RecordType = 5)]
 public sealed partial class ConsumerGroupMemberMetadataKey
 {
@@ -11,7 +11,7 @@ public sealed partial class ConsumerGroupMemberMetadataKey
     public partial string MemberId { get; set; }
 }
 
-/// <summary>Value of record type 5 in <c>__consumer_offsets</c>. What the member subscribes to and where it runs.</summary>
+/// <summary>Value of record type 5 in <c>__consumer_offsets</c>. The member's subscription and client details.</summary>
 [WireRecord("0", Flexible = "0+", RecordType = 5)]
 public sealed partial class ConsumerGroupMemberMetadataValue
 {

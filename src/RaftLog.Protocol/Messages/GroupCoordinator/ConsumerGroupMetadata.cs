@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 3 in <c>__consumer_offsets</c>. Names a KIP-848 group.</summary>
+/// <summary>Key of record type 3 in <c>__consumer_offsets</c>. Identifies a KIP-848 group.</summary>
 [WireRecord("0", RecordType = 3)]
 public sealed partial class ConsumerGroupMetadataKey
 {
@@ -8,7 +8,7 @@ public sealed partial class ConsumerGroupMetadataKey
     public partial string GroupId { get; set; }
 }
 
-/// <summary>Value of record type 3 in <c>__consumer_offsets</c>. Its epoch.</summary>
+/// <summary>Value of record type 3 in <c>__consumer_offsets</c>. The group epoch.</summary>
 [WireRecord("0", Flexible = "0+", RecordType = 3)]
 public sealed partial class ConsumerGroupMetadataValue
 {

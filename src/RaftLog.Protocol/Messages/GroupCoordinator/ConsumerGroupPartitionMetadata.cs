@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 4 in <c>__consumer_offsets</c>. Names a KIP-848 group's view of its topics.</summary>
+/// <summary>Key of record type 4 in <c>__consumer_offsets</c>. Identifies a KIP-848 group's topic metadata.</summary>
 [WireRecord("0", RecordType = 4)]
 public sealed partial class ConsumerGroupPartitionMetadataKey
 {

@@ -1,7 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 16 in <c>__consumer_offsets</c>. Names a regular expression a KIP-848 group subscribes
-/// with.</summary>
+/// <summary>Key of record type 16 in <c>__consumer_offsets</c>. Identifies a KIP-848 group's subscribed regular expression.</summary>
 [WireRecord("0", RecordType = 16)]
 public sealed partial class ConsumerGroupRegularExpressionKey
 {
@@ -12,7 +11,7 @@ public sealed partial class ConsumerGroupRegularExpressionKey
     public partial string RegularExpression { get; set; }
 }
 
-/// <summary>Value of record type 16 in <c>__consumer_offsets</c>. The topics it resolved to, and when.</summary>
+/// <summary>Value of record type 16 in <c>__consumer_offsets</c>. The matching topics and the time they were resolved.</summary>
 [WireRecord("0", Flexible = "0+", RecordType = 16)]
 public sealed partial class ConsumerGroupRegularExpressionValue
 {

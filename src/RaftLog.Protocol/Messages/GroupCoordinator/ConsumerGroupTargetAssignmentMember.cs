@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 7 in <c>__consumer_offsets</c>. Names a member's target assignment.</summary>
+/// <summary>Key of record type 7 in <c>__consumer_offsets</c>. Identifies a member's target assignment.</summary>
 [WireRecord("0", RecordType = 7)]
 public sealed partial class ConsumerGroupTargetAssignmentMemberKey
 {
@@ -11,7 +11,7 @@ public sealed partial class ConsumerGroupTargetAssignmentMemberKey
     public partial string MemberId { get; set; }
 }
 
-/// <summary>Value of record type 7 in <c>__consumer_offsets</c>. The partitions the member shall have.</summary>
+/// <summary>Value of record type 7 in <c>__consumer_offsets</c>. The member's target partitions.</summary>
 [WireRecord("0", Flexible = "0+", RecordType = 7)]
 public sealed partial class ConsumerGroupTargetAssignmentMemberValue
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 2 in <c>__consumer_offsets</c>. Names a classic group.</summary>
+/// <summary>Key of record type 2 in <c>__consumer_offsets</c>. Identifies a classic group.</summary>
 [WireRecord("0", RecordType = 2)]
 public sealed partial class GroupMetadataKey
 {

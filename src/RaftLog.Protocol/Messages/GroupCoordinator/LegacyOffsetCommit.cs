@@ -15,7 +15,7 @@ public sealed partial class LegacyOffsetCommitKey
     public partial int Partition { get; set; }
 }
 
-/// <summary>Value of record type 0 in <c>__consumer_offsets</c>. The offset, as those clients wrote it.</summary>
+/// <summary>Value of record type 0 in <c>__consumer_offsets</c>. A committed offset in the pre-0.9 format.</summary>
 [WireRecord("0", RecordType = 0)]
 public sealed partial class LegacyOffsetCommitValue
 {

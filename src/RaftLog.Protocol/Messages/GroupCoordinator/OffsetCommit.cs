@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Key of record type 1 in <c>__consumer_offsets</c>. Names a stored offset: group, topic, partition.</summary>
+/// <summary>Key of record type 1 in <c>__consumer_offsets</c>. Identifies a committed offset: group, topic, partition.</summary>
 [WireRecord("0", RecordType = 1)]
 public sealed partial class OffsetCommitKey
 {
@@ -14,15 +14,17 @@ public sealed partial class OffsetCommitKey
     public partial int Partition { get; set; }
 }
 
-/// <summary>Value of record type 1 in <c>__consumer_offsets</c>. A stored offset. Written as v3, which existing tools read;
-/// v1 only with an explicit retention.</summary>
+/// <summary>
+/// Value of record type 1 in <c>__consumer_offsets</c>. A committed offset. Written as v4, as v3 if the topic id is unknown, or as v1 with an
+/// explicit retention time.
+/// </summary>
 [WireRecord("0-4", Flexible = "4+", RecordType = 1)]
 public sealed partial class OffsetCommitValue
 {
     [Field("0+")]
     public partial long Offset { get; set; }
 
-    /// <summary>-1 when the committer did not say.</summary>
+    /// <summary>-1 if the client did not provide it.</summary>
     [Field("3+", Default = -1, Ignorable = true)]
     public partial int LeaderEpoch { get; set; }
 
