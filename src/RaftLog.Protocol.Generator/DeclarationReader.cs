@@ -5,7 +5,7 @@ using RaftLog.Protocol.Generator.Model;
 
 namespace RaftLog.Protocol.Generator;
 
-/// <summary>Turns a declared class into a <see cref="MessageModel"/>, or says what is wrong with it.</summary>
+/// <summary>Converts a declared class to a <see cref="MessageModel"/>, or reports declaration errors.</summary>
 internal sealed class DeclarationReader
 {
     private static readonly SymbolDisplayFormat TypeFormat = SymbolDisplayFormat.FullyQualifiedFormat.AddMiscellaneousOptions(
@@ -187,8 +187,10 @@ internal sealed class DeclarationReader
         },
     };
 
-    /// <summary>An array's count is bounded by what is left divided by its row's least size, so no row may be able to
-    /// take nothing.</summary>
+    /// <summary>
+    /// Requires every array element to take at least one byte, because the reader bounds an array's count by the remaining bytes divided by the
+    /// minimum element size.
+    /// </summary>
     private void CheckRowSizes(MessageModel model)
     {
         foreach (var row in model.Rows.Append(model.Body))

@@ -1,4 +1,4 @@
-// What the compiler asks for to build records and required members, and netstandard2.0 lacks.
+// Polyfills for records and required members, which netstandard2.0 lacks.
 namespace System.Runtime.CompilerServices
 {
     internal static class IsExternalInit;

@@ -2,7 +2,7 @@ using RaftLog.Protocol.Generator.Model;
 
 namespace RaftLog.Protocol.Generator.Emit;
 
-/// <summary>C# expressions about the version at hand.</summary>
+/// <summary>Builds C# conditions on the message version.</summary>
 internal static class Conditions
 {
     /// <summary>The condition for <paramref name="span"/> within <paramref name="all"/>; null when it always holds.</summary>
@@ -13,7 +13,7 @@ internal static class Conditions
         return low is null ? high : high is null ? low : $"{low} && {high}";
     }
 
-    /// <summary>Whether null may travel, as an expression that only has to be right where the field is carried.</summary>
+    /// <summary>An expression for whether the field is nullable on the wire. Valid only in versions that have the field.</summary>
     public static string NullAllowed(FieldModel field) =>
         field.NullIn.IsEmpty ? "false" : Within(field.NullIn, field.Versions) ?? "true";
 

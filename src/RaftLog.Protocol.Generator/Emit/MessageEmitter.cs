@@ -2,7 +2,7 @@ using RaftLog.Protocol.Generator.Model;
 
 namespace RaftLog.Protocol.Generator.Emit;
 
-/// <summary>One file per message: the class itself and its rows.</summary>
+/// <summary>Emits one file per message, with the message class and its nested row classes.</summary>
 internal static class MessageEmitter
 {
     private const string Root = "global::RaftLog.Protocol.";

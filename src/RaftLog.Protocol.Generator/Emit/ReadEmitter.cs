@@ -2,7 +2,7 @@ using RaftLog.Protocol.Generator.Model;
 
 namespace RaftLog.Protocol.Generator.Emit;
 
-/// <summary>Writes <c>Read</c> and, for rows, <c>MinimumSize</c>.</summary>
+/// <summary>Emits <c>Read</c> and, for rows, <c>MinimumSize</c>.</summary>
 internal static class ReadEmitter
 {
     private const string Reader = "ref global::RaftLog.Protocol.KafkaReader reader";

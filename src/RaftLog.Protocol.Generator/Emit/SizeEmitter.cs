@@ -2,7 +2,7 @@ using RaftLog.Protocol.Generator.Model;
 
 namespace RaftLog.Protocol.Generator.Emit;
 
-/// <summary>Writes <c>ComputeSize</c>, which is also where a message that cannot be encoded is refused.</summary>
+/// <summary>Emits <c>ComputeSize</c>, which also rejects messages that cannot be encoded.</summary>
 internal static class SizeEmitter
 {
     private const string Size = "global::RaftLog.Protocol.WireSize.";
@@ -114,7 +114,7 @@ internal static class SizeEmitter
         source.Close();
     }
 
-    /// <summary>Whether a tagged field travels: the version has it and it is not at its default.</summary>
+    /// <summary>The condition for writing a tagged field: the version has the field, and its value is not the default.</summary>
     public static string TagIsWritten(MessageModel message, FieldModel field)
     {
         var condition = Conditions.Within(field.Versions, message.Versions);

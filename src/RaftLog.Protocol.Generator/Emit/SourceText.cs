@@ -31,8 +31,7 @@ internal sealed class SourceText
     /// <summary>Opens a block under a condition; a null condition always holds and gets plain braces.</summary>
     public void When(string? condition) => Open(condition is null ? null : $"if ({condition})");
 
-    /// <summary>Writes what belongs to one field under its condition. A list needs a scope of its own for its locals; a
-    /// single statement does not.</summary>
+    /// <summary>Emits one field's code under its condition. A list always gets a block, to scope its locals.</summary>
     public void Field(FieldModel field, string? condition, Action content)
     {
         if (condition is null && !field.IsList)

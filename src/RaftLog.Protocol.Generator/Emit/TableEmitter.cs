@@ -2,7 +2,7 @@ using RaftLog.Protocol.Generator.Model;
 
 namespace RaftLog.Protocol.Generator.Emit;
 
-/// <summary>Writes the half of <c>MessageTable</c> that lists every API.</summary>
+/// <summary>Emits the generated part of <c>MessageTable</c>, which lists every API.</summary>
 internal static class TableEmitter
 {
     public static string Emit(MessageModel[] messages)
@@ -18,7 +18,7 @@ internal static class TableEmitter
         source.Line("[");
         foreach (var group in messages.GroupBy(message => message.ApiKey!.Value).OrderBy(group => group.Key))
         {
-            // A missing half leaves its name to the compiler, which then points here.
+            // A missing request or response is emitted as an undefined type name, which causes a descriptive compile error.
             source.Line($"    new MessageCodec<{Half(group, isResponse: false)}, {Half(group, isResponse: true)}>(),");
         }
 

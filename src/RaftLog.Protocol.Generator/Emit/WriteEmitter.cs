@@ -2,7 +2,7 @@ using RaftLog.Protocol.Generator.Model;
 
 namespace RaftLog.Protocol.Generator.Emit;
 
-/// <summary>Writes <c>Write</c>.</summary>
+/// <summary>Emits <c>Write</c>.</summary>
 internal static class WriteEmitter
 {
     private const string ErrorCode = "global::RaftLog.Protocol.ErrorCode";
@@ -56,7 +56,7 @@ internal static class WriteEmitter
         }
     }
 
-    /// <summary>Error codes are told in words that the version of the answer knows.</summary>
+    /// <summary>Returns the expression to write. Error codes are mapped to codes that the response version supports.</summary>
     private static string Value(MessageModel message, FieldModel field)
     {
         if (field.Enum is null) return field.Backing;

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Text;
 
 namespace RaftLog.Protocol.Generator.Model;
 
-/// <summary>A declaration error and where it is, without holding on to a syntax tree.</summary>
+/// <summary>A declaration error and its location. Holds no reference to a syntax tree.</summary>
 internal sealed record Diagnosis(string Message, string File, TextSpan Span, LinePositionSpan Lines)
 {
     private static readonly DiagnosticDescriptor BadDeclaration = new(
@@ -21,5 +21,5 @@ internal sealed record Diagnosis(string Message, string File, TextSpan Span, Lin
         Diagnostic.Create(BadDeclaration, File.Length == 0 ? Location.None : Location.Create(File, Span, Lines), Message);
 }
 
-/// <summary>A message, or what is wrong with its declaration.</summary>
+/// <summary>A message model, or its declaration errors.</summary>
 internal sealed record Declared(MessageModel? Message, EquatableArray<Diagnosis> Errors);

@@ -3,15 +3,14 @@ namespace RaftLog.Protocol.Generator.Model;
 /// <summary>One declared field.</summary>
 internal sealed record FieldModel
 {
-    /// <summary>The default of a list that could be null but starts empty: unlike a lazy one it is made with its
-    /// message.</summary>
+    /// <summary>The default of a nullable list that starts empty. Unlike a lazy list, it is allocated with the message.</summary>
     public const string NewList = "new()";
 
     private const int ListObjectSize = 32;
 
     public required string Name { get; init; }
 
-    /// <summary>The private field behind the property.</summary>
+    /// <summary>The name of the property's backing field.</summary>
     public required string Backing { get; init; }
 
     /// <summary>The property's type as source, with its nullability.</summary>
@@ -30,23 +29,22 @@ internal sealed record FieldModel
     /// <summary>The row's class name when <see cref="Kind"/> is a row.</summary>
     public required string? Row { get; init; }
 
-    /// <summary>The same with its message's name: a row may share its own name with one of its neighbours'
-    /// properties.</summary>
+    /// <summary>The row's class name qualified by the message name, because a property may have the same name as the row.</summary>
     public required string? QualifiedRow { get; init; }
 
-    /// <summary>The enum to cast to and from, when the property is one.</summary>
+    /// <summary>The enum type to cast to and from, if the property is an enum.</summary>
     public required string? Enum { get; init; }
 
     /// <summary>Whether the C# type admits null.</summary>
     public required bool IsNullable { get; init; }
 
-    /// <summary>The message versions that carry it.</summary>
+    /// <summary>The message versions that have the field.</summary>
     public required VersionSpan Versions { get; init; }
 
-    /// <summary>The message versions in which null may travel; empty when in none.</summary>
+    /// <summary>The message versions in which the field is nullable; may be empty.</summary>
     public required VersionSpan NullIn { get; init; }
 
-    /// <summary>The default as a C# expression; null for a list or row that starts out lazily.</summary>
+    /// <summary>The default as a C# expression; null for a lazily allocated list or row.</summary>
     public required string? Default { get; init; }
 
     public required int Tag { get; init; }
@@ -59,9 +57,9 @@ internal sealed record FieldModel
 
     public bool IsTagged => Tag >= 0;
 
-    /// <summary>The property may not be null and its object is made when first asked for: null behind it means empty.</summary>
+    /// <summary>True for a non-nullable list or row, which is allocated on first access. A null backing field means empty.</summary>
     public bool IsLazy => !IsNullable && (IsList || Kind == WireKind.Row);
 
-    /// <summary>What the field takes on the heap when its object is made.</summary>
+    /// <summary>The field's heap size in a newly allocated object.</summary>
     public int ObjectSize => IsList ? 8 + (Default == NewList ? ListObjectSize : 0) : Kind.FieldSize(IsNullable);
 }

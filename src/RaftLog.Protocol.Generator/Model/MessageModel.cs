@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Generator.Model;
 
-/// <summary>A declared message or record: everything the emitters need, and nothing of the compilation.</summary>
+/// <summary>A declared message or record, with everything the emitters need and no references to the compilation.</summary>
 internal sealed record MessageModel(
     string Namespace,
     RowModel Body,
@@ -24,7 +24,7 @@ internal sealed record MessageModel(
 
     public RowModel RowOf(FieldModel field) => Rows.First(row => row.Name == field.Row);
 
-    /// <summary>The least a row takes on the wire in one version; what bounds an array's count.</summary>
+    /// <summary>A row's minimum wire size in one version, used to bound array counts.</summary>
     public int MinimumSize(RowModel row, int version)
     {
         var size = IsFlexible(version) ? 1 : 0;

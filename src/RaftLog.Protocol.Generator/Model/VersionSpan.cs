@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Protocol.Generator.Model;
 
-/// <summary>Versions from <paramref name="Low"/> to <paramref name="High"/>, inclusive; empty when the two cross.</summary>
+/// <summary>Versions from <paramref name="Low"/> to <paramref name="High"/>, inclusive; empty if the lower bound exceeds the upper bound.</summary>
 internal readonly record struct VersionSpan(int Low, int High)
 {
     public const int Open = short.MaxValue;

@@ -1,6 +1,6 @@
 namespace RaftLog.Protocol.Generator.Model;
 
-/// <summary>What a value is on the wire.</summary>
+/// <summary>The wire type of a value.</summary>
 internal enum WireKind
 {
     Boolean,
@@ -20,7 +20,7 @@ internal enum WireKind
 
 internal static class WireKinds
 {
-    /// <summary>Bytes on the wire of a value whose size never varies; 0 for the others.</summary>
+    /// <summary>The wire size of a fixed-size type; 0 for variable-size types.</summary>
     public static int FixedSize(this WireKind kind) => kind switch
     {
         WireKind.Boolean or WireKind.Int8 => 1,
@@ -31,7 +31,7 @@ internal static class WireKinds
         _ => 0,
     };
 
-    /// <summary>Bytes an element takes in a list.</summary>
+    /// <summary>The in-memory size of one list element, in bytes.</summary>
     public static int SlotSize(this WireKind kind) => kind switch
     {
         WireKind.String or WireKind.Row => 8,
@@ -40,7 +40,7 @@ internal static class WireKinds
         _ => kind.FixedSize(),
     };
 
-    /// <summary>Bytes a field takes in an object, rounded up to 8: the memory budget may be generous, never short.</summary>
+    /// <summary>The in-memory size of a field, rounded up to 8 bytes. The memory budget may overestimate, but must not underestimate.</summary>
     public static int FieldSize(this WireKind kind, bool isNullable) => kind switch
     {
         WireKind.Uuid => 16,
