@@ -4,10 +4,10 @@ using RaftLog.Server.Coordinators;
 
 namespace RaftLog.Server.ConsumerGroups;
 
-/// <summary>Something asked of a group's coordinator, and where the answer goes.</summary>
+/// <summary>A request to a group coordinator, with its response callback.</summary>
 internal abstract class GroupCall : ShardCall
 {
-    /// <summary>Has the machine decide. On the shard's drain.</summary>
+    /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
     internal abstract GroupDecision Decide(GroupMachine machine, in Moment now);
 
     /// <inheritdoc/>

@@ -6,12 +6,12 @@ using RaftLog.Server.Coordinators;
 
 namespace RaftLog.Server.ConsumerGroups;
 
-/// <summary>The group coordinators on this broker, over the partitions of <c>__consumer_offsets</c>.</summary>
+/// <summary>The group coordinators on this broker, one per <c>__consumer_offsets</c> partition that it leads.</summary>
 internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObserver observer) : Coordinator(services, KindOf(services, observer))
 {
     private MetadataImage _seen = services.Cluster.Image;
 
-    /// <summary>What makes a shard one of groups.</summary>
+    /// <summary>Returns the shard configuration for group coordinators.</summary>
     internal static CoordinatorKind KindOf(CoordinatorServices services, IGroupObserver observer)
     {
         var topics = new SharedTopicView();
@@ -19,8 +19,8 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
     }
 
     /// <summary>
-    /// <see cref="Partition.AppendMarkerAsync"/> for a partition of <c>__consumer_offsets</c>, whose markers must all come this way. When it says
-    /// that the marker is committed, the transaction's offsets count or are gone.
+    /// Replaces <see cref="Partition.AppendMarkerAsync"/> for <c>__consumer_offsets</c>; all markers for that topic must use this method. When it
+    /// reports the marker as committed, the transaction's offsets have been applied or discarded.
     /// </summary>
     internal Task<ProduceOutcome> WriteMarkerAsync(Partition partition, TransactionMarker marker, MarkerKind kind)
     {
@@ -29,7 +29,9 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
         return call.Outcome;
     }
 
-    /// <summary>Has the offsets of deleted topics forgotten. Only what was there and is gone by a committed record counts as deleted.</summary>
+    /// <summary>
+    /// Deletes the offsets of deleted topics. A topic counts as deleted only if it was in the previous image and a committed record removed it.
+    /// </summary>
     protected override void Sweeping(MetadataImage image)
     {
         var before = _seen;
@@ -43,8 +45,8 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
     }
 
     /// <summary>
-    /// A shard that is not active misses this. Its offsets of a deleted topic do not count for a new topic of the same name, and the next check for
-    /// expired offsets removes them.
+    /// An inactive shard misses this notification. Its stale offsets are ignored for a recreated topic with the same name, and the next offset expiry
+    /// check removes them.
     /// </summary>
     private sealed class TopicsDeleted(IReadOnlyDictionary<Guid, string> topics) : ShardOperation
     {

@@ -6,10 +6,10 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.ConsumerGroups;
 
-/// <summary>Tells operators who joins and leaves a group, why it rebalances, and when that is over; metrics are told the same.</summary>
+/// <summary>Logs group membership changes and rebalances, and forwards all events to metrics.</summary>
 internal sealed class GroupLog(ILogger logger, IGroupObserver metrics) : IGroupObserver
 {
-    /// <summary>Clients choose the reason they leave for, at any length.</summary>
+    /// <summary>Truncates the client-supplied leave reason, which can be arbitrarily long.</summary>
     private const int WordsLengthMax = 200;
 
     /// <inheritdoc/>

@@ -8,12 +8,12 @@ using RaftLog.Server.Coordinators;
 
 namespace RaftLog.Server.ConsumerGroups;
 
-/// <summary>The groups of one partition of <c>__consumer_offsets</c> in their shard: carries out what the <see cref="GroupMachine"/> decides.</summary>
+/// <summary>Hosts the <see cref="GroupMachine"/> of one <c>__consumer_offsets</c> partition in its shard, and executes its decisions.</summary>
 internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices services, SharedTopicView topics, IGroupObserver observer) : HostedMachine
 {
     private readonly GroupMachine _machine = new(Guid.NewGuid, observer);
 
-    /// <summary>Where offsets of transactions and markers come in.</summary>
+    /// <summary>The entry point for transactional offset commits and markers.</summary>
     internal OffsetTransactions Transactions => field ??= new OffsetTransactions(shard, this);
 
     /// <inheritdoc/>
@@ -68,14 +68,14 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     /// <summary>Serves a request.</summary>
     internal void Serve(GroupCall call, in Moment now) => Apply(call.Decide(_machine, now), now);
 
-    /// <summary>Serves offsets whose transaction is verified.</summary>
+    /// <summary>Serves an offset commit whose transaction has been verified.</summary>
     internal void Serve(TransactionalCommit commit)
     {
         var now = services.Now;
         Apply(commit.Decide(_machine, now), now, commit);
     }
 
-    /// <summary>Ends the offsets of topics that were deleted.</summary>
+    /// <summary>Deletes the offsets of deleted topics.</summary>
     internal void ForgetTopics(IReadOnlyDictionary<Guid, string> deleted) => Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
 
     private void Apply(GroupDecision decision, in Moment now, TransactionalCommit? writer = null)

@@ -2,14 +2,16 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.ConsumerGroups;
 
-/// <summary>What the group coordinator writes to the log. Event ids 4206-4210 and 4230.</summary>
-/// <remarks>Generations are <c>long</c>: an <c>int</c> names something, and each generation would be a line that has not been written before.</remarks>
+/// <summary>The group coordinator's log messages. Event ids 4206-4210 and 4230.</summary>
+/// <remarks>
+/// Generations are <c>long</c> because log rate limiting treats an <c>int</c> as an identifier, so each generation would count as a distinct message.
+/// </remarks>
 internal static partial class Log
 {
-    /// <summary>The event id of a member that has joined its group.</summary>
+    /// <summary>The event id for a member joining a group.</summary>
     internal const int MemberJoinedId = 4206;
 
-    /// <summary>That of one that has left.</summary>
+    /// <summary>The event id for a member leaving a group.</summary>
     internal const int MemberLeftId = 4207;
 
     [LoggerMessage(MemberJoinedId, LogLevel.Information, "Group {Group}: client {ClientId} at {Address} joined, members: {Members}")]

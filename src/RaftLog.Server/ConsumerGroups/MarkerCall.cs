@@ -6,7 +6,7 @@ using RaftLog.Server.Coordinators;
 
 namespace RaftLog.Server.ConsumerGroups;
 
-/// <summary>A marker for a partition of <c>__consumer_offsets</c>, answered as the partition itself would.</summary>
+/// <summary>A request to append a marker to a <c>__consumer_offsets</c> partition. Returns the same outcome as a direct append.</summary>
 internal sealed class MarkerCall(Partition partition, TransactionMarker marker, MarkerKind kind) : ShardCall
 {
     private readonly TaskCompletionSource<ProduceOutcome> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -17,7 +17,7 @@ internal sealed class MarkerCall(Partition partition, TransactionMarker marker, 
 
     internal Task<ProduceOutcome> Outcome => _outcome.Task;
 
-    /// <summary>False when the marker is certainly that of a transaction before those of an epoch.</summary>
+    /// <summary>False if the marker certainly belongs to a transaction from before this producer epoch.</summary>
     internal bool MayEnd(short producerEpoch) => kind != MarkerKind.RaisesEpoch || marker.ProducerEpoch > producerEpoch;
 
     /// <inheritdoc/>
@@ -26,7 +26,7 @@ internal sealed class MarkerCall(Partition partition, TransactionMarker marker, 
     /// <inheritdoc/>
     internal override void Answer(object response) => _outcome.TrySetResult((ProduceOutcome)response);
 
-    /// <summary>Whatever keeps the groups' coordinator from it, the marker has to come again, to whoever leads then.</summary>
+    /// <summary>Reports every failure as NotLeader, so that the marker is retried on the current leader.</summary>
     internal override void Fail(ErrorCode error)
     {
         var status = partition.Status;

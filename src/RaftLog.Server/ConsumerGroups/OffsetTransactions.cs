@@ -5,19 +5,19 @@ using RaftLog.Server.Coordinators;
 namespace RaftLog.Server.ConsumerGroups;
 
 /// <summary>
-/// Keeps a producer's offsets in front of the marker of their transaction. Behind it they would stay pending for ever, or count with the next
-/// transaction (KIP-890). So the first offsets wait until the transaction's coordinator says that a marker is to come, and that word holds only until
-/// a marker does come.
+/// Ensures that a transaction's offsets are appended before its marker. Offsets appended after the marker would stay pending forever, or become part
+/// of the next transaction (KIP-890). So the first offsets wait until the transaction coordinator verifies that it will send a marker. The
+/// verification is valid only until a marker arrives.
 /// </summary>
 /// <remarks>
-/// A partition does the same for the batches of clients. Here it has to happen before the decision, since records are replayed as they are decided.
-/// Not thread-safe; the shard's drain is the only caller.
+/// Partitions verify produced batches in the same way. Here verification must precede the decision, because records are replayed as soon as they are
+/// generated. Not thread-safe; only the shard's drain loop calls it.
 /// </remarks>
 internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups groups)
 {
     private readonly Dictionary<long, Producer> _producers = [];
 
-    /// <summary>Has offsets decided once they are verified, in the order in which their producer sent them.</summary>
+    /// <summary>Queues an offset commit until it is verified. Each producer's commits are served in order.</summary>
     internal void Commit(TransactionalCommit commit)
     {
         var producer = ProducerOf(commit.ProducerId);
@@ -25,7 +25,7 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
         Advance(producer);
     }
 
-    /// <summary>Appends a marker. Only the partition knows whether it is a repeat, so it is replayed after its commit.</summary>
+    /// <summary>Appends a marker. Only the partition can detect a duplicate, so the marker is replayed after it commits.</summary>
     internal void Mark(MarkerCall call)
     {
         var producer = ProducerOf(call.Marker.ProducerId);
@@ -39,7 +39,7 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
         });
     }
 
-    /// <summary>Fails all that waits here.</summary>
+    /// <summary>Fails all queued commits and markers.</summary>
     internal void End(ErrorCode error)
     {
         foreach (var call in _producers.Values.SelectMany(static producer => producer.Commits.Concat<ShardCall>(producer.Markers))) call.Fail(error);
@@ -61,7 +61,7 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
                 return;
             }
 
-            // Offsets behind a marker in the log must be replayed behind it, too.
+            // Offsets that follow a marker in the log must also be replayed after it.
             if (!verification.IsGranted || producer.Markers.Count > 0) return;
             groups.Serve(commit);
             producer.Commits.Dequeue();
@@ -79,7 +79,7 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
 
     private void Verified(Producer producer, Verification verification, ErrorCode error)
     {
-        // A marker has overtaken the answer. The question is asked again behind it.
+        // A marker arrived before this response and invalidated it. Verification is repeated after the marker.
         if (producer.Verification != verification) return;
         if (error == ErrorCode.None)
         {
@@ -94,21 +94,21 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
         Advance(producer);
     }
 
-    /// <summary>A producer with something under way here, or a marker to come.</summary>
+    /// <summary>A producer with queued work, or with a verified transaction that awaits its marker.</summary>
     private sealed class Producer(long id)
     {
         internal long Id => id;
 
-        /// <summary>Not decided yet.</summary>
+        /// <summary>Offset commits that have not been served yet.</summary>
         internal Queue<TransactionalCommit> Commits { get; } = new();
 
-        /// <summary>Appended, and not replayed yet.</summary>
+        /// <summary>Markers that are appended but not yet replayed.</summary>
         internal Queue<MarkerCall> Markers { get; } = new();
 
         internal Verification? Verification { get; set; }
     }
 
-    /// <summary>One question to a transaction's coordinator.</summary>
+    /// <summary>One verification request to the transaction coordinator.</summary>
     private sealed class Verification(string transactionalId, short producerEpoch)
     {
         internal short ProducerEpoch => producerEpoch;

@@ -4,8 +4,8 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Server.ConsumerGroups;
 
 /// <summary>
-/// The newest metadata as assignors see it, the same object for all shards: an image is looked through once, however many coordinators there
-/// are, and when nothing in it concerns them they see no change. Any thread.
+/// Shares the latest <c>TopicView</c> among all shards, so that each image is scanned once. The view stays the same instance if no relevant metadata
+/// changed. Thread-safe.
 /// </summary>
 internal sealed class SharedTopicView
 {
@@ -17,7 +17,7 @@ internal sealed class SharedTopicView
         var seen = _seen;
         if (ReferenceEquals(seen.Image.TopicsByName, image.TopicsByName) && ReferenceEquals(seen.Image.AccessRules, image.AccessRules)) return seen.View;
 
-        // Two that do this at once come to equal views; a group that sees both compares its topics once more.
+        // A race is harmless: both threads build equal views, and a group that sees both only rechecks its topics.
         var view = seen.View.Next(image);
         _seen = new Seen(image, view);
         return view;

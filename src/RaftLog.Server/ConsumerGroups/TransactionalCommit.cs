@@ -7,7 +7,7 @@ using RaftLog.Server.Coordinators;
 
 namespace RaftLog.Server.ConsumerGroups;
 
-/// <summary>Offsets that a producer sends to its transaction, and where the answer goes.</summary>
+/// <summary>A TxnOffsetCommit request, with its response callback.</summary>
 internal abstract class TransactionalCommit(string transactionalId, long producerId, short producerEpoch) : ShardCall, ITransactionWriter
 {
     public string TransactionalId => transactionalId;
@@ -23,10 +23,10 @@ internal abstract class TransactionalCommit(string transactionalId, long produce
         else if (status == ProduceStatus.InvalidTransactionState) Fail(ErrorCode.InvalidTxnState);
     }
 
-    /// <summary>Asks the transaction's coordinator whether it will send a marker to the group's partition. Neither blocks nor throws.</summary>
+    /// <summary>Verifies with the transaction coordinator that it will send a marker to the group's partition. Neither blocks nor throws.</summary>
     internal abstract Task<ErrorCode> VerifyAsync(TopicPartition partition);
 
-    /// <summary>Has the machine decide. On the shard's drain.</summary>
+    /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
     internal abstract GroupDecision Decide(GroupMachine machine, in Moment now);
 
     /// <inheritdoc/>

@@ -5,15 +5,15 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.Coordinators;
 
 /// <summary>
-/// Records of one or several decisions that are appended as one batch. What is decided in one drain travels together, so that a busy coordinator
-/// appends few large entries.
+/// The records of one or more decisions, appended as one batch. Decisions from one mailbox drain share a batch, so a busy coordinator appends fewer,
+/// larger entries.
 /// </summary>
 internal sealed class AppendBatch(CoordinatorShard shard, ITransactionWriter? writer = null) : PendingAppend(shard)
 {
     private readonly RecordBatchBuilder _builder = new(
         writer is null ? null : new RecordBatchOptions { ProducerId = writer.ProducerId, ProducerEpoch = writer.ProducerEpoch, IsTransactional = true });
 
-    /// <summary>Whose transaction the records belong to, if to any.</summary>
+    /// <summary>The transactional request that the records belong to; null if they are not transactional.</summary>
     internal ITransactionWriter? Writer => writer;
 
     /// <inheritdoc/>
@@ -24,7 +24,7 @@ internal sealed class AppendBatch(CoordinatorShard shard, ITransactionWriter? wr
 
     internal void Add(byte[] key, byte[]? value, long timestampMs) => _builder.Append(timestampMs, key, value);
 
-    /// <summary>Gives the batch to the partition, in the term it was decided in and no other.</summary>
+    /// <summary>Submits the batch to the partition, which accepts it only in the term of its decisions.</summary>
     internal void Produce(Partition partition, PayloadPool payloads, Term term)
     {
         var batch = new ProducedBatch

@@ -10,18 +10,18 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.Coordinators;
 
 /// <summary>
-/// The coordinators of one kind on this broker: one shard for each partition of their topic that it has a replica of. Finds a key's
-/// shard, creates the topic when it is first needed, and looks after the shards.
+/// This broker's group or transaction coordinators: one shard per local replica of the internal topic. Routes keys to shards, creates the topic on
+/// first use, and manages the shards' lifecycle.
 /// </summary>
 internal class Coordinator : IDisposable
 {
-    /// <summary>How often shards look at what nobody announces.</summary>
+    /// <summary>The interval at which shards poll for work that no event triggers.</summary>
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The first sweep comes soon: a broker that starts loads its shards before clients ask.</summary>
+    /// <summary>The first sweep runs early, so that a starting broker loads its shards before client requests arrive.</summary>
     private static readonly TimeSpan FirstSweep = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long a client that looks for coordinators waits for their loads, rather than being sent to one that is not ready.</summary>
+    /// <summary>The maximum time FindCoordinator waits for shards to load, to avoid directing a client to a coordinator that is not ready.</summary>
     private static readonly TimeSpan LoadPatience = TimeSpan.FromSeconds(1);
 
     private readonly CoordinatorServices _services;
@@ -41,21 +41,21 @@ internal class Coordinator : IDisposable
     /// <summary>The shards whose partition this broker leads, loaded or not.</summary>
     internal IEnumerable<CoordinatorShard> Led => _shards.Values.Where(static shard => shard.Partition.Status.IsLeader);
 
-    /// <summary>Has a key's coordinator serve a call, or fails it at once when that is not here.</summary>
+    /// <summary>Posts a call to the key's shard. Fails it with NOT_COORDINATOR if the shard is not on this broker.</summary>
     internal void Post(string key, ShardCall call)
     {
         if (TryLocate(key, out var partition)) Post(partition, call);
         else call.Fail(ErrorCode.NotCoordinator);
     }
 
-    /// <summary>The same for a partition, which must be one of the topic.</summary>
+    /// <summary>Posts a call to the shard of a partition of the internal topic.</summary>
     internal void Post(RaftGroupId partition, ShardCall call)
     {
         if (!_isStopped && TryFindShard(partition, out var shard)) shard.Post(call);
         else call.Fail(ErrorCode.NotCoordinator);
     }
 
-    /// <summary>The partition that a key lives in; false while the topic is not there.</summary>
+    /// <summary>Finds the partition for a key. Returns false if the internal topic does not exist yet.</summary>
     internal bool TryLocate(string key, out RaftGroupId partition)
     {
         partition = default;
@@ -65,10 +65,9 @@ internal class Coordinator : IDisposable
     }
 
     /// <summary>
-    /// The partitions that keys live in, once the topic is there; waits for its creation as long as it takes, and a moment for what this broker
-    /// loads of them.
+    /// Finds the partitions for keys. Waits without a timeout for the internal topic to be created, then briefly for local shards to load.
     /// </summary>
-    /// <returns>The Raft groups of the partitions, in the order asked, or why there are none.</returns>
+    /// <returns>The partitions' Raft groups in key order, or an error.</returns>
     internal async Task<(IReadOnlyList<RaftGroupId> Partitions, ErrorCode Error)> LocateAsync(IReadOnlyCollection<string> keys)
     {
         if (!_services.Cluster.Image.TryGetTopic(_kind.Topic, out var topic))
@@ -83,14 +82,14 @@ internal class Coordinator : IDisposable
         return (partitions, ErrorCode.None);
     }
 
-    /// <summary>Has every shard look at its timers now; completes when what was due is done.</summary>
+    /// <summary>Sweeps every shard now. Completes when the due timers have fired.</summary>
     internal Task SweepAsync()
     {
         foreach (var shard in _shards.Values) shard.Sweep();
         return Task.WhenAll(_shards.Values.Select(static shard => shard.ServiceAsync()));
     }
 
-    /// <summary>Answers all requests that wait, and refuses new ones.</summary>
+    /// <summary>Fails all pending requests and rejects new ones.</summary>
     public void Dispose()
     {
         _isStopped = true;
@@ -98,15 +97,15 @@ internal class Coordinator : IDisposable
         foreach (var shard in _shards.Values) shard.Detach();
     }
 
-    /// <summary>Called at each sweep, before the shards are; never by two threads at once.</summary>
+    /// <summary>Called on each sweep, before the shards are swept. Never called concurrently.</summary>
     protected virtual void Sweeping(MetadataImage image)
     {
-        // For what concerns all shards alike.
+        // Override for work that affects all shards.
     }
 
     private static RaftGroupId PartitionOf(TopicImage topic, string key) => topic.GroupOf(KeyPartitioner.PartitionOf(key, topic.Partitions.Length));
 
-    /// <summary>A load is a matter of milliseconds; clients' administrative requests do not all come again after one refusal.</summary>
+    /// <summary>Waits for shards to load. Loading takes milliseconds, and not all admin clients retry after an error.</summary>
     private async Task WaitForLoadsAsync(IEnumerable<RaftGroupId> partitions)
     {
         var loads = new List<Task>();
@@ -122,7 +121,7 @@ internal class Coordinator : IDisposable
         }
         catch (TimeoutException)
         {
-            // They are told COORDINATOR_LOAD_IN_PROGRESS then.
+            // Clients will get COORDINATOR_LOAD_IN_PROGRESS.
         }
     }
 
@@ -138,7 +137,7 @@ internal class Coordinator : IDisposable
 
     private void Sweep()
     {
-        // A sweep that takes longer than the interval is not joined by another.
+        // Skip this sweep if the previous one is still running.
         if (_isStopped || Interlocked.Exchange(ref _isSweeping, 1) != 0) return;
         try
         {
@@ -168,7 +167,7 @@ internal class Coordinator : IDisposable
         foreach (var partition in topic.Partitions) TryFindShard(topic.GroupOf(partition.Index), out _);
         foreach (var (id, shard) in _shards)
         {
-            // A replica that was closed, and perhaps opened again: the shard of the old one is of no use.
+            // Remove a shard whose replica was closed. A reopened replica needs a new shard.
             if (_services.Partitions.TryGet(id, out var present) && ReferenceEquals(present, shard.Partition)) continue;
             if (_shards.TryRemove(id, out _)) shard.Detach();
         }

@@ -1,7 +1,7 @@
 namespace RaftLog.Server.Coordinators;
 
-/// <summary>What tells the coordinators of groups from those of transactions.</summary>
+/// <summary>The parameters that distinguish group coordinators from transaction coordinators.</summary>
 /// <param name="Topic">The internal topic that holds their records.</param>
-/// <param name="Subject">What they coordinate, for the log: "consumer groups".</param>
-/// <param name="NewMachine">Makes a machine without any state, for a shard that is about to load.</param>
+/// <param name="Subject">A description for log messages, such as "consumer groups".</param>
+/// <param name="NewMachine">Creates an empty state machine for a shard that is about to load.</param>
 internal sealed record CoordinatorKind(string Topic, string Subject, Func<CoordinatorShard, HostedMachine> NewMachine);

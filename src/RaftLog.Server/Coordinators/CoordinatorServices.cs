@@ -6,7 +6,7 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Coordinators;
 
-/// <summary>What a coordinator works with.</summary>
+/// <summary>A coordinator's dependencies.</summary>
 internal sealed record CoordinatorServices
 {
     public required IClusterMetadata Cluster { get; init; }
@@ -21,11 +21,11 @@ internal sealed record CoordinatorServices
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Whether the clock's date can be believed at the moment.</summary>
+    /// <summary>Whether the wall clock can currently be trusted.</summary>
     public Func<bool> IsDateTrusted { get; init; } = static () => true;
 
     public required ILogger Logger { get; init; }
 
-    /// <summary>Now, on both clocks.</summary>
+    /// <summary>The current wall-clock and monotonic time.</summary>
     internal Moment Now => new(Time.GetUtcNow().ToUnixTimeMilliseconds(), Time.GetTimestamp() / (Time.TimestampFrequency / 1000)) { IsDateTrusted = IsDateTrusted() };
 }

@@ -10,29 +10,28 @@ using RaftLog.Replication.Time;
 namespace RaftLog.Server.Coordinators;
 
 /// <summary>
-/// The coordinator of one partition of an internal topic, as long as this broker leads it: loads the state, has the
-/// machine decide, appends its records, and lets answers go when these are committed. When leadership ends, it forgets everything.
+/// The coordinator for one partition of an internal topic, active while this broker leads it. Loads the state, passes requests to the state machine,
+/// appends the resulting records, and sends responses once they are committed. Discards the state when leadership ends.
 /// </summary>
 /// <remarks>
-/// Everything happens on a drain of the mailbox, which whoever posts runs: a socket's thread, a pump that completed an append, a timer, a
-/// loader. Nothing in it blocks. Records are replayed when they are handed to the partition, so that the next decision sees them; should the
-/// append fail, what was decided on it is worth nothing, and the shard loads its state anew.
+/// All work runs in the mailbox's drain loop, on a posting thread: a socket thread, a pump that completed an append, a timer or a loader. The loop
+/// never blocks. Records are replayed before they commit, so that the next decision sees them. If an append fails, the later decisions are invalid,
+/// and the shard reloads its state.
 /// </remarks>
 internal sealed class CoordinatorShard : IPartitionWatcher
 {
-    /// <summary>How long one poster drains for others before it hands on to the pool.</summary>
+    /// <summary>The number of operations a posting thread runs before handing the drain loop to the thread pool.</summary>
     private const int OperationsPerDrainMax = 64;
 
-    /// <summary>When a batch is full; a single record may be longer.</summary>
+    /// <summary>The batch size limit. A single record may exceed it.</summary>
     private const int BatchBytesMax = 256 << 10;
 
     /// <summary>
-    /// With more bytes than this waiting for their commit, requests are refused with a retriable error. It lies well below what the partition
-    /// refuses.
+    /// Requests are rejected with a retriable error while more than this many bytes are uncommitted. Well below the partition's own limit.
     /// </summary>
     private const long InFlightBytesMax = 16L << 20;
 
-    /// <summary>Timers that are due later are left to the coordinator's sweep, so that an idle shard keeps no clock running.</summary>
+    /// <summary>Timers further away than this are left to the coordinator's sweep, so that an idle shard has no timer armed.</summary>
     internal const long NearMs = 2000;
 
     private readonly CoordinatorServices _services;
@@ -62,7 +61,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         _unconfirmed = new UnconfirmedAnswers(this, partition);
     }
 
-    /// <summary>Where the shard stands. Any thread.</summary>
+    /// <summary>The shard's state. Thread-safe.</summary>
     internal ShardState State
     {
         get => _state;
@@ -72,15 +71,15 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>The partition.</summary>
     internal Partition Partition => _partition;
 
-    /// <summary>When its next timer is due, in ms of uptime. Any thread.</summary>
+    /// <summary>The next timer's deadline, in ms of uptime. Thread-safe.</summary>
     internal long NextTimerMs => Volatile.Read(ref _nextTimerMs);
 
-    /// <summary>The leader epoch that the machine was loaded for, and in which alone its records are appended; for the drain.</summary>
+    /// <summary>The leader epoch for which the state was loaded. Records are appended only in this epoch. Drain loop only.</summary>
     internal Term Term => _term;
 
     /// <summary>
-    /// Completes when calls are served here, or are not to be: this broker does not lead the partition. It may lead it for a moment before its
-    /// first entry is committed, and then has to load. Any thread.
+    /// Completes when the shard is active, or when this broker does not lead the partition. A new leader must commit its first entry and then load
+    /// before it is active. Thread-safe.
     /// </summary>
     internal Task ServiceAsync()
     {
@@ -89,44 +88,44 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         return question.Answer.Task;
     }
 
-    /// <summary>Begins to follow the partition.</summary>
+    /// <summary>Starts watching the partition.</summary>
     internal void Attach()
     {
         _partition.Watch(this);
         Post(new Reconcile());
     }
 
-    /// <summary>Stops following the partition, and answers all requests that wait.</summary>
+    /// <summary>Stops watching the partition, and fails all pending requests.</summary>
     internal void Detach()
     {
         _partition.Unwatch(this);
         Post(new Stop());
     }
 
-    /// <summary>Posts an operation, and drains when nobody does.</summary>
+    /// <summary>Posts an operation, and runs the drain loop if no other thread is running it.</summary>
     internal void Post(ShardOperation operation)
     {
         if (_mailbox.Post(operation)) Drain();
     }
 
-    /// <summary>Has <paramref name="work"/> done on the drain, unless <paramref name="machine"/> has ended by then. Any thread.</summary>
+    /// <summary>Runs <paramref name="work"/> in the drain loop, unless <paramref name="machine"/> has been unloaded by then. Thread-safe.</summary>
     internal void Post(HostedMachine machine, Action work) => Post(new MachineWork(machine, work));
 
     /// <inheritdoc/>
     public void PartitionMoved(Partition partition, bool isOnlyOne)
     {
-        // Every commit comes by here; only a change of leadership is news.
+        // This is called on every commit, but only leadership changes matter.
         var status = partition.Status;
         var servable = IsServable(status) ? status.LeaderEpoch.Value : -1;
         if (servable != Volatile.Read(ref _servedTerm)) Post(new Reconcile());
     }
 
-    /// <summary>Looks at everything that nobody announces: timers that were far away, a load to try again.</summary>
+    /// <summary>Polls for work that no event triggers: distant timers and load retries.</summary>
     internal void Sweep() => Post(new SweepOperation());
 
-    // What follows runs on the drain.
+    // The following members run in the drain loop.
 
-    /// <summary>Serves a request, or says why not.</summary>
+    /// <summary>Serves a request, or fails it if the shard is inactive or overloaded.</summary>
     internal void Serve(ShardCall call)
     {
         if (State == ShardState.Idle) ReconcileNow();
@@ -138,18 +137,18 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
         if (_inFlight.Bytes > InFlightBytesMax && !call.AppendsNothing)
         {
-            // Clients of every API of the coordinator come again after this one.
+            // Clients retry on this error for every coordinator API.
             call.Fail(ErrorCode.CoordinatorLoadInProgress);
             return;
         }
 
         FollowMetadata();
-        call.Serve(_machine!, _services.Now); // active
+        call.Serve(_machine!, _services.Now); // non-null while active
     }
 
     /// <summary>
-    /// Appends a record, which the machine replays at once. What is appended in one drain travels as one batch; the records of a
-    /// <paramref name="writer"/> get one of their own.
+    /// Appends a record, which the state machine replays immediately. Records from one drain share a batch, except that each transactional
+    /// <paramref name="writer"/> gets a separate batch.
     /// </summary>
     internal void Append(byte[] key, byte[]? value, long timestampMs, ITransactionWriter? writer = null)
     {
@@ -159,8 +158,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     }
 
     /// <summary>
-    /// Offers the partition a marker, behind all records so far. <paramref name="judged"/> hears on the drain that it is committed, or why it was
-    /// left out; nothing, if the machine ends first.
+    /// Appends a marker after all records so far. <paramref name="judged"/> is called in the drain loop once the marker is committed or rejected,
+    /// unless the state machine is unloaded first.
     /// </summary>
     internal void AppendMarker(in TransactionMarker marker, MarkerKind kind, Action<ProduceOutcome> judged)
     {
@@ -171,35 +170,39 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         _partition.AppendMarker(marker, kind, append, 0, _term);
     }
 
-    /// <summary>Answers a call once everything appended so far is committed, and a quorum has shown that this broker still led after the decision.</summary>
+    /// <summary>
+    /// Sends a response once all records so far are committed, and a quorum has confirmed that this broker was still leader after the decision.
+    /// </summary>
     internal void Answer(ShardCall call, object response)
     {
-        // The commit of a batch that has not left yet shows both.
+        // The open batch is submitted after this decision, so its commit satisfies both conditions.
         if (_open is { } open) open.Await(new TicketAnswer(call, response));
         else _unconfirmed.Add(new TicketAnswer(call, response), _inFlight.Newest);
     }
 
-    /// <summary>Has <paramref name="action"/> called on the drain once everything appended so far is committed; never, if the machine ends first.</summary>
+    /// <summary>
+    /// Calls <paramref name="action"/> in the drain loop once all records so far are committed, unless the state machine is unloaded first.
+    /// </summary>
     internal void WhenCommitted(Action action)
     {
         if (LastPending() is { } batch) batch.Committed += action;
         else action();
     }
 
-    /// <summary>The machine, while active.</summary>
+    /// <summary>The state machine; null unless the shard is active.</summary>
     internal HostedMachine? Machine => _machine;
 
-    /// <summary>Whether a loader's work is still wanted. Any thread.</summary>
+    /// <summary>True if this loader is still the current one. Thread-safe.</summary>
     internal bool IsWaitingFor(ShardLoader loader) => ReferenceEquals(Volatile.Read(ref _loader), loader);
 
-    /// <summary>A load is over.</summary>
+    /// <summary>Handles a finished or failed load.</summary>
     internal void Loaded(ShardLoader loader)
     {
         if (!IsWaitingFor(loader)) return;
         Volatile.Write(ref _loader, null);
         if (loader.HasFailed)
         {
-            // Leadership moved, the disk refused or compaction overtook it: the next call or sweep looks again.
+            // A leadership change, a disk error or compaction interrupted the load. The next call or sweep retries.
             BecomeIdle();
             return;
         }
@@ -212,12 +215,12 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         BeginLeading(machine);
     }
 
-    /// <summary>An append is committed, or has failed.</summary>
+    /// <summary>Handles a committed or failed append.</summary>
     internal void Completed(PendingAppend batch)
     {
         if (!_inFlight.Answered(batch))
         {
-            // Of a life that has ended: its answers were given then. Now the next may begin.
+            // The batch belongs to an unloaded state machine, whose requests have already failed. Reload once no such batch remains.
             if (_inFlight.AllAnswered) ReconcileNow();
             return;
         }
@@ -242,12 +245,13 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         }
     }
 
-    /// <summary>A quorum was asked whether this broker still leads, as the term that the state belongs to.</summary>
+    /// <summary>Handles the result of a quorum check that this broker still leads in the loaded term.</summary>
     internal void Confirmed(UnconfirmedAnswers.Round round)
     {
         if (!_unconfirmed.TryTake(round)) return;
 
-        // A term is led without a break: who leads it now did when the quorum answered, and not as a follower that asks another leader.
+        // Leadership within a term is continuous. If this broker still leads the term, it got the confirmation as leader, not as a follower of
+        // another leader.
         var status = _partition.Status;
         if (!round.IsConfirmed || !IsServable(status) || status.LeaderEpoch != _term)
         {
@@ -263,15 +267,15 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         }
     }
 
-    /// <summary>Does what timers ask for, some of them at a time.</summary>
+    /// <summary>Fires due timers, a limited number at a time.</summary>
     internal void FireTimers()
     {
         var now = _services.Now;
-        for (var i = 0; i < OperationsPerDrainMax && IsTimerDue(now); i++) _machine!.FireNextTimer(now); // due, so active
+        for (var i = 0; i < OperationsPerDrainMax && IsTimerDue(now); i++) _machine!.FireNextTimer(now); // a due timer implies an active shard
         if (IsTimerDue(now)) Post(new MoreTimers());
     }
 
-    private bool IsTimerDue(in Moment now) => State == ShardState.Active && _machine!.NextTimerMs <= now.UptimeMs; // active
+    private bool IsTimerDue(in Moment now) => State == ShardState.Active && _machine!.NextTimerMs <= now.UptimeMs; // non-null while active
 
     private static bool IsServable(in PartitionStatus status) =>
         status.IsLeader && status.CanServe && status.Health is not (PartitionHealth.Failed or PartitionHealth.Damaged or PartitionHealth.Closed);
@@ -294,7 +298,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             var operation = _mailbox.TryTake();
             if (operation is null)
             {
-                // What was decided in this drain goes out as one batch; that may bring more work, or completions.
+                // Flush this drain's records as one batch. That may post more operations or completions.
                 EndDrain();
                 operation = _mailbox.TakeOrRelease();
                 if (operation is null) return;
@@ -327,7 +331,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         {
             operation.Execute(this);
         }
-#pragma warning disable CA1031 // The shard's one seam: a broken claim costs what is in memory, which is loaded again, and never the broker.
+#pragma warning disable CA1031 // The shard's fault boundary: a broken invariant reloads the shard instead of crashing the broker.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -348,7 +352,10 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         Volatile.Write(ref _servedTerm, State == ShardState.Idle ? -1 : _term.Value);
     }
 
-    /// <summary>An append that failed on a full disk is still in the log, behind the end of the next load, and is committed when there is room.</summary>
+    /// <summary>
+    /// True if records were committed that the load did not read. An append that failed on a full disk stays in the log beyond the next load's end
+    /// offset, and commits once there is space.
+    /// </summary>
     private bool HasMissedRecords(in PartitionStatus status) => status.HighWatermark > _unreadFrom;
 
     private void BeginLoading(in PartitionStatus status)
@@ -381,7 +388,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         AnswerThoseAwaitingService();
     }
 
-    /// <summary>Most partitions of a small cluster hold nothing; nobody needs to hear of those.</summary>
+    /// <summary>Logs empty shards at Debug level, because most shards of a small cluster are empty.</summary>
     private static LogLevel LevelOf(HostedMachine machine) => machine.Count > 0 ? LogLevel.Information : LogLevel.Debug;
 
     private static string? ReasonOf(ProduceStatus refusal, in PartitionStatus status) => refusal switch
@@ -400,9 +407,9 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         _ => "another broker takes the partition over; clients find it by themselves",
     };
 
-    /// <summary>Forgets the state. Requests that wait are answered with an error after which clients look for the coordinator again.</summary>
-    /// <param name="error">What they are told.</param>
-    /// <param name="reason">What operators are told; null when they need not be.</param>
+    /// <summary>Unloads the state. Pending requests fail with an error that makes clients retry or rediscover the coordinator.</summary>
+    /// <param name="error">The error for pending requests.</param>
+    /// <param name="reason">The reason to log; null to log nothing.</param>
     private void LetGo(ErrorCode error, string? reason)
     {
         Volatile.Write(ref _loader, null);
@@ -451,14 +458,14 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
     private void ArmTimer()
     {
-        var next = State == ShardState.Active ? _machine!.NextTimerMs ?? long.MaxValue : long.MaxValue; // active
+        var next = State == ShardState.Active ? _machine!.NextTimerMs ?? long.MaxValue : long.MaxValue; // non-null while active
         Volatile.Write(ref _nextTimerMs, next);
         if (next == long.MaxValue) return;
         var delayMs = next - _services.Now.UptimeMs;
         if (delayMs < NearMs) _wake.Arm(_services.Deadlines, next, Math.Max(delayMs, 0));
     }
 
-    /// <summary>A request sees every topic and setting that was committed before it came.</summary>
+    /// <summary>Refreshes the metadata, so that a request sees every topic and config committed before it arrived.</summary>
     private void FollowMetadata()
     {
         var image = _services.Cluster.Image;
@@ -474,7 +481,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         FireTimers();
     }
 
-    /// <summary>What a machine has posted for itself.</summary>
+    /// <summary>Work that a state machine posted to its own shard.</summary>
     private sealed class MachineWork(HostedMachine machine, Action work) : ShardOperation
     {
         internal override void Execute(CoordinatorShard shard)
@@ -489,7 +496,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         internal override void Execute(CoordinatorShard shard) => shard.ReconcileNow();
     }
 
-    /// <summary>Somebody wants to send clients here once that is of use.</summary>
+    /// <summary>Waits until the shard is ready for clients.</summary>
     private sealed class AwaitService : ShardOperation
     {
         internal TaskCompletionSource Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -507,7 +514,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         }
     }
 
-    /// <summary>The broker stops.</summary>
+    /// <summary>Shuts the shard down.</summary>
     private sealed class Stop : ShardOperation
     {
         internal override void Execute(CoordinatorShard shard)
@@ -522,7 +529,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         internal override void Execute(CoordinatorShard shard) => shard.SweepNow();
     }
 
-    /// <summary>The machine's next timer, in the broker's wheel: one element, set again as the next timer changes.</summary>
+    /// <summary>The shard's single entry in the broker's deadline wheel, rescheduled for the state machine's next timer.</summary>
     private sealed class TimerWake(CoordinatorShard shard) : Deadline
     {
         private long _dueMs;
@@ -532,7 +539,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         {
             if (_isArmed)
             {
-                // One that is just going off arms the next when it has been heard.
+                // If the entry is already firing, the drain loop rearms it after handling the expiry.
                 if (_dueMs <= dueMs || !wheel.Cancel(this)) return;
             }
 
@@ -540,13 +547,13 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             wheel.Add(this, TimeSpan.FromMilliseconds(delayMs));
         }
 
-        /// <summary>On the drain: it went off.</summary>
+        /// <summary>Marks the entry as fired. Drain loop only.</summary>
         internal void Rang() => _isArmed = false;
 
         protected override void Expired() => shard.Post(new Ring());
     }
 
-    /// <summary>The wake went off.</summary>
+    /// <summary>Posted when the deadline wheel entry fires.</summary>
     private sealed class Ring : ShardOperation
     {
         internal override void Execute(CoordinatorShard shard)

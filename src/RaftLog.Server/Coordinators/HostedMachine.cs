@@ -6,16 +6,17 @@ using RaftLog.Records;
 namespace RaftLog.Server.Coordinators;
 
 /// <summary>
-/// A decide-and-replay machine (ADR 0009) as its shard sees it. It lasts for one leadership: it is loaded, begins to lead, and ends. It carries out
-/// its decisions with <see cref="CoordinatorShard.Append"/>, <see cref="CoordinatorShard.Answer"/> and <see cref="CoordinatorShard.WhenCommitted"/>.
+/// A shard's interface to a decide-and-replay state machine (ADR 0009). An instance is loaded, activated and unloaded within one leader term. It
+/// executes decisions with <see cref="CoordinatorShard.Append"/>, <see cref="CoordinatorShard.Answer"/> and
+/// <see cref="CoordinatorShard.WhenCommitted"/>.
 /// </summary>
-/// <remarks>Not thread-safe. It belongs to the loader first and to the shard's drain after that, where nothing may block.</remarks>
+/// <remarks>Not thread-safe. Owned first by the loader, then by the shard's drain loop, which must not block.</remarks>
 internal abstract class HostedMachine
 {
-    /// <summary>How many groups or transactional ids it has.</summary>
+    /// <summary>The number of groups or transactional ids.</summary>
     internal abstract int Count { get; }
 
-    /// <summary>What it holds, for the log: "3 groups with 12 committed offsets".</summary>
+    /// <summary>A summary for log messages, such as "3 groups with 12 committed offsets".</summary>
     internal abstract string Contents { get; }
 
     /// <summary>When to call <see cref="FireNextTimer"/>, in ms of uptime; null for never. May be too early, never too late.</summary>
@@ -25,24 +26,26 @@ internal abstract class HostedMachine
     internal virtual bool IsRebalancing => false;
 
     /// <summary>Replays a record of the partition. False when this release does not know its kind or version.</summary>
-    /// <exception cref="MalformedMessageException">The record cannot be read; the load goes on without it.</exception>
+    /// <exception cref="MalformedMessageException">The record is malformed; the loader skips it.</exception>
     internal abstract bool TryLoad(in LoadedRecord record);
 
     /// <summary>Replays the end of a transaction.</summary>
     internal virtual void LoadMarker(in TransactionMarker marker)
     {
-        // Only a machine that writes in transactions has any.
+        // Only state machines that write transactional records have markers.
     }
 
-    /// <summary>Takes settings and topics from the metadata: before it begins to lead, and before a call or a sweep when they have changed.</summary>
+    /// <summary>
+    /// Updates settings and topics from the metadata. Called before activation, and before a call or sweep if the metadata has changed.
+    /// </summary>
     internal abstract void Follow(MetadataImage image);
 
-    /// <summary>Everything is loaded. From here on it may append.</summary>
+    /// <summary>Activates the state machine after loading. It may append records from this point.</summary>
     internal abstract void BeginLeading(in Moment now);
 
-    /// <summary>Does what the next timer that is due asks for.</summary>
+    /// <summary>Fires the next due timer.</summary>
     internal abstract void FireNextTimer(in Moment now);
 
-    /// <summary>It leads no more: it fails the calls that it still holds with <paramref name="error"/>, and stops what it has begun.</summary>
+    /// <summary>Unloads the state machine: fails its pending calls with <paramref name="error"/>, and stops its background work.</summary>
     internal abstract void End(ErrorCode error);
 }

@@ -9,6 +9,6 @@ internal interface ITransactionWriter
 
     short ProducerEpoch { get; }
 
-    /// <summary>The partition did not take the records. Called before the shard fails all that waits with an error that clients retry.</summary>
+    /// <summary>Called when the partition rejects the records, before the shard fails all pending requests with a retriable error.</summary>
     void Refused(ProduceStatus status);
 }

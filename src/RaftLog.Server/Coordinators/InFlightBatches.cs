@@ -3,12 +3,12 @@ using System.Diagnostics.CodeAnalysis;
 namespace RaftLog.Server.Coordinators;
 
 /// <summary>
-/// A shard's batches between their append and their commit. The partition answers on whichever thread it finds, so answers may overtake each other;
-/// here batches leave in the order they were appended, which is the order they were committed in.
+/// Tracks a shard's batches from append to commit. Completions arrive on arbitrary threads and may be reordered. This class releases batches in
+/// append order, which is also commit order.
 /// </summary>
 /// <remarks>
-/// A shard lives several lives, one for each time it is loaded. Batches of an earlier life are still answered by the partition, and counted, but no
-/// request waits for them. Not thread-safe; the shard's drain is the only caller.
+/// Each load of the shard starts a new incarnation (<c>Life</c>). Batches of earlier incarnations are counted until they complete, but no request
+/// waits for them. Not thread-safe; only the shard's drain loop calls it.
 /// </remarks>
 internal sealed class InFlightBatches
 {
@@ -17,19 +17,19 @@ internal sealed class InFlightBatches
     private int _unanswered;
     private int _life;
 
-    /// <summary>The batches of this life, oldest first.</summary>
+    /// <summary>The current incarnation's batches, oldest first.</summary>
     internal IEnumerable<PendingAppend> All => _batches;
 
-    /// <summary>The one appended last in this life; null when none is on its way.</summary>
+    /// <summary>The current incarnation's newest batch; null if none is in flight.</summary>
     internal PendingAppend? Newest => _newest;
 
-    /// <summary>Bytes of this life that are on their way.</summary>
+    /// <summary>The current incarnation's bytes in flight.</summary>
     internal long Bytes { get; private set; }
 
-    /// <summary>True when the partition has answered everything, also of earlier lives.</summary>
+    /// <summary>True if all batches have completed, including those of earlier incarnations.</summary>
     internal bool AllAnswered => _unanswered == 0;
 
-    /// <summary>A batch is about to be appended.</summary>
+    /// <summary>Registers a batch that is about to be appended.</summary>
     internal void Add(PendingAppend batch)
     {
         batch.Life = _life;
@@ -39,8 +39,8 @@ internal sealed class InFlightBatches
         _unanswered++;
     }
 
-    /// <summary>The partition has answered a batch.</summary>
-    /// <returns>False when it is one of an earlier life.</returns>
+    /// <summary>Marks a batch as completed.</summary>
+    /// <returns>False if the batch belongs to an earlier incarnation.</returns>
     internal bool Answered(PendingAppend batch)
     {
         _unanswered--;
@@ -48,7 +48,7 @@ internal sealed class InFlightBatches
         return batch.Life == _life;
     }
 
-    /// <summary>Takes the oldest batch, once it has been answered.</summary>
+    /// <summary>Removes the oldest batch if it has completed.</summary>
     internal bool TryTakeOldest([NotNullWhen(true)] out PendingAppend? batch)
     {
         if (!_batches.TryPeek(out batch) || !batch.IsAnswered) return false;
@@ -58,7 +58,7 @@ internal sealed class InFlightBatches
         return true;
     }
 
-    /// <summary>This life ends.</summary>
+    /// <summary>Ends the current incarnation.</summary>
     internal void Forget()
     {
         _life++;

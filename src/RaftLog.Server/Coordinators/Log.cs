@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Coordinators;
 
-/// <summary>What coordinators of either kind write to the log. Event ids 4200-4205 and 4211.</summary>
+/// <summary>Log messages shared by group and transaction coordinators. Event ids 4200-4205 and 4211.</summary>
 internal static partial class Log
 {
     [LoggerMessage(EventId = 4200, Message = "This broker coordinates the {Subject} of {Partition}: {Contents}, read from {Records} records in {Milliseconds} ms")]

@@ -3,30 +3,30 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.Coordinators;
 
-/// <summary>A batch of a shard on its way into the partition, and what waits for its commit.</summary>
+/// <summary>A shard's in-flight batch, with the responses and callbacks that wait for its commit.</summary>
 internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, IProduceObserver
 {
     private readonly List<TicketAnswer> _answers = [];
 
-    /// <summary>How long it is.</summary>
+    /// <summary>The batch size in bytes.</summary>
     internal abstract int Bytes { get; }
 
-    /// <summary>Once answered: whether the machine may differ from the log because of it.</summary>
+    /// <summary>True if the append failed, so the state machine may differ from the log. Valid after completion.</summary>
     internal abstract bool HasFailed { get; }
 
-    /// <summary>Once answered: how it ended.</summary>
+    /// <summary>The result of the append. Valid after completion.</summary>
     internal ProduceOutcome Outcome { get; private set; }
 
-    /// <summary>In which of the shard's lives it was appended; see <see cref="InFlightBatches"/>.</summary>
+    /// <summary>The shard incarnation that appended the batch; see <see cref="InFlightBatches"/>.</summary>
     internal int Life { get; set; }
 
-    /// <summary>Whether the partition has answered it.</summary>
+    /// <summary>True once the partition has completed the append.</summary>
     internal bool IsAnswered { get; set; }
 
     /// <summary>Called when everything in the batch is committed; for work that no client waits for.</summary>
     internal Action? Committed { get; set; }
 
-    /// <summary>The answers that wait for it.</summary>
+    /// <summary>The responses that wait for the commit.</summary>
     internal IReadOnlyList<TicketAnswer> Answers => _answers;
 
     internal void Await(in TicketAnswer answer) => _answers.Add(answer);

@@ -3,19 +3,21 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Coordinators;
 
-/// <summary>Something asked of a coordinator, and where the answer goes.</summary>
+/// <summary>A request to a coordinator, with its response callback.</summary>
 internal abstract class ShardCall : ShardOperation, ITicket
 {
-    /// <summary>True for what is too small and too frequent to be turned away when the coordinator cannot keep up.</summary>
+    /// <summary>True for cheap, frequent requests, which are exempt from rejection when the coordinator is overloaded.</summary>
     internal virtual bool AppendsNothing => false;
 
-    /// <summary>Has the machine decide; it is of the kind that the call was posted to. On the shard's drain.</summary>
+    /// <summary>
+    /// Passes the request to the state machine, whose type matches the coordinator the call was posted to. Runs in the shard's drain loop.
+    /// </summary>
     internal abstract void Serve(HostedMachine machine, in Moment now);
 
-    /// <summary>The answer, committed. Any thread, once or not at all; must not block.</summary>
+    /// <summary>Delivers the committed response. Called at most once, on any thread; must not block.</summary>
     internal abstract void Answer(object response);
 
-    /// <summary>There is no answer, or not here. Any thread; must not block.</summary>
+    /// <summary>Fails the request. Called on any thread; must not block.</summary>
     internal abstract void Fail(ErrorCode error);
 
     /// <inheritdoc/>

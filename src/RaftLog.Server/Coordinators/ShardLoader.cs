@@ -7,12 +7,11 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.Coordinators;
 
 /// <summary>
-/// Makes a coordinator's state from its partition: reads it from start to end, a piece at a time, on threads that may block. The machine is
-/// the loader's until it is done.
+/// Rebuilds a coordinator's state by reading its whole partition in chunks, on I/O threads. The loader owns the state machine until it finishes.
 /// </summary>
 /// <remarks>
-/// Compaction may go on meanwhile: a record that goes has a successor further on. But a tombstone or a marker might go for records that were read
-/// already, so the load is given up when the horizon moves.
+/// Compaction may run concurrently, because a removed record has a later record with the same key. But compaction could also remove a tombstone or
+/// marker for records that were already read, so the load is abandoned if the compaction horizon advances.
 /// </remarks>
 internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
 {
@@ -34,7 +33,7 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
         _horizon = partition.CompactionHorizon;
     }
 
-    /// <summary>What is being loaded.</summary>
+    /// <summary>The state machine being loaded.</summary>
     internal HostedMachine Machine { get; }
 
     /// <summary>Records read.</summary>
@@ -43,13 +42,13 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
     /// <summary>Records of kinds or versions this release does not know, or that cannot be read.</summary>
     internal long SkippedCount { get; private set; }
 
-    /// <summary>True when the load ended before its end: the partition moved on, or its disk failed.</summary>
+    /// <summary>True if the load was interrupted by a leadership change, compaction or a disk error.</summary>
     internal bool HasFailed { get; private set; }
 
-    /// <summary>Begins. False when no thread has time; nothing has happened then.</summary>
+    /// <summary>Starts the load. Returns false, with no side effects, if the I/O queue is full.</summary>
     internal bool TryStart() => _threads.TryRun(this);
 
-    /// <summary>Reads one piece and lets others have the thread before the next.</summary>
+    /// <summary>Reads one chunk, then yields the thread before the next.</summary>
     public void Execute()
     {
         while (_shard.IsWaitingFor(this))
@@ -76,7 +75,7 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
         using var batches = read.Batches;
         if (read.Status == ReadStatus.Damaged)
         {
-            // Nobody has those records any more. Without the rest, groups would lose all their offsets for the few that were there.
+            // Skip the corrupt range, which no replica can repair. Failing the load would cost groups all their offsets instead of a few.
             SkippedCount++;
             _next = read.EndOfDamage;
             return true;

@@ -1,10 +1,12 @@
 namespace RaftLog.Server.Coordinators;
 
 /// <summary>
-/// What is posted to a shard, in order. The thread that finds the shard free drains the mailbox; others only post their work (docs/internals/group-coordinator.md, The
-/// shell).
+/// A shard's FIFO queue of operations. The thread that finds the shard free drains the mailbox; other threads only enqueue
+/// (docs/internals/group-coordinator.md, The shell).
 /// </summary>
-/// <remarks>Its bound is that of its posters: requests in flight per connection, and one completion, load and timer of the shard's own each.</remarks>
+/// <remarks>
+/// The size is bounded by the posters: the in-flight requests of each connection, plus the shard's own completions, load and timer.
+/// </remarks>
 internal sealed class ShardMailbox
 {
     private readonly Lock _lock = new();
@@ -12,7 +14,7 @@ internal sealed class ShardMailbox
     private ShardOperation? _tail;
     private bool _isDrained;
 
-    /// <summary>Appends an operation. True when the caller has to drain now.</summary>
+    /// <summary>Enqueues an operation. Returns true if the caller must now drain the mailbox.</summary>
     internal bool Post(ShardOperation operation)
     {
         lock (_lock)
@@ -27,7 +29,7 @@ internal sealed class ShardMailbox
         }
     }
 
-    /// <summary>The oldest operation; null when there is none, and the drainer's role is given up.</summary>
+    /// <summary>Dequeues the oldest operation. If there is none, returns null and ends the caller's drain.</summary>
     internal ShardOperation? TakeOrRelease()
     {
         lock (_lock)
@@ -37,7 +39,7 @@ internal sealed class ShardMailbox
         }
     }
 
-    /// <summary>The oldest operation; null when there is none.</summary>
+    /// <summary>Dequeues the oldest operation, or returns null.</summary>
     internal ShardOperation? TryTake()
     {
         lock (_lock) return Take();

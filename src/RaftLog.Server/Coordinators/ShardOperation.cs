@@ -1,11 +1,11 @@
 namespace RaftLog.Server.Coordinators;
 
-/// <summary>What is posted to a <see cref="CoordinatorShard"/>.</summary>
+/// <summary>A unit of work posted to a <see cref="CoordinatorShard"/>.</summary>
 internal abstract class ShardOperation
 {
-    /// <summary>The next in the mailbox; the mailbox's own.</summary>
+    /// <summary>The link to the next operation. Only the mailbox may use it.</summary>
     internal ShardOperation? Next { get; set; }
 
-    /// <summary>Does it, on the shard's drain.</summary>
+    /// <summary>Runs the operation in the shard's drain loop.</summary>
     internal abstract void Execute(CoordinatorShard shard);
 }

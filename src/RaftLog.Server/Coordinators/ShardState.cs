@@ -1,14 +1,14 @@
 namespace RaftLog.Server.Coordinators;
 
-/// <summary>What a shard is to its partition.</summary>
+/// <summary>The lifecycle state of a shard.</summary>
 internal enum ShardState : byte
 {
     /// <summary>Not active: another broker leads the partition, or none does, or the state is being released.</summary>
     Idle,
 
-    /// <summary>Leads and reads the partition.</summary>
+    /// <summary>This broker leads the partition and is loading its state.</summary>
     Loading,
 
-    /// <summary>Coordinates.</summary>
+    /// <summary>The shard serves requests.</summary>
     Active,
 }

@@ -5,16 +5,16 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.Coordinators;
 
 /// <summary>
-/// Answers that tell what is committed and append nothing: no commit of their own shows that this broker still leads, and another coordinator may
-/// have gone on meanwhile (trap 17). A quorum is asked, once for everything that was decided in one drain.
+/// Holds read-only responses until a quorum confirms leadership. They have no commit to prove that this broker still leads, and a new coordinator may
+/// have changed the state (trap 17). One quorum check covers all responses from one mailbox drain.
 /// </summary>
-/// <remarks>Not thread-safe; the shard's drain is the only caller.</remarks>
+/// <remarks>Not thread-safe; only the shard's drain loop calls it.</remarks>
 internal sealed class UnconfirmedAnswers(CoordinatorShard shard, Partition partition)
 {
     private readonly List<Round> _underWay = [];
     private Round? _open;
 
-    /// <summary>Holds an answer back until <see cref="Confirm"/> and, after that, until <paramref name="after"/> is committed.</summary>
+    /// <summary>Holds a response until <see cref="Confirm"/> succeeds and <paramref name="after"/> is committed.</summary>
     internal void Add(in TicketAnswer answer, PendingAppend? after)
     {
         _open ??= new Round(shard);
@@ -22,7 +22,9 @@ internal sealed class UnconfirmedAnswers(CoordinatorShard shard, Partition parti
         _open.After = after;
     }
 
-    /// <summary>Asks for all that were added since the last time. Answers that need no confirmation leave at once.</summary>
+    /// <summary>
+    /// Starts a quorum check for the responses added since the last call. It completes immediately if the partition needs no round trip.
+    /// </summary>
     internal void Confirm()
     {
         if (_open is not { } round) return;
@@ -31,11 +33,11 @@ internal sealed class UnconfirmedAnswers(CoordinatorShard shard, Partition parti
         round.Ask(partition);
     }
 
-    /// <summary>A quorum has answered, or has not.</summary>
-    /// <returns>False when the answers have been given already, since leadership ended.</returns>
+    /// <summary>Removes a round whose quorum check has succeeded or failed.</summary>
+    /// <returns>False if its requests have already failed because leadership ended.</returns>
     internal bool TryTake(Round round) => _underWay.Remove(round);
 
-    /// <summary>Gives out all answers there are, and forgets them.</summary>
+    /// <summary>Removes and returns all held responses.</summary>
     internal IReadOnlyList<TicketAnswer> TakeAll()
     {
         List<TicketAnswer> all = [.. _underWay.SelectMany(static round => round.Answers), .. _open?.Answers ?? []];
@@ -44,16 +46,16 @@ internal sealed class UnconfirmedAnswers(CoordinatorShard shard, Partition parti
         return all;
     }
 
-    /// <summary>What is asked about together.</summary>
+    /// <summary>The responses covered by one quorum check.</summary>
     internal sealed class Round(CoordinatorShard shard) : ShardOperation
     {
-        /// <summary>The answers, in the order they were decided.</summary>
+        /// <summary>The responses, in decision order.</summary>
         internal List<TicketAnswer> Answers { get; } = [];
 
-        /// <summary>The last batch that one of them may speak of; null when everything was committed.</summary>
+        /// <summary>The newest in-flight batch that the responses may depend on; null if everything was committed.</summary>
         internal PendingAppend? After { get; set; }
 
-        /// <summary>Whether a quorum took this broker for the leader after the answers were decided.</summary>
+        /// <summary>True if a quorum confirmed this broker's leadership after the responses were generated.</summary>
         internal bool IsConfirmed { get; private set; }
 
         internal void Ask(Partition partition)

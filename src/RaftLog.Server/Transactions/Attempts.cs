@@ -1,6 +1,6 @@
 namespace RaftLog.Server.Transactions;
 
-/// <summary>Paces attempts to reach a leader: the first pauses suit a handover, the longest an election.</summary>
+/// <summary>Exponential backoff for reaching a leader. The first delays suit a leadership transfer, and the maximum suits an election.</summary>
 internal sealed class Attempts(TimeProvider time)
 {
     private const int PauseMsMax = 200;
@@ -8,7 +8,7 @@ internal sealed class Attempts(TimeProvider time)
     private readonly long _started = time.GetTimestamp();
     private int _pauseMs = 2;
 
-    /// <summary>Since before the first.</summary>
+    /// <summary>The time since the first attempt began.</summary>
     internal TimeSpan Elapsed => time.GetElapsedTime(_started);
 
     internal Task PauseAsync()

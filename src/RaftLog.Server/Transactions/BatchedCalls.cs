@@ -9,36 +9,40 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.Transactions;
 
 /// <summary>
-/// Both ends of a kind of call whose rows are each answered with an error code. A row leaves at once while few calls to its broker are under way.
-/// Beyond that rows share calls, since a broker takes only so many, and its heartbeats are among them. Any thread.
+/// The client and server of an inter-broker RPC that carries rows and returns an error code per row. A row is sent immediately while few calls to its
+/// broker are in flight. Beyond that, rows are batched, because a broker limits concurrent calls, and heartbeats count towards the limit.
+/// Thread-safe.
 /// </summary>
 /// <remarks>
-/// What waits is bounded by who asks: one row for each transaction that ends, or request in flight.
+/// The queue is bounded by its callers: one row per completing transaction or in-flight request.
 /// <code>
-/// request   rows, one after the other
-/// answer    for each row, error : int16
+/// request    rows, concatenated
+/// response   for each row, error : int16
 /// </code>
 /// </remarks>
-/// <param name="self">This broker, whose rows take no call.</param>
-/// <param name="peers">Calls to the others.</param>
+/// <param name="self">This broker's id. Rows addressed to it are served locally.</param>
+/// <param name="peers">The RPC client for other brokers.</param>
 /// <param name="time">The broker's clock.</param>
-/// <param name="serve">Carries out a row on the broker that was asked.</param>
+/// <param name="serve">Executes a row on the receiving broker.</param>
 internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProvider time, Func<TRow, Task<ErrorCode>> serve) where TRow : ICallRow<TRow>
 {
-    /// <summary>Calls under way to one broker.</summary>
+    /// <summary>The maximum number of in-flight calls to one broker.</summary>
     internal const int CallsMax = 48;
 
     private const int RowsMax = 128;
 
-    /// <summary>A row that takes longer is answered with REQUEST_TIMED_OUT, so that it does not hold back the others of its call.</summary>
+    /// <summary>A row that takes longer fails with REQUEST_TIMED_OUT, so that it does not delay the other rows in its call.</summary>
     private const int PatienceSeconds = 3;
 
     private readonly ConcurrentDictionary<NodeId, Lane> _lanes = new();
 
-    /// <summary>Has the calls of other brokers answered.</summary>
+    /// <summary>Registers the handler for calls from other brokers.</summary>
     internal void Register(PeerCallDispatcher dispatcher) => dispatcher.Register(TRow.CallKind, AnswerAsync);
 
-    /// <summary>Has a broker carry out a row. Always completes; after BROKER_NOT_AVAILABLE or REQUEST_TIMED_OUT the broker may have acted, or still act.</summary>
+    /// <summary>
+    /// Executes a row on a broker. Always completes. After BROKER_NOT_AVAILABLE or REQUEST_TIMED_OUT, the row may have been executed, or may still
+    /// be.
+    /// </summary>
     internal Task<ErrorCode> AskAsync(NodeId broker, TRow row)
     {
         if (broker == self) return ServeAsync(row);
@@ -60,7 +64,7 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
         }
     }
 
-    /// <returns>Nothing when the call has failed.</returns>
+    /// <returns>The response; empty if the call failed.</returns>
     private async Task<ReadOnlyMemory<byte>> CallAsync(NodeId broker, Asked[] rows)
     {
         try
@@ -112,7 +116,7 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
 
     private readonly record struct Asked(TRow Row, TaskCompletionSource<ErrorCode> Outcome);
 
-    /// <summary>The rows that wait for one broker, and how many senders take from them.</summary>
+    /// <summary>The queued rows for one broker, and the number of active senders.</summary>
     private sealed class Lane
     {
         private readonly Lock _lock = new();
@@ -131,7 +135,7 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
             }
         }
 
-        /// <summary>The rows of the next call; null when there are none, and the caller is a sender no more.</summary>
+        /// <summary>Dequeues the rows for the next call. If there are none, returns null and releases the caller's sender slot.</summary>
         internal Asked[]? TakeOrRelease()
         {
             lock (_lock)

@@ -7,18 +7,18 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Transactions;
 
-/// <summary>What one broker asks of another about one transaction. Its bytes never change (<see cref="PeerCallKind"/>).</summary>
+/// <summary>An inter-broker request about one transaction. Its encoding must never change (<see cref="PeerCallKind"/>).</summary>
 internal interface ICallRow<TSelf> where TSelf : ICallRow<TSelf>
 {
     static abstract PeerCallKind CallKind { get; }
 
-    /// <exception cref="MalformedMessageException">The bytes are no such row.</exception>
+    /// <exception cref="MalformedMessageException">The row is malformed.</exception>
     static abstract TSelf Read(ref KafkaReader reader);
 
     void Write(ref KafkaWriter writer);
 }
 
-/// <summary>A leader asks the coordinator about partitions that a producer writes to.</summary>
+/// <summary>A partition leader's request to the coordinator to verify or add a transaction's partitions.</summary>
 /// <remarks><code>transactional id : string | producer id : int64 | epoch : int16 | adds : bool | partitions</code></remarks>
 internal sealed record JoinRow(string TransactionalId, ProducerIdentity Producer, bool Adds, IReadOnlyList<RaftGroupId> Partitions) : ICallRow<JoinRow>
 {
@@ -37,7 +37,7 @@ internal sealed record JoinRow(string TransactionalId, ProducerIdentity Producer
     }
 }
 
-/// <summary>A coordinator has a leader end a transaction in its partitions.</summary>
+/// <summary>A coordinator's request to a leader to append a transaction marker to its partitions.</summary>
 /// <remarks><code>commits : bool | producer id : int64 | epoch : int16 | coordinator epoch : int32 | time : int64 | raises the epoch : bool | partitions</code></remarks>
 internal sealed record MarkerRow(TransactionMarker Marker, MarkerKind Kind, IReadOnlyList<RaftGroupId> Partitions) : ICallRow<MarkerRow>
 {
@@ -63,7 +63,7 @@ internal sealed record MarkerRow(TransactionMarker Marker, MarkerKind Kind, IRea
     }
 }
 
-/// <summary>What the rows have in common.</summary>
+/// <summary>The partition list encoding that both row types share.</summary>
 /// <remarks><code>partitions   count : int32, at least 1 | count x { topic id : uuid | partition : int32 }</code></remarks>
 internal static class CallRows
 {

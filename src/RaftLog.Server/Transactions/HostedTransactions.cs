@@ -7,12 +7,12 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Transactions;
 
-/// <summary>A <see cref="TransactionMachine"/> in its shard: carries out its decisions, and tells it when markers are written.</summary>
+/// <summary>Hosts a <see cref="TransactionMachine"/> in its shard: executes its decisions, and notifies it when markers are written.</summary>
 internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServices services, MarkerDelivery markers, TransactionMetrics metrics) : HostedMachine
 {
     private volatile bool _hasEnded;
 
-    /// <summary>For the shard's drain.</summary>
+    /// <summary>The state machine. Use only in the shard's drain loop.</summary>
     internal TransactionMachine Machine { get; } = new();
 
     /// <inheritdoc/>
@@ -48,10 +48,10 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
         foreach (var ticket in Machine.TakeWaiting()) ((ShardCall)ticket).Fail(error);
     }
 
-    /// <summary>Has a producer's request decided.</summary>
+    /// <summary>Passes a producer's request to the state machine and executes the decision.</summary>
     internal void Decide(ShardCall call, TransactionRequest request, in Moment now) => CarryOut(Machine.Decide(call, request, now), now);
 
-    /// <summary>Answers with something read from the machine, once that is committed and a quorum has confirmed the leadership.</summary>
+    /// <summary>Sends a read-only response once the state it reflects is committed and a quorum has confirmed leadership.</summary>
     internal void Tell(ShardCall call, object response) => shard.Answer(call, response);
 
     private void CarryOut(TransactionDecision decision, in Moment now)
@@ -64,7 +64,7 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
 
         foreach (var (ticket, response) in decision.Answers) shard.Answer((ShardCall)ticket, response);
 
-        // Not before the commit: the next coordinator might not find the decision, and take the opposite one.
+        // Send markers only after the decision is committed. Otherwise the next coordinator might not see it, and decide the opposite.
         foreach (var order in decision.Markers) shard.WhenCommitted(() => _ = CompleteAsync(order));
     }
 
@@ -77,7 +77,7 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
         await ((Task)delivery).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         shard.Post(this, () =>
         {
-            // Should the delivery have broken, this throws at the shard's seam, which reports it and loads the transaction again.
+            // If the delivery threw, this rethrows in the drain loop, which logs the exception and reloads the shard.
             if (!delivery.GetAwaiter().GetResult()) return;
             var now = services.Now;
             CarryOut(Machine.DecideMarkersWritten(order, now), now);

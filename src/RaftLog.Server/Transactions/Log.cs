@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.Transactions;
 
-/// <summary>What transaction coordinators write to the log. Event ids 4250-4259.</summary>
+/// <summary>The transaction coordinator's log messages. Event ids 4250-4259.</summary>
 internal static partial class Log
 {
     [LoggerMessage(4250, LogLevel.Information, "The transaction of {TransactionalId} is aborted: its producer did not end it within {TimeoutMs} ms (its transaction.timeout.ms)")]

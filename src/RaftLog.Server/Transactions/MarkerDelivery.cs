@@ -14,14 +14,14 @@ using RaftLog.Server.Producing;
 
 namespace RaftLog.Server.Transactions;
 
-/// <summary>Takes markers to the leaders of their partitions, and appends those that arrive. Any thread.</summary>
+/// <summary>Sends transaction markers to partition leaders, and appends incoming markers. Thread-safe.</summary>
 /// <remarks>
-/// Nothing here is durable: the coordinator's record is, and its successor begins anew. Partitions recognise a marker that they have, so whatever
-/// is in doubt is sent again.
+/// Delivery progress is not persisted: a new coordinator restarts delivery from the transaction's record. Partitions detect duplicate markers, so a
+/// marker with an unknown outcome is resent.
 /// </remarks>
 internal sealed class MarkerDelivery
 {
-    /// <summary>Longer than any election: operators are told.</summary>
+    /// <summary>The delay after which a warning is logged. Longer than any election.</summary>
     private static readonly TimeSpan Overdue = TimeSpan.FromSeconds(30);
 
     private readonly CoordinatorServices _services;
@@ -36,10 +36,12 @@ internal sealed class MarkerDelivery
         _calls = new BatchedCalls<MarkerRow>(services.Cluster.SelfId, peers, time, AppendAllAsync);
     }
 
-    /// <summary>Has the calls of other brokers answered.</summary>
+    /// <summary>Registers the handler for calls from other brokers.</summary>
     internal void Register(PeerCallDispatcher dispatcher) => _calls.Register(dispatcher);
 
-    /// <summary>Tries until each partition has committed the marker or is deleted. False when the marker was no longer wanted before that.</summary>
+    /// <summary>
+    /// Retries until every partition has committed the marker or been deleted. Returns false if <c>isWanted</c> cancels the delivery first.
+    /// </summary>
     internal async Task<bool> DeliverAsync(MarkerOrder order, Func<bool> isWanted)
     {
         IEnumerable<TopicPartition> lacking = order.Transaction.Partitions;
@@ -63,7 +65,7 @@ internal sealed class MarkerDelivery
         return false;
     }
 
-    /// <summary>Appends a marker to a partition that this broker leads; none once it is committed, now or earlier.</summary>
+    /// <summary>Appends a marker to a partition that this broker leads. Succeeds once the marker is committed, even if it is a duplicate.</summary>
     internal async Task<ErrorCode> AppendAsync(RaftGroupId id, TransactionMarker marker, MarkerKind kind)
     {
         if (!_services.Partitions.TryGet(id, out var partition)) return ErrorCode.NotLeaderOrFollower;
@@ -74,7 +76,7 @@ internal sealed class MarkerDelivery
     private async Task<ErrorCode> AppendAllAsync(MarkerRow row) =>
         Array.Find(await Task.WhenAll(row.Partitions.Select(id => AppendAsync(id, row.Marker, row.Kind))), static error => error != ErrorCode.None);
 
-    /// <summary>One call to each leader, all at once.</summary>
+    /// <summary>Sends one call to each leader, in parallel.</summary>
     private async Task<List<(IEnumerable<TopicPartition> Partitions, ErrorCode Error)>> AttemptAsync(MarkerOrder order, IEnumerable<TopicPartition> partitions)
     {
         var image = _services.Cluster.Image;
@@ -104,7 +106,10 @@ internal sealed class MarkerDelivery
         return failures;
     }
 
-    /// <summary>A partition that this broker does not know may be newer than its metadata. Left without its marker, it would hold readers back for ever.</summary>
+    /// <summary>
+    /// Confirms with the controller that unknown partitions were deleted, because the local metadata may be stale. A partition that never gets its
+    /// marker would block <c>read_committed</c> consumers forever.
+    /// </summary>
     private async Task<ErrorCode> ConfirmDeletedAsync(List<TopicPartition> partitions)
     {
         try

@@ -4,12 +4,12 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.Transactions;
 
 /// <summary>
-/// Asks the coordinator for those partitions of a Produce request that get the first batch of a transaction. Partitions that ask while the request is
-/// still being posted, as all do that are not busy, share one call and one record of the coordinator.
+/// Verifies with the coordinator the partitions that get a transaction's first batch in a Produce request. Verifications requested while the batches
+/// are still being posted share one call and one coordinator record. That covers every partition that is not busy.
 /// </summary>
-/// <param name="transactions">The way to the coordinator.</param>
-/// <param name="transactionalId">The request's.</param>
-/// <param name="adds">Whether partitions join by being written to (protocol v2).</param>
+/// <param name="transactions">The service that reaches the coordinator.</param>
+/// <param name="transactionalId">The request's transactional id.</param>
+/// <param name="adds">Whether producing adds partitions to the transaction implicitly (protocol v2).</param>
 internal sealed class ProduceVerifier(TransactionService transactions, string transactionalId, bool adds) : ITransactionVerifier
 {
     private readonly Lock _lock = new();
@@ -34,7 +34,7 @@ internal sealed class ProduceVerifier(TransactionService transactions, string tr
         _ = AskAsync([verification]);
     }
 
-    /// <summary>Every batch of the request is with its partition. Called once.</summary>
+    /// <summary>Sends the collected verifications. Called once, after all of the request's batches have been posted.</summary>
     internal void Posted()
     {
         lock (_lock) _isPosted = true;

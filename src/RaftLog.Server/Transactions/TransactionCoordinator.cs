@@ -7,11 +7,14 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Transactions;
 
-/// <summary>The transaction coordinators on this broker, over the partitions of <c>__transaction_state</c>. Any thread.</summary>
+/// <summary>The transaction coordinators on this broker, one per <c>__transaction_state</c> partition that it leads. Thread-safe.</summary>
 internal sealed class TransactionCoordinator(CoordinatorServices services, MarkerDelivery markers, TransactionMetrics metrics)
     : Coordinator(services, new CoordinatorKind(TopicNames.TransactionState, "transactions", shard => new HostedTransactions(shard, services, markers, metrics)))
 {
-    /// <summary>Has a request decided, and completes when that is committed; NOT_COORDINATOR when its id is not coordinated here.</summary>
+    /// <summary>
+    /// Handles a request, and completes when the decision is committed. Returns NOT_COORDINATOR if this broker does not coordinate the transactional
+    /// id.
+    /// </summary>
     internal Task<TransactionAnswer> DecideAsync(TransactionRequest request)
     {
         var call = new Call<TransactionAnswer>((hosted, self, now) => hosted.Decide(self, request, now), TransactionAnswer.Refused);
@@ -19,7 +22,7 @@ internal sealed class TransactionCoordinator(CoordinatorServices services, Marke
         return call.Task;
     }
 
-    /// <summary>The committed state of an id; null without an error when it is unknown.</summary>
+    /// <summary>Returns a transactional id's committed state; null, with no error, if the id is unknown.</summary>
     internal Task<(StoredTransaction? Stored, ErrorCode Error)> FindAsync(string transactionalId)
     {
         var call = Reading(machine => machine.Find(transactionalId));
@@ -27,11 +30,11 @@ internal sealed class TransactionCoordinator(CoordinatorServices services, Marke
         return call.Task;
     }
 
-    /// <summary>For each shard that this broker leads, its ids and their committed states.</summary>
+    /// <summary>Returns the transactional ids and committed states of each shard that this broker leads.</summary>
     internal Task<(List<(string TransactionalId, StoredTransaction Stored)>? Ids, ErrorCode Error)[]> ListAsync() =>
         AskAllAsync(static () => Reading(static machine => machine.All.ToList()));
 
-    /// <summary>For a scrape, which asks no quorum: it would wake partitions that sleep.</summary>
+    /// <summary>Samples the shards for metrics. Skips the quorum check, which would wake quiesced partitions.</summary>
     internal Task<TransactionSample[]> SampleAsync() =>
         AskAllAsync(static () => new Call<TransactionSample>(static (hosted, self, now) => self.Answer(SampleOf(hosted.Machine, now.UnixMs)), static _ => default));
 

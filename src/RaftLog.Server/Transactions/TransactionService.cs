@@ -11,21 +11,21 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Transactions;
 
-/// <summary>Transactions as handlers see them: the coordinators on this broker, and the way to those on others (ADR 0021). Any thread.</summary>
+/// <summary>The request handlers' entry point to local and remote transaction coordinators (ADR 0021). Thread-safe.</summary>
 internal sealed class TransactionService : IDisposable
 {
-    /// <summary>How long a coordinator is looked for: long enough for an election, and far less than clients wait for an answer.</summary>
+    /// <summary>The retry timeout for reaching a coordinator: long enough for an election, and well below client request timeouts.</summary>
     private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(3);
 
     private readonly CoordinatorServices _services;
     private readonly TimeProvider _time;
     private readonly BatchedCalls<JoinRow> _joins;
 
-    /// <param name="services">What coordinators work with.</param>
-    /// <param name="groups">Takes the markers of <c>__consumer_offsets</c>.</param>
-    /// <param name="peers">Calls to the other brokers.</param>
-    /// <param name="time">The clock of retries, which is not that by which transactions grow old.</param>
-    /// <param name="metrics">Counts.</param>
+    /// <param name="services">The coordinator dependencies.</param>
+    /// <param name="groups">The group coordinator, which appends markers to <c>__consumer_offsets</c>.</param>
+    /// <param name="peers">The RPC client for other brokers.</param>
+    /// <param name="time">The clock for retries, which is separate from the clock for transaction timeouts.</param>
+    /// <param name="metrics">The transaction metrics.</param>
     internal TransactionService(CoordinatorServices services, GroupCoordinator groups, IPeerCalls peers, TimeProvider time, TransactionMetrics metrics)
     {
         (_services, _time) = (services, time);
@@ -36,8 +36,8 @@ internal sealed class TransactionService : IDisposable
     }
 
     /// <summary>
-    /// False while a broker of the cluster could not read them. Requests get TRANSACTIONAL_ID_AUTHORIZATION_FAILED then, the one error that every
-    /// client takes as fatal and shows.
+    /// False until the cluster's format level supports transactions. Until then requests get TRANSACTIONAL_ID_AUTHORIZATION_FAILED, the only error
+    /// that every client treats as fatal and displays.
     /// </summary>
     internal bool IsOffered => _services.Cluster.Image.FormatLevel >= ClusterFeatures.TransactionsLevel;
 
@@ -45,7 +45,7 @@ internal sealed class TransactionService : IDisposable
 
     internal MarkerDelivery Markers { get; }
 
-    /// <summary>Has the calls of other brokers answered.</summary>
+    /// <summary>Registers the handlers for calls from other brokers.</summary>
     internal void Register(PeerCallDispatcher dispatcher)
     {
         _joins.Register(dispatcher);
@@ -53,12 +53,13 @@ internal sealed class TransactionService : IDisposable
     }
 
     /// <summary>
-    /// Asks the coordinator, wherever it is, whether partitions are in a producer's ongoing transaction; with <paramref name="adds"/> they join it
-    /// (KIP-890). Completes within seconds.
+    /// Verifies with the local or remote coordinator that partitions are in a producer's ongoing transaction, or adds them if <paramref name="adds"/>
+    /// is set (KIP-890). Completes within seconds.
     /// </summary>
     /// <returns>
-    /// None when they are, and that is committed; TRANSACTION_ABORTABLE when they are not; INVALID_PRODUCER_EPOCH or INVALID_PRODUCER_ID_MAPPING for
-    /// a producer that does not own the id; COORDINATOR_NOT_AVAILABLE for all that may pass; and see <see cref="IsOffered"/>.
+    /// None if the partitions are durably part of the transaction; TRANSACTION_ABORTABLE if they are not; INVALID_PRODUCER_EPOCH or
+    /// INVALID_PRODUCER_ID_MAPPING if the producer does not own the transactional id; COORDINATOR_NOT_AVAILABLE for any transient failure. See also
+    /// <see cref="IsOffered"/>.
     /// </returns>
     internal async Task<ErrorCode> JoinAsync(string transactionalId, long producerId, short producerEpoch, IReadOnlyList<TopicPartition> partitions, bool adds)
     {
@@ -87,7 +88,10 @@ internal sealed class TransactionService : IDisposable
     /// <inheritdoc/>
     public void Dispose() => Coordinator.Dispose();
 
-    /// <summary>A transaction has its partitions by name. Until this broker knows the topics' ids, it might send the markers to earlier topics of those names.</summary>
+    /// <summary>
+    /// Transactions store partitions by name. The coordinator must know the topic ids first, or it might send markers to deleted topics with the same
+    /// names.
+    /// </summary>
     private async Task<ErrorCode> JoinHereAsync(JoinRow row)
     {
         var image = _services.Cluster.Image;
