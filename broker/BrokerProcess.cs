@@ -1,20 +1,20 @@
 namespace RaftLog.Broker;
 
-/// <summary>Makes this process a broker: its standard streams, its sockets and its signals.</summary>
+/// <summary>Runs this process as a broker, and sets up its standard streams, socket completions and signal handlers.</summary>
 internal static class BrokerProcess
 {
     private const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
 
-    /// <summary>Comes before the first socket is made.</summary>
-    /// <param name="arguments">Those of raftlog-broker.</param>
-    /// <param name="stop">Stops it as SIGTERM does.</param>
+    /// <summary>Must be called before the first socket is created.</summary>
+    /// <param name="arguments">The command-line arguments of raftlog-broker.</param>
+    /// <param name="stop">Stops the broker as SIGTERM does.</param>
     /// <returns>One of <see cref="ExitCode"/>.</returns>
     public static async Task<int> RunAsync(string[] arguments, CancellationToken stop = default)
     {
         StandardStreams.FillGaps();
 
-        // Socket completions then run on the thread that saw them, which saves a hop for each request. The runtime reads this when the
-        // first socket is made; a value set by the user is left alone.
+        // Run socket completions inline on the polling thread, which saves a thread switch per request. The runtime reads this variable when the
+        // first socket is created. A value set by the user is kept.
         if (Environment.GetEnvironmentVariable(InlineCompletions) is null) Environment.SetEnvironmentVariable(InlineCompletions, "1");
 
         using var signals = new StopSignals();

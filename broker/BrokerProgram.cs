@@ -9,14 +9,16 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Broker;
 
-/// <summary>The life of the process: arguments, configuration, start, ready line, drain, exit code.</summary>
-/// <param name="stdout">Carries the ready line, and what --help and --version print.</param>
-/// <param name="stderr">Carries errors. Logs go to the process's own stderr.</param>
+/// <summary>The process lifecycle: arguments, configuration, startup, ready line, drain, exit code.</summary>
+/// <param name="stdout">Receives the ready line and the output of --help and --version.</param>
+/// <param name="stderr">Receives error messages. Logs go directly to the process's stderr.</param>
 /// <param name="start">Starts the broker.</param>
-/// <param name="time">The clock of the drain, of the logs and of the broker.</param>
+/// <param name="time">The clock for the drain, the logs and the broker.</param>
 internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartBroker start, TimeProvider time)
 {
-    /// <summary>What the broker may take to finish requests. Together with <see cref="StopLimit"/> it keeps the promise of 15 s.</summary>
+    /// <summary>
+    /// The time allowed for in-flight requests to finish. Together with <see cref="StopLimit"/>, it keeps shutdown within the promised 15 s.
+    /// </summary>
     private static readonly TimeSpan Drain = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(13);
@@ -27,10 +29,10 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
     /// <summary>Read before the broker opens its files: on Linux it needs a file descriptor, and none may be left afterwards.</summary>
     private readonly DateTime _processStart = Process.GetCurrentProcess().StartTime.ToUniversalTime();
 
-    /// <summary>Where the logs end up; null when nobody knows. The log says when it has lost lines there.</summary>
+    /// <summary>The stream that receives the logs, or null if unknown. A warning is logged after this stream has dropped lines.</summary>
     internal UnfailingStream? LogOutput { get; init; }
 
-    /// <summary>The way to the service manager that started the process.</summary>
+    /// <summary>Notifies the service manager that started the process.</summary>
     internal ISystemdNotifier Notifier { get; init; } = new SystemdNotifier();
 
     /// <summary>Runs until <paramref name="stop"/> is cancelled or the broker fails.</summary>
@@ -73,7 +75,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         }
     }
 
-    /// <returns>The exit code; null when the broker has stopped and is to start again.</returns>
+    /// <returns>The exit code, or null if the broker has stopped and must be restarted.</returns>
     private async Task<int?> RunOnceAsync(BrokerOptions options, ILoggerFactory loggers, ILogger logger, ServiceManager manager, CancellationToken stop)
     {
         IRunningBroker broker;
@@ -144,7 +146,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         }
         catch (Exception e)
         {
-            // Whoever asked gets the exit they asked for: what was acknowledged is on the disk whether or not the drain went well.
+            // A requested shutdown still exits with success: acknowledged records are on disk even if the drain failed.
             Log.DrainFailed(logger, e);
         }
 

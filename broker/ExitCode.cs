@@ -1,14 +1,14 @@
 namespace RaftLog.Broker;
 
-/// <summary>How the process ends; scripts rely on these.</summary>
+/// <summary>Process exit codes. Scripts rely on these values.</summary>
 internal static class ExitCode
 {
-    /// <summary>Stopped because it was asked to.</summary>
+    /// <summary>Stopped on request.</summary>
     public const int Stopped = 0;
 
     /// <summary>Could not start for a reason other than its configuration, or failed while it ran.</summary>
     public const int Failed = 1;
 
-    /// <summary>Wrong arguments or configuration; no file and no port was touched.</summary>
+    /// <summary>Invalid arguments or configuration. No file was changed and no port was opened.</summary>
     public const int WrongUsage = 2;
 }

@@ -4,26 +4,26 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Broker;
 
-/// <summary>What the executable needs of a broker that has started.</summary>
+/// <summary>A started broker, as used by the executable.</summary>
 internal interface IRunningBroker
 {
     IEnumerable<EndPoint> KafkaEndpoints { get; }
 
     EndPoint? AdminEndpoint { get; }
 
-    /// <summary>True when this start made the data directory.</summary>
+    /// <summary>True if this startup created the data directory.</summary>
     bool IsFirstStart { get; }
 
-    /// <summary>Ends when the broker ends; faulted when it failed.</summary>
+    /// <summary>Completes when the broker stops, and faults if the broker fails.</summary>
     Task Completion { get; }
 
     Task StopAsync(TimeSpan drain);
 }
 
-/// <summary>Starts a broker; the task ends once Kafka clients can be served.</summary>
+/// <summary>Starts a broker. The task completes once Kafka clients can be served.</summary>
 internal delegate Task<IRunningBroker> StartBroker(BrokerOptions options, BrokerDependencies dependencies, CancellationToken cancellationToken);
 
-/// <summary>The real thing.</summary>
+/// <summary>The production implementation, backed by <c>BrokerServer</c>.</summary>
 internal sealed class RunningServer(BrokerServer server) : IRunningBroker
 {
     public IEnumerable<EndPoint> KafkaEndpoints => server.KafkaEndpoints;

@@ -4,24 +4,24 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Broker;
 
 /// <summary>
-/// Tells systemd, or whoever else asked for it by <c>NOTIFY_SOCKET</c>, how the broker is doing. That nobody listens there any more is said in the
-/// log and ends nothing. Any thread.
+/// Reports the broker's state to systemd, or to any service manager that sets <c>NOTIFY_SOCKET</c>. A failed notification is logged and is not fatal.
+/// Thread-safe.
 /// </summary>
 internal sealed class ServiceManager(ISystemdNotifier notifier, TimeProvider time, ILogger logger)
 {
-    /// <summary>How long the manager waits for the next message of a start.</summary>
+    /// <summary>The startup timeout extension that each notification requests.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    /// <summary>Several times within it, since a message may come late from a machine that is busy.</summary>
+    /// <summary>A fraction of the extension, because a busy machine may send a notification late.</summary>
     private static readonly TimeSpan ReportInterval = Patience / 6;
 
     private int _isUnheard;
 
     /// <summary>
-    /// Asks for more time until the result is disposed. A start takes as long as the other seeds are away, or as a large log takes to recover, and a
-    /// broker that is ended for it begins again from the beginning.
+    /// Keeps extending the startup timeout until the result is disposed. Startup may have to wait for the other seeds or recover a large log, and a
+    /// broker killed by the timeout would have to start over.
     /// </summary>
-    /// <returns>Null when nobody asked to be told.</returns>
+    /// <returns>Null if notifications are not enabled.</returns>
     internal IDisposable? ExtendStart()
     {
         if (!notifier.IsEnabled) return null;
@@ -38,7 +38,7 @@ internal sealed class ServiceManager(ISystemdNotifier notifier, TimeProvider tim
         }
         catch (Exception e)
         {
-            // Whatever is wrong with an address that somebody else wrote: the broker's work does not depend on it.
+            // Catch everything: the socket address comes from the environment, and the broker does not depend on it.
             if (Interlocked.Exchange(ref _isUnheard, 1) == 0) Log.ServiceManagerNotTold(logger, e.Message);
         }
     }

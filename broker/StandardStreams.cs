@@ -3,20 +3,20 @@ using Microsoft.Win32.SafeHandles;
 
 namespace RaftLog.Broker;
 
-/// <summary>The process's own stdout and stderr, made so that nothing which happens to them ends the broker.</summary>
+/// <summary>Guards the process's stdout and stderr so that their failures never terminate the broker.</summary>
 internal static class StandardStreams
 {
     private const int LastOfThem = 2;
 
-    /// <summary>A line is mostly written in one piece, which keeps it whole among those of other processes.</summary>
+    /// <summary>Large enough to write most lines in one call, so they do not interleave with the output of other processes.</summary>
     private const int BufferChars = 4096;
 
-    /// <summary>Never closed: a file that got one of their numbers would be written to as if it were a terminal.</summary>
+    /// <summary>Never closed: a file that reused one of these descriptors would receive console output.</summary>
     private static readonly List<SafeFileHandle> Placeholders = [];
 
     /// <summary>
-    /// Puts something into the place of each standard stream that the process was started without. The next file or socket would get its number
-    /// otherwise, and log lines with it. Comes before anything is opened.
+    /// Opens /dev/null for each standard stream that was closed at process start. Otherwise the next file or socket would get that descriptor and
+    /// receive log lines. Must be called before anything is opened.
     /// </summary>
     internal static void FillGaps()
     {
@@ -34,8 +34,8 @@ internal static class StandardStreams
         }
     }
 
-    /// <summary>Has <see cref="Console"/>, and whatever writes through it, go on when a write fails.</summary>
-    /// <returns>What stands before stderr, which tells when lines were lost.</returns>
+    /// <summary>Makes <see cref="Console"/> ignore failed writes.</summary>
+    /// <returns>The wrapper around stderr, which reports dropped lines.</returns>
     internal static UnfailingStream Protect()
     {
         Console.SetOut(WriterOf(new UnfailingStream(Console.OpenStandardOutput()), Console.Out.Encoding));

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace RaftLog.Broker;
 
 /// <summary>
-/// Turns the first SIGTERM or SIGINT into a request to stop. A second one ends the process as it always does. SIGHUP does nothing: a terminal that
-/// is gone ends no broker, and renewed certificates are read without being told.
+/// Turns the first SIGTERM or SIGINT into a shutdown request. A second signal terminates the process as usual. SIGHUP is ignored: closing the
+/// terminal must not stop a broker, and renewed certificates are reloaded automatically.
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
@@ -13,7 +13,7 @@ internal sealed class StopSignals : IDisposable
     private readonly PosixSignalRegistration _interrupt;
     private readonly PosixSignalRegistration _hangUp;
 
-    /// <param name="outlivesTerminal">False to leave SIGHUP as it is, for a command that somebody watches.</param>
+    /// <param name="outlivesTerminal">False to keep the default SIGHUP behavior, for interactive commands.</param>
     public StopSignals(bool outlivesTerminal = true)
     {
         _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Handle);

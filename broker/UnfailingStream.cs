@@ -1,16 +1,16 @@
 namespace RaftLog.Broker;
 
 /// <summary>
-/// Output that nobody's life depends on: what cannot be written, because the disk is full or the terminal gone, is dropped, and the next write is
-/// tried again.
+/// A best-effort output stream. If a write fails, for example because the disk is full or the terminal is closed, its data is dropped. Later writes
+/// are still attempted.
 /// </summary>
-/// <param name="inner">Where it goes. One thread writes at a time.</param>
+/// <param name="inner">The destination. Only one thread may write at a time.</param>
 internal sealed class UnfailingStream(Stream inner) : Stream
 {
     private long _failures;
     private string _reason = "";
 
-    /// <summary>Called after the first write that works again, with how many did not and why.</summary>
+    /// <summary>Called on the first successful write after failures, with the failure count and the last error message.</summary>
     internal Action<long, string>? Restored { get; set; }
 
     public override bool CanRead => false;
@@ -33,7 +33,7 @@ internal sealed class UnfailingStream(Stream inner) : Stream
     {
         try
         {
-            // The line that failed may be there in part.
+            // The failed line may have been partially written.
             if (_failures > 0) inner.Write("\n"u8);
             inner.Write(buffer);
         }
@@ -52,7 +52,7 @@ internal sealed class UnfailingStream(Stream inner) : Stream
 
     public override void Flush()
     {
-        // Nothing is kept here.
+        // Nothing is buffered here.
     }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
