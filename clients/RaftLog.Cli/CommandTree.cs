@@ -16,7 +16,7 @@ using RaftLog.Cli.Users;
 
 namespace RaftLog.Cli;
 
-/// <summary>All nouns and verbs, in the order of the help.</summary>
+/// <summary>All commands and subcommands, in help order.</summary>
 internal sealed class CommandTree : Command
 {
     public CommandTree()
@@ -70,10 +70,10 @@ internal sealed class CommandTree : Command
 
     internal ConnectionOptions Connection { get; } = new();
 
-    /// <summary>The words that lead to a command: <c>raftlog topic list</c>.</summary>
+    /// <summary>Returns a command's full name, such as <c>raftlog topic list</c>.</summary>
     internal static string PathOf(Command command) =>
         command.Parents.OfType<Command>().FirstOrDefault() is { } parent ? $"{PathOf(parent)} {command.Name}" : command.Name;
 
-    /// <summary>A word that begins with <c>@</c> is an offset or somebody's text, and never the name of a file with more words.</summary>
+    /// <summary>Parses with response files disabled: an argument that starts with <c>@</c> is an offset or user text.</summary>
     internal ParseResult Read(IReadOnlyList<string> arguments) => Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
 }

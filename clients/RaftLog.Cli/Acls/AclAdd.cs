@@ -24,7 +24,7 @@ internal sealed class AclAdd : Verb
         if (rules.Find(static rule => rule.Name is [_, _, ..] && rule.Name.Contains('*', StringComparison.Ordinal)) is { } starred)
         {
             var hint = $"The * in {starred.Name} is no wildcard. For all names that begin alike, leave it out and add --prefixed.";
-            if (starred.Resource == AclResource.Topic) throw run.WrongUse(hint); // no topic has one, so the rule would never hold
+            if (starred.Resource == AclResource.Topic) throw run.WrongUse(hint); // topic names cannot contain *, so the ACL would never match
             run.Terminal.Note(hint);
         }
 
@@ -32,7 +32,7 @@ internal sealed class AclAdd : Verb
         var what = Wording.Count(rules.Count, "rule");
         var change = new Change($"add {what}", $"Added {what}.", new Row { { "rules", Cell.Table(rules.Select(AclWords.RowOf)) } }, () => admin.CreateAclsAsync(rules, run.Token));
 
-        // A rule that denies stops running clients at once.
+        // Ask for confirmation: a deny ACL blocks running clients immediately.
         await (rules[0].Permission == AclPermission.Deny ? run.ConfirmAndApplyAsync("AclAdd", change) : run.ApplyAsync("AclAdd", change));
     }
 }

@@ -23,7 +23,7 @@ internal sealed class AclRemove : Verb
         if (rules.Count == 0)
             throw new CliException(ExitCode.NotFound, "Nothing was removed.", "No rule has exactly these names, this pattern and this permission.", "raftlog acl list");
 
-        // Rule by rule, so that no more goes than was shown.
+        // Use one exact filter per ACL, so that only the displayed ACLs are deleted.
         var what = Wording.Count(rules.Count, "rule");
         await run.ConfirmAndApplyAsync("AclRemove", new Change(
             $"remove {what}", $"Removed {what}.", new Row { { "rules", Cell.Table(rules.Select(AclWords.RowOf)) } }, () => admin.DeleteAclsAsync([.. rules.Select(AclFilter.Of)], run.Token)));

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace RaftLog.Cli.Acls;
 
-/// <summary>The options by which the verbs of <c>acl</c> name rules, and how they show them.</summary>
+/// <summary>The options that select ACLs in the <c>acl</c> commands, and the output format of an ACL.</summary>
 internal sealed class AclWords
 {
     private const string UserPrefix = "User:";
@@ -36,7 +36,7 @@ internal sealed class AclWords
     private readonly Option<string[]> _hosts = Values.Many("--host", "IP", "Only for clients at this address.", ParseHost);
     private readonly Option<bool> _deny = new("--deny") { Description = "Rules that forbid, whatever others allow." };
 
-    /// <summary>Who, and on what.</summary>
+    /// <summary>The options that select principals and resources.</summary>
     internal IEnumerable<Option> Subjects => [_users, _topics, _groups, _transactionalIds, _cluster];
 
     internal IEnumerable<Option> All => [.. Subjects, _prefixed, _operations, _producer, _consumer, _hosts, _deny];
@@ -52,7 +52,7 @@ internal sealed class AclWords
         { "host", rule.Host },
     };
 
-    /// <summary>Tells the rules that hold for these users and resources: also by a wildcard or a prefix.</summary>
+    /// <summary>Returns a predicate for the ACLs that apply to the given users and resources, including wildcard and prefixed ACLs.</summary>
     internal Func<AclRule, bool> Applying(Invocation run)
     {
         var (users, resources) = (run.Get(_users), ResourcesOf(run));
@@ -63,8 +63,8 @@ internal sealed class AclWords
             rule.Pattern == AclPattern.Prefixed ? name.StartsWith(rule.Name, StringComparison.Ordinal) : rule.Name == name || rule.Name == "*";
     }
 
-    /// <summary>Tells the rules that the options name: those that they would add, or without an operation all that agree with them.</summary>
-    /// <exception cref="CliException">The options do not fit together.</exception>
+    /// <summary>Returns a predicate for the ACLs that the options would add. If no operation is given, it matches ACLs with any operation.</summary>
+    /// <exception cref="CliException">The combination of options is invalid.</exception>
     internal Func<AclRule, bool> Named(Invocation run)
     {
         if (HasOperations(run)) return RulesOf(run).Contains;
@@ -76,7 +76,7 @@ internal sealed class AclWords
             && rule.Permission == (denies ? AclPermission.Deny : AclPermission.Allow);
     }
 
-    /// <exception cref="CliException">The options make no rules, or one that could never hold.</exception>
+    /// <exception cref="CliException">The options define no ACL, or an ACL that could never match.</exception>
     internal List<AclRule> RulesOf(Invocation run)
     {
         var resources = ResourcesOf(run);
@@ -100,7 +100,7 @@ internal sealed class AclWords
 
     private static string ParsePrincipal(string text) => UserPrefix + Values.NotEmpty(text.StartsWith(UserPrefix, StringComparison.Ordinal) ? text[UserPrefix.Length..] : text);
 
-    /// <summary>Also as Kafka's tools write it: <c>DescribeConfigs</c>, <c>DESCRIBE_CONFIGS</c>.</summary>
+    /// <summary>Also accepts the spellings of Kafka's tools: <c>DescribeConfigs</c>, <c>DESCRIBE_CONFIGS</c>.</summary>
     private static AclOperation ParseOperation(string text)
     {
         var known = OperationsOf.Values.SelectMany(static operations => operations).Distinct().ToList();
@@ -110,7 +110,7 @@ internal sealed class AclWords
             : throw new FormatException($"one of {string.Join(", ", known.Select(WordOf))}");
     }
 
-    /// <summary>A rule for a name or a network would never hold, and nobody would be told.</summary>
+    /// <summary>Rejects host names and subnets, because such an ACL would silently never match.</summary>
     private static string ParseHost(string text) => text == "*" || (IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text))
         ? text
         : throw new FormatException("an IP address, not a name or a network");
@@ -131,7 +131,7 @@ internal sealed class AclWords
         return resources;
     }
 
-    /// <summary>The shorthands are those of kafka-acls, so that either tool removes what the other has added.</summary>
+    /// <summary>Expands --producer and --consumer as kafka-acls does, so that either tool can remove ACLs added by the other.</summary>
     private List<AclOperation> OperationsOn(Invocation run, AclResource kind)
     {
         List<AclOperation> operations = [.. run.Get(_operations)];

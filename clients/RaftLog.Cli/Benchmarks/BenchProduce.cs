@@ -14,7 +14,7 @@ internal sealed class BenchProduce() : WritingBench(
 
     protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, Load load)
     {
-        // Acknowledgements come in order only within a partition. The producer's memory bounds what waits here.
+        // Acknowledgements are ordered only within a partition. The producer's buffer limit bounds these queues.
         var lines = Enumerable.Range(0, load.Partitions).Select(static _ => Channel.CreateUnbounded<(Delivery, long)>(new() { SingleReader = true, SingleWriter = true })).ToList();
         var tally = new Tally(run.Terminal);
         await Together.RunAsync([WriteAsync, .. lines.Select(line => (Func<CancellationToken, Task>)(ct => WatchAsync(line.Reader, ct)))], run.Token);

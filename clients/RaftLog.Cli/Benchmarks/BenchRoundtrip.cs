@@ -16,7 +16,7 @@ internal sealed class BenchRoundtrip() : WritingBench(
         var warm = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Row? result = null;
         await Together.RunAsync([WriteAsync, ReadAsync], run.Token);
-        return result!; // the reader has ended with the last record
+        return result!; // set by ReadAsync after the last record
 
         async Task WriteAsync(CancellationToken ct)
         {

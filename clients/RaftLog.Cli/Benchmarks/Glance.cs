@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace RaftLog.Cli.Benchmarks;
 
-/// <summary>Reads of a key or a value only its size, and the time that a <see cref="Load"/> has put there, and copies nothing.</summary>
+/// <summary>Extracts only the size of a key or value and the timestamp written by <see cref="Load"/>, without copying.</summary>
 internal sealed class Glance : IDeserializer<(int Bytes, long Due)>
 {
     internal static Reader<(int Bytes, long Due), (int Bytes, long Due)> ReaderOf(RaftLogClient client, string topic) =>

@@ -2,13 +2,13 @@ using System.Buffers.Binary;
 
 namespace RaftLog.Cli.Benchmarks;
 
-/// <summary>The records of a benchmark: random bytes behind the time at which each was due, for the partitions in turn.</summary>
+/// <summary>A benchmark workload. Each record holds its scheduled send time followed by random bytes. Partitions are chosen round-robin.</summary>
 internal sealed record Load(string Topic, int Partitions, int Records, int RecordBytes, int? PerSecond)
 {
-    /// <summary>Room for the time.</summary>
+    /// <summary>The size of the timestamp.</summary>
     internal const int RecordBytesMin = sizeof(long);
 
-    /// <summary>Writes a record without a time to each partition, so that no measured one waits for a connection or a leader.</summary>
+    /// <summary>Writes one untimed record to each partition, so that no measured record waits for a connection or a leader.</summary>
     internal async Task WarmUpAsync(Producer<byte[]?, byte[]> producer, CancellationToken ct)
     {
         for (var partition = 0; partition < Partitions; partition++)
@@ -17,9 +17,9 @@ internal sealed record Load(string Topic, int Partitions, int Records, int Recor
     }
 
     /// <summary>Writes the records, and waits until all are acknowledged.</summary>
-    /// <param name="producer">With what.</param>
-    /// <param name="enqueued">Is told each record's partition, its delivery, and when it was due.</param>
-    /// <param name="ct">Ends it.</param>
+    /// <param name="producer">The producer to write with.</param>
+    /// <param name="enqueued">Called with each record's partition, delivery and scheduled send time.</param>
+    /// <param name="ct">Cancels the run.</param>
     internal async Task WriteAsync(Producer<byte[]?, byte[]> producer, Action<int, Delivery, long>? enqueued, CancellationToken ct)
     {
         var value = new byte[RecordBytes];

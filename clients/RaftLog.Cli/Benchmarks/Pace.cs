@@ -3,16 +3,16 @@ using System.Diagnostics;
 namespace RaftLog.Cli.Benchmarks;
 
 /// <summary>
-/// Says when each record of a steady stream is due. Latency counts from then, not from when the record could be sent: a cluster that stalls would
-/// otherwise hold back the very records that show it (coordinated omission).
+/// Schedules records at a fixed rate. Latency is measured from the scheduled time, not the actual send time, to avoid coordinated omission: a stalled
+/// cluster delays the very records that would show the stall.
 /// </summary>
-/// <param name="perSecond">Null for as fast as the cluster takes them.</param>
+/// <param name="perSecond">Records per second, or null for no rate limit.</param>
 internal sealed class Pace(int? perSecond)
 {
     private readonly long _start = Stopwatch.GetTimestamp();
     private long _awake;
 
-    /// <summary>Waits until a record is due, and returns the <see cref="Stopwatch"/>'s time for that.</summary>
+    /// <summary>Waits until a record is due, and returns its scheduled time as a <see cref="Stopwatch"/> timestamp.</summary>
     internal async ValueTask<long> DueAsync(int record, CancellationToken ct)
     {
         if (perSecond is not { } rate) return Stopwatch.GetTimestamp();
@@ -23,7 +23,7 @@ internal sealed class Pace(int? perSecond)
             _awake = Stopwatch.GetTimestamp();
         }
 
-        // A timer that is late is not the cluster's doing.
+        // Do not count a late timer as cluster latency.
         return Math.Max(due, _awake);
     }
 }

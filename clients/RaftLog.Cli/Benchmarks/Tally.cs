@@ -3,7 +3,7 @@ using HdrHistogram;
 
 namespace RaftLog.Cli.Benchmarks;
 
-/// <summary>Counts records, and how long each took, from when it is made. Any thread.</summary>
+/// <summary>Collects record counts and latencies, starting at construction. Thread-safe.</summary>
 internal sealed class Tally(Terminal terminal)
 {
     private const long MicrosecondsMax = 3_600_000_000;
@@ -16,8 +16,8 @@ internal sealed class Tally(Terminal terminal)
     private long _bytes;
 
     /// <param name="bytes">The size of the record's value.</param>
-    /// <param name="since">The <see cref="Stopwatch"/>'s time at which it was due; null when only throughput is measured.</param>
-    /// <returns>How many there are now.</returns>
+    /// <param name="since">The scheduled send time as a <see cref="Stopwatch"/> timestamp, or null if only throughput is measured.</param>
+    /// <returns>The number of records counted so far.</returns>
     internal long Count(int bytes, long? since)
     {
         var latency = since is { } due ? Math.Clamp((long)Stopwatch.GetElapsedTime(due).TotalMicroseconds, 1, MicrosecondsMax) : 0;
@@ -30,7 +30,7 @@ internal sealed class Tally(Terminal terminal)
         }
     }
 
-    /// <summary>The result, once nobody counts any more.</summary>
+    /// <summary>Returns the results. Call only after all counting has finished.</summary>
     internal Row ToRow()
     {
         var elapsed = Stopwatch.GetElapsedTime(_start);

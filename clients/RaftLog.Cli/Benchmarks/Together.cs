@@ -1,9 +1,9 @@
 namespace RaftLog.Cli.Benchmarks;
 
-/// <summary>Runs loops that need each other.</summary>
+/// <summary>Runs interdependent loops concurrently.</summary>
 internal static class Together
 {
-    /// <summary>Waits for all. When one fails the others are ended, and its failure is the one that is thrown.</summary>
+    /// <summary>Waits for all loops. If one fails, cancels the others and rethrows that failure.</summary>
     internal static async Task RunAsync(IEnumerable<Func<CancellationToken, Task>> loops, CancellationToken ct)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);

@@ -3,7 +3,7 @@ using RaftLog.Cli.Topics;
 
 namespace RaftLog.Cli.Benchmarks;
 
-/// <summary>A benchmark that writes. It does so into a topic of its own, which it deletes at the end: random bytes must not reach anybody's consumers.</summary>
+/// <summary>Base class for benchmarks that produce records. They use a temporary topic, so that random bytes never reach real consumers.</summary>
 internal abstract class WritingBench : Verb
 {
     internal const string TopicPrefix = "raftlog-bench-";
@@ -12,7 +12,7 @@ internal abstract class WritingBench : Verb
     private const int RecordBytesDefault = 1024;
     private const int RecordBytesMax = 16 << 20;
 
-    /// <summary>Records that still wait when a run is given up are worth nothing.</summary>
+    /// <summary>Short, because pending records need not be delivered after an aborted run.</summary>
     private static readonly TimeSpan DisposeTimeout = TimeSpan.FromMilliseconds(100);
 
     private readonly (int Records, int? PerSecond, TimeSpan Linger) _defaults;
@@ -32,7 +32,7 @@ internal abstract class WritingBench : Verb
         foreach (var option in (Option[])[_records, _rate, _size, _partitions, _replicas, _configs]) Add(option);
     }
 
-    /// <summary>What scripts know the result by.</summary>
+    /// <summary>The <c>kind</c> that identifies the result in machine-readable output.</summary>
     protected abstract string Kind { get; }
 
     internal sealed override async Task RunAsync(Invocation run)
@@ -75,10 +75,10 @@ internal abstract class WritingBench : Verb
         }
     }
 
-    /// <summary>Writes the load into its topic, which has one record in each partition.</summary>
+    /// <summary>Runs the workload. Each partition of the topic already holds one warm-up record.</summary>
     protected abstract Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, Load load);
 
-    /// <summary>Also after Ctrl-C.</summary>
+    /// <summary>Deletes the topic, even after Ctrl-C.</summary>
     private static async Task DeleteAsync(Invocation run, AdminClient admin, string topic)
     {
         try

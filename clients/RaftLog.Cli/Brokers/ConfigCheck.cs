@@ -11,7 +11,7 @@ internal sealed class ConfigCheck : Verb
         : base("check", "Find all mistakes in a broker's configuration, without starting it.", "raftlog broker config check --config broker.yaml") =>
         _sources = new ConfigSources(this);
 
-    /// <exception cref="CliException">A broker would not start with it.</exception>
+    /// <exception cref="CliException">The configuration is invalid.</exception>
     internal static void Check(Invocation run, ConfigSources sources)
     {
         var configuration = sources.Load(run);

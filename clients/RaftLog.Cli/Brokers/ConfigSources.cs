@@ -3,7 +3,7 @@ using RaftLog.Server.Hosting;
 
 namespace RaftLog.Cli.Brokers;
 
-/// <summary>The options of the verbs that read a broker's configuration, which they do as raftlog-broker does.</summary>
+/// <summary>The options of commands that load a broker configuration. Loading works as in raftlog-broker.</summary>
 internal sealed class ConfigSources
 {
     private readonly Option<string?> _file = Values.Text("--config", "FILE", "The file; by default ./broker.yaml if there is one.");
@@ -15,11 +15,11 @@ internal sealed class ConfigSources
         verb.Add(_settings);
     }
 
-    /// <summary>The broker judges them, and knows which values it may not repeat.</summary>
+    /// <summary>Creates the --set option. Validation is left to the broker's loader, which keeps secrets out of error messages.</summary>
     internal static Option<string[]> SetOption() => Values.Many("--set", "KEY=VALUE", "Set one key of broker.yaml. May be given several times.", Values.NotEmpty);
 
-    /// <summary>Says all that is wrong, as a compiler does.</summary>
-    /// <exception cref="CliException">Something is.</exception>
+    /// <summary>Returns the configuration if it is valid. Otherwise reports every error, as a compiler does.</summary>
+    /// <exception cref="CliException">The configuration is invalid.</exception>
     internal static BrokerConfiguration Checked(Invocation run, BrokerConfiguration configuration)
     {
         if (configuration.IsValid) return configuration;
@@ -33,7 +33,7 @@ internal sealed class ConfigSources
         (configuration.Errors.Count > 1 ? "The first: " : "") + configuration.Errors[0],
         "See all keys with their defaults: raftlog broker config show --all");
 
-    /// <summary>The file that counts; null when there is none.</summary>
+    /// <summary>Returns the configuration file to load, or null if there is none.</summary>
     internal string? FileOf(Invocation run)
     {
         var file = run.Get(_file) ?? (File.Exists(run.Surroundings.FullPath(BrokerConfiguration.DefaultFileName)) ? BrokerConfiguration.DefaultFileName : null);
@@ -42,7 +42,7 @@ internal sealed class ConfigSources
 
     internal BrokerConfiguration Load(Invocation run) => BrokerConfiguration.Load(FileOf(run), run.Surroundings.Variables, run.Get(_settings), new KafkaConfigRules());
 
-    /// <summary>The same as arguments of raftlog-broker.</summary>
+    /// <summary>Converts the options to raftlog-broker arguments.</summary>
     internal string[] ArgumentsOf(Invocation run) =>
         [.. FileOf(run) is { } file ? [$"--config={file}"] : Array.Empty<string>(), .. run.Get(_settings).Select(static setting => $"--set={setting}")];
 }

@@ -86,7 +86,9 @@ internal sealed class Dev : Verb
         run.Terminal.Note("Ctrl-C stops it.");
     }
 
-    /// <summary>A line to copy must not write to the cluster of somebody's profile.</summary>
+    /// <summary>
+    /// True if the default connection settings point to this broker. The printed examples must not write to another cluster from the user's profile.
+    /// </summary>
     private static bool LeadsHere(Invocation run, string broker)
     {
         try

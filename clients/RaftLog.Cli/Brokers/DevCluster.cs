@@ -5,17 +5,19 @@ using RaftLog.Testing;
 
 namespace RaftLog.Cli.Brokers;
 
-/// <summary>Brokers in this process. They replicate to each other in memory, so they need no ports between them, and the same data start again at any ports.</summary>
+/// <summary>
+/// An in-process cluster. The brokers replicate through memory, so they need no peer ports and can restart with the same data on any ports.
+/// </summary>
 internal sealed class DevCluster : IAsyncDisposable
 {
-    /// <summary>All stop together, so there is nobody to hand anything over to.</summary>
+    /// <summary>Short, because all brokers stop together and none can take over leadership.</summary>
     private static readonly TimeSpan Drain = TimeSpan.FromSeconds(1);
 
     private DevCluster(IEnumerable<BrokerServer> brokers) => Brokers = [.. brokers];
 
     internal IReadOnlyList<BrokerServer> Brokers { get; }
 
-    /// <exception cref="CliException">One cannot start. Then none runs.</exception>
+    /// <exception cref="CliException">A broker failed to start. The others have been stopped.</exception>
     internal static async Task<DevCluster> StartAsync(IReadOnlyList<BrokerOptions> options, Terminal terminal, CancellationToken ct)
     {
         var peers = new MemoryPeers();
@@ -48,15 +50,15 @@ internal sealed class DevCluster : IAsyncDisposable
             }
             catch
             {
-                // The others would wait for it for ever.
+                // The other brokers would wait for this one forever.
                 await all.CancelAsync();
                 throw;
             }
         }
     }
 
-    /// <summary>Waits, and ends only by the token or a broker's failure.</summary>
-    /// <exception cref="CliException">A broker cannot go on.</exception>
+    /// <summary>Waits until the token is cancelled or a broker fails.</summary>
+    /// <exception cref="CliException">A broker failed.</exception>
     internal async Task WatchAsync(CancellationToken ct)
     {
         var ended = await Task.WhenAny(Brokers.Select(static broker => broker.Completion)).WaitAsync(ct);

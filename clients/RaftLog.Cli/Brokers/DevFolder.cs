@@ -1,14 +1,16 @@
 namespace RaftLog.Cli.Brokers;
 
-/// <summary>Where <c>raftlog dev</c> keeps its data: a data directory for each broker, <c>node-1</c> and so on.</summary>
+/// <summary>The data folder of <c>raftlog dev</c>. It holds one data directory per broker: <c>node-1</c> and so on.</summary>
 internal sealed class DevFolder(string location)
 {
     internal string Location => location;
 
     internal string OfNode(int node) => Path.Combine(location, $"node-{node}");
 
-    /// <summary>How many brokers to run. The replicas of the data are on all that have written them.</summary>
-    /// <exception cref="CliException">The data are of another number than that which is asked for.</exception>
+    /// <summary>
+    /// Returns the number of brokers to run. Existing data fixes that number, because its replicas are spread over all the original brokers.
+    /// </summary>
+    /// <exception cref="CliException">The folder was created for a different number of brokers.</exception>
     internal int NodesFor(int? asked)
     {
         var present = 0;
@@ -21,7 +23,7 @@ internal sealed class DevFolder(string location)
             "Leave --nodes out, use --data-dir or --ephemeral, or delete that folder.");
     }
 
-    /// <summary>A folder that is made here is kept out of git, since it mostly lies in a project.</summary>
+    /// <summary>Creates the directories. A new folder gets a .gitignore, since it is usually inside a project.</summary>
     internal void Make(int nodes)
     {
         if (!Directory.Exists(location)) File.WriteAllText(Path.Combine(Directory.CreateDirectory(location).FullName, ".gitignore"), "*\n");

@@ -4,21 +4,24 @@ using RaftLog.Server.Hosting;
 
 namespace RaftLog.Cli.Brokers;
 
-/// <summary>The configuration of the brokers of <c>raftlog dev</c>. Neither broker.yaml nor variables count: it runs the same in every folder.</summary>
-/// <param name="Nodes">How many brokers.</param>
-/// <param name="Ports">For Kafka clients.</param>
-/// <param name="AdminPorts">For the console.</param>
-/// <param name="Folder">Null for data in memory.</param>
+/// <summary>
+/// The broker configuration for <c>raftlog dev</c>. It ignores broker.yaml and environment variables, so the command behaves the same in every
+/// folder.
+/// </summary>
+/// <param name="Nodes">The number of brokers.</param>
+/// <param name="Ports">The Kafka listener ports.</param>
+/// <param name="AdminPorts">The admin ports, which serve the console.</param>
+/// <param name="Folder">The data folder, or null to keep data in memory.</param>
 internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts, DevFolder? Folder)
 {
     private const int ReplicasMax = 3;
 
-    /// <summary>Who the brokers are and who reaches them.</summary>
+    /// <summary>Sections that --set cannot override, because they define the brokers' identity and network exposure.</summary>
     private static readonly string[] FixedSections = ["node", "cluster", "listeners", "admin"];
 
-    /// <param name="run">For errors.</param>
-    /// <param name="settings">The user's <c>key=value</c>.</param>
-    /// <exception cref="CliException">One of them is wrong.</exception>
+    /// <param name="run">Used to report errors.</param>
+    /// <param name="settings">The user's <c>key=value</c> overrides.</param>
+    /// <exception cref="CliException">An override is invalid.</exception>
     internal List<BrokerOptions> Read(Invocation run, string[] settings)
     {
         if (settings.Select(static setting => setting.Split('.', '=')[0].Trim()).Intersect(FixedSections, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } section)
@@ -42,7 +45,7 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
         yield return $"groups.{BrokerConfigs.GroupInitialRebalanceDelayMs}=0";
         yield return $"transactions.{BrokerConfigs.TransactionStateLogReplicationFactor}={replicas}";
 
-        // Nobody listens there: the brokers reach each other inside the process.
+        // These addresses are placeholders: the brokers communicate in-process.
         if (Nodes > 1) yield return "cluster.seeds=" + string.Join(',', Enumerable.Range(1, Nodes).Select(static id => $"{id}@127.0.0.1:{id}"));
     }
 }

@@ -3,11 +3,11 @@ using RaftLog.Net;
 
 namespace RaftLog.Cli.Brokers;
 
-/// <summary>The ports that an option of <c>raftlog dev</c> stands for: one for each broker, in a row.</summary>
-/// <param name="Option">Its name.</param>
-/// <param name="Purpose">What they are for.</param>
-/// <param name="First">That of the first broker; 0 for free ones.</param>
-/// <param name="Nodes">How many brokers.</param>
+/// <summary>The consecutive ports, one per broker, that an option of <c>raftlog dev</c> selects.</summary>
+/// <param name="Option">The option name.</param>
+/// <param name="Purpose">The purpose of the ports, for error messages.</param>
+/// <param name="First">The first broker's port, or 0 for ephemeral ports.</param>
+/// <param name="Nodes">The number of brokers.</param>
 internal sealed record DevPorts(string Option, string Purpose, int First, int Nodes)
 {
     private IEnumerable<int> Fixed => First == 0 ? [] : Enumerable.Range(First, Nodes);
@@ -16,8 +16,11 @@ internal sealed record DevPorts(string Option, string Purpose, int First, int No
 
     internal bool Overlaps(DevPorts other) => Fixed.Intersect(other.Fixed).Any();
 
-    /// <summary>A broker would find out only after it has made its data directory, and name a key that <c>dev</c> does not take.</summary>
-    /// <exception cref="CliException">A port cannot be had.</exception>
+    /// <summary>
+    /// Checks the ports up front. A broker would fail only after creating its data directory, and its error would name a key that <c>dev</c> does not
+    /// accept.
+    /// </summary>
+    /// <exception cref="CliException">A port cannot be bound.</exception>
     internal static void RequireFree(params DevPorts[] all)
     {
         var problems = all.Select(static ports => (ports.Option, Why: ports.FindProblem())).Where(static each => each.Why is not null).ToList();

@@ -52,7 +52,7 @@ internal sealed class StorageDump : Verb
         return summary.Findings.Any(static finding => finding.IsDamage) ? throw StorageFolders.Damaged(log, summary.Findings) : Task.CompletedTask;
     }
 
-    /// <summary>A folder is called after its partition, then the topic's id: a topic that was made anew may have two.</summary>
+    /// <summary>Finds a log's folder. Its name is the partition followed by the topic id, so a recreated topic may have two matches.</summary>
     private static string Find(IReadOnlyList<string> logs, string name, string folder)
     {
         name = Path.TrimEndingDirectorySeparator(name);
@@ -121,7 +121,7 @@ internal sealed class StorageDump : Verb
     private static DateTimeOffset? TimeOf(long milliseconds) =>
         milliseconds >= 0 && milliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds) : null;
 
-    /// <summary>A log is too long to be measured before it is printed, so the columns have fixed widths.</summary>
+    /// <summary>Uses fixed column widths, because a log is too long to measure before printing.</summary>
     private static void Print(Invocation run, Row row)
     {
         run.Output.Add(row);

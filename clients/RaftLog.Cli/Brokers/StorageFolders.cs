@@ -4,10 +4,10 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Cli.Brokers;
 
-/// <summary>What <c>storage verify</c> and <c>storage dump</c> share.</summary>
+/// <summary>Code shared by <c>storage verify</c> and <c>storage dump</c>.</summary>
 internal static class StorageFolders
 {
-    /// <exception cref="CliException">It is none.</exception>
+    /// <exception cref="CliException">The folder is not a data directory.</exception>
     internal static IDisk OpenDataDirectory(string folder)
     {
         if (IsDataDirectory(folder)) return new PosixDisk(folder);
@@ -19,7 +19,7 @@ internal static class StorageFolders
             below is null ? "Name the folder of node.dataDir." : $"There is one below it: {below}");
     }
 
-    /// <summary>A running broker holds the lock alone, so that nobody else may open its file.</summary>
+    /// <summary>Detects a running broker by its exclusive lock on the lock file.</summary>
     internal static bool IsInUse(string folder)
     {
         var path = Path.Combine(folder, DataDirectory.LockPath);

@@ -26,7 +26,7 @@ internal sealed class ClusterHealth : Verb
         }
         finally
         {
-            // Who gives up waiting wants to know for what.
+            // Also print the remaining problems if the wait is interrupted or times out.
             diagnosis = diagnosis.For(run);
             var lines = diagnosis.Findings.SelectMany(static f => (string[])[$"{(f.IsCritical ? "error" : "warning")}: {f.Problem}", $"  try: {f.Advice}"]);
             run.Output.Sentence("ClusterHealth", diagnosis.ToRow(), lines.Prepend($"The cluster is {(diagnosis.Health == "critical" ? "in a critical state" : diagnosis.Health)}."));

@@ -29,7 +29,7 @@ internal sealed class ClusterRebalance : Verb
         var survey = await ClusterSurvey.TakeAsync(admin, run.Token);
         survey.RequireLeader();
 
-        // Replicas would leave brokers that run, and count on one that does not.
+        // With a broker down, the plan could remove live replicas and rely on offline ones.
         if (survey.Cluster.Brokers.FirstOrDefault(static broker => broker.IsFenced) is { } down)
             throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Broker {down.Id} is down.", $"Start it, or let it leave: raftlog cluster node drain {down.Id}");
 

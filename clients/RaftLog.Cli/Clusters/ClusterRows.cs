@@ -2,7 +2,7 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>How a cluster is shown, by its verbs and in a bundle.</summary>
+/// <summary>Formats cluster state for the <c>cluster</c> commands and the debug bundle.</summary>
 internal static class ClusterRows
 {
     internal static string AddressOf(BrokerDescription broker) => new BrokerAddress(broker.Host, broker.Port).ToString();

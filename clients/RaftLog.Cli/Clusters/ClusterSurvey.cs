@@ -1,11 +1,11 @@
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>What a cluster says of itself. It is wanted most when something is broken, so what is not answered soon is left out.</summary>
-/// <param name="Cluster">Its brokers.</param>
-/// <param name="Topics">Those that the user may see.</param>
-/// <param name="Quorum">Null when no leader of the metadata has answered.</param>
-/// <param name="Moves">Likewise.</param>
-/// <param name="LogDirs">Of the brokers that have answered.</param>
+/// <summary>A snapshot of cluster state. It is needed most during outages, so parts whose requests time out are omitted.</summary>
+/// <param name="Cluster">The cluster and its brokers.</param>
+/// <param name="Topics">The topics that the user may describe.</param>
+/// <param name="Quorum">The metadata quorum, or null if the controller did not respond.</param>
+/// <param name="Moves">The ongoing reassignments, or null if the controller did not respond.</param>
+/// <param name="LogDirs">The log directories of the brokers that responded.</param>
 internal sealed record ClusterSurvey(
     ClusterDescription Cluster,
     IReadOnlyList<TopicDescription> Topics,
@@ -13,10 +13,10 @@ internal sealed record ClusterSurvey(
     IReadOnlyDictionary<TopicPartition, Reassignment>? Moves,
     IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> LogDirs)
 {
-    /// <summary>Enough for an election.</summary>
+    /// <summary>The timeout for each optional request. It is long enough for a leader election.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>The brokers that the cluster takes to be alive.</summary>
+    /// <summary>The unfenced brokers.</summary>
     internal IEnumerable<BrokerDescription> Running => Cluster.Brokers.Where(static broker => !broker.IsFenced);
 
     internal IEnumerable<(TopicPartition Name, PartitionDescription State)> Partitions =>
@@ -40,24 +40,26 @@ internal sealed record ClusterSurvey(
         return new ClusterSurvey(cluster, await admin.DescribeTopicsAsync(ct).ToListAsync(ct), await quorum, await moves, answered);
     }
 
-    /// <summary>Where a partition is, or will be once its move has ended.</summary>
+    /// <summary>Returns a partition's replicas, or its target replicas during a reassignment.</summary>
     internal IReadOnlyList<int> HomeOf(TopicPartition name, PartitionDescription state) =>
         Moves?.GetValueOrDefault(name) is { } move ? [.. move.Replicas.Except(move.Removing)] : state.Replicas;
 
-    /// <summary>The size of a partition's largest replica; null when no broker has told it.</summary>
+    /// <summary>Returns the size of a partition's largest replica, or null if no broker reported it.</summary>
     internal long? BytesOf(TopicPartition name) => LogDirs.Values.SelectMany(static all => all).Max(directory => directory.Replicas.GetValueOrDefault(name)?.Bytes);
 
     /// <exception cref="CliException">The cluster has no such broker.</exception>
     internal BrokerDescription BrokerOf(int id) => Cluster.Brokers.FirstOrDefault(broker => broker.Id == id) ?? throw new CliException(
         ExitCode.NotFound, $"There is no broker {id}.", $"The cluster has {string.Join(", ", Cluster.Brokers.Select(static broker => broker.Id))}.", "raftlog cluster nodes");
 
-    /// <summary>For verbs that change the cluster: they plan with all facts, or not at all.</summary>
+    /// <summary>Returns the quorum. Commands that change the cluster call this so that they never plan from incomplete state.</summary>
     /// <exception cref="CliException">The metadata has no leader.</exception>
     internal QuorumDescription RequireLeader() => Quorum is not null && Moves is not null ? Quorum : throw new CliException(
         ExitCode.Conflict, "Nothing was changed.", $"No leader of the metadata has answered within {Wording.Duration(Patience)}.", "raftlog cluster health");
 
-    /// <summary>Metadata leaves out, without a word, the topics that a user may not describe. The brokers' disks give them away.</summary>
-    /// <exception cref="CliException">There are such topics, or a broker that runs has not said what it holds.</exception>
+    /// <summary>
+    /// Checks that all topics are visible. Metadata silently omits topics that the user may not describe, but the log directories list them.
+    /// </summary>
+    /// <exception cref="CliException">Some topics are hidden, or an unfenced broker did not report its log directories.</exception>
     internal void RequireAllTopics()
     {
         if (Running.FirstOrDefault(broker => !LogDirs.ContainsKey(broker.Id)) is { } silent)

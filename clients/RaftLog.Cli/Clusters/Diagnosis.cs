@@ -2,8 +2,8 @@ using RaftLog.Server.AdminApi;
 
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>What is wrong in a <see cref="ClusterSurvey"/>, which may be of Apache Kafka.</summary>
-/// <param name="Findings">The worst first.</param>
+/// <summary>The problems found in a <see cref="ClusterSurvey"/> of a RaftLog or Apache Kafka cluster.</summary>
+/// <param name="Findings">The problems, most severe first.</param>
 internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
 {
     private const int NamesMax = 5;
@@ -18,7 +18,7 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
 
     internal Row ToRow() => new() { { "health", Health }, { "problems", Cell.Table(Findings.Select(static finding => finding.ToRow())) } };
 
-    /// <summary>The same, with commands that go to the cluster of <paramref name="run"/>.</summary>
+    /// <summary>Returns a copy whose suggested commands target the cluster of <paramref name="run"/>.</summary>
     internal Diagnosis For(Invocation run) => new([.. Findings.Select(finding => finding with { Advice = run.Advise(finding.Advice) })]);
 
     private static IEnumerable<Finding> OfBrokers(ClusterSurvey survey)
@@ -55,7 +55,7 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
                 $"Bring back the brokers of the replicas, which 'topic describe' names. {ToExplain(first)}");
         }
 
-        // A replica that a move is filling takes nothing away from the partition.
+        // A replica that a reassignment is still adding does not make the partition under-replicated.
         var lacking = survey.Partitions
             .Where(p => p.State.Leader >= 0 && p.State.Replicas.Except(p.State.InSyncReplicas).Except(survey.Moves?.GetValueOrDefault(p.Name)?.Adding ?? []).Any())
             .Select(static p => p.Name).ToList();
@@ -78,7 +78,7 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
         }
     }
 
-    /// <summary>Without a controller, nothing in a survey tells RaftLog from Apache Kafka.</summary>
+    /// <summary>The hint is conditional: without a controller, the snapshot cannot distinguish RaftLog from Apache Kafka.</summary>
     private static string ToExplain(TopicPartition name) => $"To see why, if the brokers are RaftLog's: {Troubles.Explain(name.Topic, name.Partition)}";
 
     private static string Name(List<TopicPartition> partitions) =>

@@ -24,7 +24,7 @@ internal sealed class FeaturesUpgrade : Verb
             if (!levels.TryAdd(name, level ?? Math.Max(feature.Level, feature.LevelMax))) throw run.WrongUse($"{name} is given twice.");
         }
 
-        // Only the controller knows what all brokers can run.
+        // Only the controller knows which levels all brokers support.
         await admin.UpgradeFeaturesAsync(levels, validateOnly: true, run.Token);
         var raised = levels.Where(level => level.Value > features[level.Key].Level).ToDictionary();
         if (raised.Count == 0)

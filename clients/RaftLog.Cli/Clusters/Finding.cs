@@ -1,10 +1,10 @@
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>Something that is wrong with a cluster.</summary>
-/// <param name="IsCritical">True when clients suffer from it now.</param>
-/// <param name="Code">What scripts know it by.</param>
-/// <param name="Problem">A sentence.</param>
-/// <param name="Advice">What to do.</param>
+/// <summary>A cluster health problem.</summary>
+/// <param name="IsCritical">True if clients are currently affected.</param>
+/// <param name="Code">A stable identifier for scripts.</param>
+/// <param name="Problem">A one-sentence description.</param>
+/// <param name="Advice">The suggested fix.</param>
 internal sealed record Finding(bool IsCritical, string Code, string Problem, string Advice)
 {
     internal Row ToRow() => new() { { "severity", IsCritical ? "error" : "warning" }, { "code", Code }, { "problem", Problem }, { "try", Advice } };

@@ -1,17 +1,17 @@
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>A broker gives up its vote on the metadata.</summary>
-/// <param name="Leaving">The broker.</param>
-/// <param name="Heir">Who gets a vote in its place; null when nobody does.</param>
-/// <param name="Voters">How many vote afterwards.</param>
+/// <summary>A plan to remove a broker from the metadata voters.</summary>
+/// <param name="Leaving">The voter to remove.</param>
+/// <param name="Heir">The replacement voter, or null if there is none.</param>
+/// <param name="Voters">The resulting number of voters.</param>
 internal sealed record Handover(QuorumMember Leaving, QuorumMember? Heir, int Voters)
 {
-    /// <summary>For the plan of a <see cref="Change"/>.</summary>
+    /// <summary>The description used in the plan of a <see cref="Change"/>.</summary>
     internal string Plan => Heir is null ? $"take its vote on the metadata, which leaves {Wording.Count(Voters, "voter")}" : $"give its vote on the metadata to broker {Heir.Id}";
 
     internal Row ToRow() => new() { { "heir", Heir?.Id }, { "voters", Voters } };
 
-    /// <summary>The heir votes first, so that there are never fewer voters than in the end.</summary>
+    /// <summary>Adds the replacement first, so that the voter count never drops below its final value.</summary>
     internal async Task RunAsync(AdminClient admin, CancellationToken ct)
     {
         if (Heir is not null) await admin.AddVoterAsync(new NewVoter(Heir.Id, Heir.DirectoryId), ct);

@@ -1,8 +1,8 @@
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>A partition that is to be on other brokers, or to prefer another leader.</summary>
+/// <summary>A planned reassignment that changes a partition's replicas or preferred leader.</summary>
 internal sealed record Move(TopicPartition Partition, IReadOnlyList<int> From, IReadOnlyList<int> To)
 {
-    /// <summary>How many replicas have to be filled.</summary>
+    /// <summary>The number of new replicas.</summary>
     internal int Copies => To.Except(From).Count();
 }

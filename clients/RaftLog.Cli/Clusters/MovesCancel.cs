@@ -26,7 +26,7 @@ internal sealed class MovesCancel : Verb
             new Row { { "moves", Cell.Table(ClusterRows.Moves(moves)) } },
             async () =>
             {
-                // Some may have ended while the question stood.
+                // Some reassignments may have completed during the confirmation prompt.
                 var still = await admin.ListReassignmentsAsync(run.Token);
                 await admin.CancelReassignmentsAsync([.. moves.Select(static move => move.Key).Where(still.ContainsKey)], run.Token);
             }));

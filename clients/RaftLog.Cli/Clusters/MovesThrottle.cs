@@ -30,7 +30,7 @@ internal sealed class MovesThrottle : Verb
             {
                 await admin.AlterBrokerConfigAsync(null, new Dictionary<string, string?> { [Config] = rate?.ToString(CultureInfo.InvariantCulture) }, run.Token);
 
-                // A broker's own value, as kafka-reassign-partitions sets it, would count before that of all.
+                // A per-broker value, such as kafka-reassign-partitions sets, would override the cluster-wide default.
                 foreach (var broker in brokers.Where(static broker => !broker.IsFenced))
                     await admin.AlterBrokerConfigAsync(broker.Id, new Dictionary<string, string?> { [Config] = null }, run.Token);
             }));

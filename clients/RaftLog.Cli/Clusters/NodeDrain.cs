@@ -16,7 +16,7 @@ internal sealed class NodeDrain() : NodeVerb(
         var relocation = new Relocation(survey, placement.Moves);
         var leaving = survey.Partitions.Where(p => p.State.Replicas.Contains(id)).Select(static p => p.Name).ToList();
 
-        // Nothing tells a broker that is new from one that was drained a minute ago.
+        // A new broker is indistinguishable from one that was just drained.
         run.Terminal.Note(relocation.EmptyTargets.Select(static target => $"Broker {target} has no replicas, and is to get some. If it leaves, too, stop it first."));
 
         var moving = relocation.Moves.Count > 0 ? $"move {relocation.Summary}" : leaving.Count > 0 ? "wait for the moves that have begun" : "move nothing";
@@ -28,7 +28,7 @@ internal sealed class NodeDrain() : NodeVerb(
             {
                 await relocation.RunAsync(run, admin, leaving);
 
-                // Hours may have passed, and voters with them.
+                // Plan again: the reassignments may have taken hours, and the voters may have changed.
                 if (vote is not null && Votes.Plan(await ClusterSurvey.TakeAsync(admin, run.Token), id) is { } now) await now.RunAsync(admin, run.Token);
             });
         await run.ConfirmAndApplyAsync("NodeDrain", change);

@@ -1,6 +1,6 @@
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>A verb that changes what one broker is to its cluster.</summary>
+/// <summary>Base class for commands that change one broker's role in the cluster.</summary>
 internal abstract class NodeVerb : Verb
 {
     private readonly Argument<int> _broker = Values.One("broker", "The broker's number.", static text => (int)Values.ParseNumber(text, 0, int.MaxValue));

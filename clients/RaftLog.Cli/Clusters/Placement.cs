@@ -1,8 +1,8 @@
 namespace RaftLog.Cli.Clusters;
 
 /// <summary>
-/// Plans on which brokers partitions shall be, starting from where they are, so that few replicas are copied. It counts replicas, not bytes: sizes change,
-/// and a plan should not. The first replica of a partition is its preferred leader.
+/// Plans replica placement, starting from the current assignment so that few replicas are copied. It balances replica counts, not bytes, so the plan
+/// stays stable as sizes change. A partition's first replica is its preferred leader.
 /// </summary>
 internal sealed class Placement
 {
@@ -10,8 +10,8 @@ internal sealed class Placement
     private readonly Dictionary<int, int> _load = [];
     private readonly List<Slot> _slots = [];
 
-    /// <param name="brokers">Those that may get replicas.</param>
-    /// <param name="partitions">Those that may move.</param>
+    /// <param name="brokers">The brokers that may receive replicas.</param>
+    /// <param name="partitions">The partitions that may be reassigned.</param>
     internal Placement(IEnumerable<BrokerDescription> brokers, IEnumerable<(TopicPartition Name, IReadOnlyList<int> Replicas)> partitions)
     {
         foreach (var broker in brokers) _racks[broker.Id] = broker.Rack;
@@ -24,19 +24,19 @@ internal sealed class Placement
         foreach (var slot in _slots) slot.Replicas.ForEach(broker => Count(slot, broker, 1));
     }
 
-    /// <summary>What the plan changes so far.</summary>
+    /// <summary>The reassignments planned so far.</summary>
     internal IEnumerable<Move> Moves => _slots.Where(static slot => !slot.Before.SequenceEqual(slot.Replicas)).Select(static slot => new Move(slot.Name, slot.Before, slot.Replicas));
 
-    /// <summary>Gives the replicas of a broker to others.</summary>
-    /// <exception cref="CliException">There are too few of these.</exception>
+    /// <summary>Reassigns all replicas of a broker to other brokers.</summary>
+    /// <exception cref="CliException">Too few other brokers are available.</exception>
     internal void Empty(int broker)
     {
         _racks.Remove(broker);
         foreach (var slot in _slots.Where(slot => slot.Replicas.Contains(broker))) Replace(slot, broker, BestFor(slot, [.. slot.Replicas.Where(b => b != broker)]));
     }
 
-    /// <summary>Gives each partition so many replicas. Its preferred leader stays.</summary>
-    /// <exception cref="CliException">There are fewer brokers.</exception>
+    /// <summary>Sets each partition's replication factor, keeping its preferred leader.</summary>
+    /// <exception cref="CliException">There are fewer brokers than replicas.</exception>
     internal void Resize(int replicas)
     {
         foreach (var slot in _slots)
@@ -56,14 +56,17 @@ internal sealed class Placement
         }
     }
 
-    /// <summary>Moves replicas from the fullest brokers to the emptiest, until they differ by one at most, or racks forbid more.</summary>
+    /// <summary>
+    /// Reassigns replicas from the most loaded brokers to the least loaded, until their counts differ by at most one or rack constraints prevent
+    /// further steps.
+    /// </summary>
     internal void EvenOutReplicas()
     {
-        // Each step lowers the sum of the loads' squares, so this ends.
+        // This terminates because each step lowers the sum of squared loads.
         while (NextStep() is var (slot, from, to)) Replace(slot, from, to);
     }
 
-    /// <summary>Changes which replica of a partition comes first, so that brokers are to lead about as many. That copies nothing.</summary>
+    /// <summary>Reorders replicas to spread preferred leaders evenly over the brokers. No data is copied.</summary>
     internal void EvenOutLeaders()
     {
         var led = _racks.Keys.ToDictionary(static broker => broker, broker => _slots.Count(slot => slot.Replicas[0] == broker));
@@ -81,7 +84,10 @@ internal sealed class Placement
         }
     }
 
-    /// <summary>Of the topic that is most uneven between two brokers: else the many small partitions of one topic would make the numbers even alone.</summary>
+    /// <summary>
+    /// Picks the next replica to reassign, from the topic that is most unbalanced between the two brokers. Otherwise the many small partitions of a
+    /// single topic could even out the counts.
+    /// </summary>
     private (Slot Slot, int From, int To)? NextStep()
     {
         var byLoad = _racks.Keys.OrderBy(_load.GetValueOrDefault).ToList();
@@ -100,7 +106,7 @@ internal sealed class Placement
         return null;
     }
 
-    /// <summary>The broker for one more replica: in another rack if that can be, and then the emptiest.</summary>
+    /// <summary>Picks the broker for an additional replica, preferring a different rack and then the lowest load.</summary>
     private int BestFor(Slot slot, List<int> others)
     {
         var free = _racks.Keys.Except(others).ToList();
@@ -113,7 +119,7 @@ internal sealed class Placement
                 others.Count == 0 ? "Start another broker." : $"Start another broker, or keep fewer: raftlog cluster rebalance --topic {slot.Name.Topic} --replicas {others.Count}");
     }
 
-    /// <summary>How many other replicas stand in a broker's rack.</summary>
+    /// <summary>Counts the other replicas in a broker's rack.</summary>
     private int Neighbours(int broker, List<int> replicas) =>
         _racks.GetValueOrDefault(broker) is { } rack ? replicas.Count(other => other != broker && _racks.GetValueOrDefault(other) == rack) : 0;
 
@@ -130,6 +136,6 @@ internal sealed class Placement
         slot.TopicLoad[broker] = slot.TopicLoad.GetValueOrDefault(broker) + change;
     }
 
-    /// <summary>A partition in the plan. Those of a topic share their count of replicas by broker.</summary>
+    /// <summary>A partition in the plan. Partitions of the same topic share one map of replica counts per broker.</summary>
     private sealed record Slot(TopicPartition Name, IReadOnlyList<int> Before, List<int> Replicas, Dictionary<int, int> TopicLoad);
 }

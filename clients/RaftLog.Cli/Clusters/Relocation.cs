@@ -2,17 +2,17 @@ using System.Diagnostics;
 
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>Shows a plan of moves, and carries it out. Moves belong to the cluster: they go on when this program ends.</summary>
+/// <summary>Displays and executes a reassignment plan. The cluster continues the reassignments if this program exits.</summary>
 internal sealed class Relocation
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long brokers may take to hear that a move has ended.</summary>
+    /// <summary>The maximum wait for a completed reassignment to appear in broker metadata.</summary>
     private static readonly TimeSpan HearsayMax = TimeSpan.FromSeconds(30);
 
     private readonly ClusterSurvey _survey;
 
-    /// <exception cref="CliException">A partition cannot move.</exception>
+    /// <exception cref="CliException">A partition has no leader to copy from.</exception>
     internal Relocation(ClusterSurvey survey, IEnumerable<Move> moves)
     {
         (_survey, Moves) = (survey, [.. moves]);
@@ -24,10 +24,10 @@ internal sealed class Relocation
 
     internal IReadOnlyList<Move> Moves { get; }
 
-    /// <summary>Where each partition of <see cref="Moves"/> is to be.</summary>
+    /// <summary>The target replicas of each partition in <see cref="Moves"/>.</summary>
     internal IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> Planned { get; }
 
-    /// <summary><c>6 partitions, copying 1.5 GiB</c></summary>
+    /// <summary>For example <c>6 partitions, copying 1.5 GiB</c>.</summary>
     internal string Summary => $"{Wording.Count(Moves.Count, "partition")}, copying {(Moves.Any(static move => move.Copies > 0) ? Wording.Bytes(Moves.Sum(BytesOf) ?? 0) : "nothing")}";
 
     internal Cell Table => Cell.Table(Moves.Select(move => new Row
@@ -39,14 +39,14 @@ internal sealed class Relocation
         { "copyBytes", Cell.Bytes(BytesOf(move)) },
     }));
 
-    /// <summary>Brokers that have no replica, and are to get some.</summary>
+    /// <summary>Target brokers that currently have no replicas.</summary>
     internal IEnumerable<int> EmptyTargets => Moves.SelectMany(static move => move.To).Except(_survey.Partitions.SelectMany(static p => p.State.Replicas)).Order();
 
-    /// <summary>Starts the moves, and waits for them.</summary>
-    /// <param name="run">For whom.</param>
-    /// <param name="admin">Where.</param>
-    /// <param name="earlier">Partitions that were moving before, and are waited for too.</param>
-    /// <exception cref="CliException">Somebody has cancelled or changed a move.</exception>
+    /// <summary>Starts the reassignments and waits for them to complete.</summary>
+    /// <param name="run">The current invocation.</param>
+    /// <param name="admin">The cluster's admin client.</param>
+    /// <param name="earlier">Partitions whose earlier reassignments are also awaited.</param>
+    /// <exception cref="CliException">Another client cancelled or changed a reassignment.</exception>
     internal async Task RunAsync(Invocation run, AdminClient admin, IEnumerable<TopicPartition> earlier)
     {
         await admin.ReassignPartitionsAsync(Planned, run.Token);
@@ -67,15 +67,17 @@ internal sealed class Relocation
         }
     }
 
-    /// <summary>A partition that is not where this plan, or the move that was under way before it, was to take it; null when there is none.</summary>
-    /// <param name="awaited">The partitions that count.</param>
-    /// <param name="topics">Where they are now.</param>
+    /// <summary>
+    /// Returns a partition whose replicas differ from the target of this plan or of its earlier reassignment, or null if there is none.
+    /// </summary>
+    /// <param name="awaited">The partitions to check.</param>
+    /// <param name="topics">The current assignments.</param>
     internal TopicPartition? FindStray(IReadOnlySet<TopicPartition> awaited, IReadOnlyList<TopicDescription> topics)
     {
         var homes = _survey.Partitions.ToDictionary(static p => p.Name, p => _survey.HomeOf(p.Name, p.State));
         foreach (var (name, state) in (_survey with { Topics = topics }).Partitions.Where(p => awaited.Contains(p.Name)))
         {
-            // The order that an earlier move has asked for is not told.
+            // The target order of an earlier reassignment is not reported, so ignore the order there.
             var isThere = Planned.TryGetValue(name, out var replicas) ? replicas.SequenceEqual(state.Replicas) : homes[name].Order().SequenceEqual(state.Replicas.Order());
             if (!isThere) return name;
         }

@@ -1,21 +1,21 @@
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>Who votes on the metadata, and how a broker gives that up without the metadata losing its majority.</summary>
+/// <summary>Inspects the metadata voters, and plans a voter's removal without losing the majority.</summary>
 internal static class Votes
 {
-    /// <summary>Apache Kafka's leader remembers when a member was last up to date, however long ago.</summary>
+    /// <summary>The maximum age of a member's last caught-up time. Apache Kafka's leader reports that time no matter how old it is.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>By the leader's clock alone.</summary>
+    /// <summary>True if the member was recently caught up. Compares only timestamps from the leader's clock.</summary>
     internal static bool KeepsUp(QuorumDescription quorum, QuorumMember member) =>
         member.Id == quorum.Leader || quorum.Voters.Max(static voter => voter.LastHeardAt) - member.LastCaughtUpAt < SilenceMax;
 
-    /// <summary>In RaftLog every broker can vote. Apache Kafka's voters are controllers, which have a life of their own.</summary>
+    /// <summary>True if brokers can be voters, as in RaftLog. Apache Kafka's voters are separately managed controllers.</summary>
     internal static async Task<bool> AreOfBrokersAsync(AdminClient admin, QuorumDescription quorum, CancellationToken ct) =>
         quorum.Voters.All(static voter => voter.DirectoryId != Guid.Empty) && !(await admin.DescribeFeaturesAsync(ct)).ContainsKey("kraft.version");
 
-    /// <summary>Null when the broker has no vote to give up.</summary>
-    /// <exception cref="CliException">The others would have no majority.</exception>
+    /// <summary>Plans the broker's removal from the voters. Returns null if it is not a voter.</summary>
+    /// <exception cref="CliException">The remaining voters would have no healthy majority.</exception>
     internal static async Task<Handover?> PlanAsync(AdminClient admin, ClusterSurvey survey, int broker, CancellationToken ct) =>
         await AreOfBrokersAsync(admin, survey.RequireLeader(), ct) ? Plan(survey, broker) : null;
 
@@ -26,7 +26,8 @@ internal static class Votes
         if (quorum.Voters.FirstOrDefault(voter => voter.Id == broker) is not { } leaving) return null;
         var staying = quorum.Voters.Where(voter => voter.Id != broker).ToList();
 
-        // An odd number of voters bears as many failures as the next even one. A broker without replicas may be about to leave, too.
+        // An odd number of voters needs no replacement: one more voter would not tolerate more failures. Prefer a replacement with many replicas,
+        // since an empty broker may be about to leave too.
         var heir = staying.Count % 2 == 1 ? null : quorum.Observers.Where(IsFit).MaxBy(member => survey.Partitions.Count(p => p.State.Replicas.Contains(member.Id)));
         if (heir is not null) staying.Add(heir);
         var fit = staying.Count(IsFit);

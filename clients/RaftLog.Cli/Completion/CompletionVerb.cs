@@ -1,8 +1,10 @@
 namespace RaftLog.Cli.Completion;
 
-/// <summary><c>raftlog completion bash</c> and its like. The scripts know nothing of the commands: they ask <see cref="Suggest"/>, and never need to be made again.</summary>
-/// <param name="shell">The shell's name, and that of its script in this assembly.</param>
-/// <param name="example">How to install it.</param>
+/// <summary>
+/// <c>raftlog completion bash</c> and the other shells. The scripts delegate to <see cref="Suggest"/>, so they never need to be regenerated.
+/// </summary>
+/// <param name="shell">The shell's name, which also names its embedded script.</param>
+/// <param name="example">The command that installs the script.</param>
 internal sealed class CompletionVerb(string shell, string example) : Verb(shell, $"Print the script for {shell}.", example)
 {
     internal static Command ForAllShells() => new("completion", "Have a shell complete commands, topics and groups.")
@@ -15,7 +17,7 @@ internal sealed class CompletionVerb(string shell, string example) : Verb(shell,
 
     internal override async Task RunAsync(Invocation run)
     {
-        using var script = new StreamReader(typeof(CompletionVerb).Assembly.GetManifestResourceStream($"completion.{Name}")!); // the project embeds one for each
+        using var script = new StreamReader(typeof(CompletionVerb).Assembly.GetManifestResourceStream($"completion.{Name}")!); // embedded for every shell
         var text = (await script.ReadToEndAsync(run.Token)).ReplaceLineEndings("\n");
         run.Output.Sentence("CompletionScript", new Row { { "shell", Name }, { "script", text } }, text.TrimEnd().Split('\n'));
     }

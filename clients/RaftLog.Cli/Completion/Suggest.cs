@@ -5,8 +5,8 @@ using RaftLog.Cli.Profiles;
 namespace RaftLog.Cli.Completion;
 
 /// <summary>
-/// <c>raftlog __suggest WORD... :TYPED</c> prints what may stand where the last word is being typed, one on each line. The colon keeps that word from being empty, which
-/// not all shells hand over. Somebody waits with a finger on a key: so it asks nothing, says nothing of failures, and gives a cluster half a second.
+/// <c>raftlog __suggest WORD... :TYPED</c> prints the completions for the last word, one per line. The colon keeps that argument non-empty, because
+/// some shells drop empty arguments. The user is waiting, so it never prompts, ignores failures, and gives the cluster half a second to respond.
 /// </summary>
 internal static partial class Suggest
 {
@@ -52,12 +52,14 @@ internal static partial class Suggest
         }
         catch (Exception e) when (e is OperationCanceledException or InvalidOperationException || Failures.Explain(e) is not null)
         {
-            // Also an option of the connection that has no value yet.
+            // This includes a connection option whose value has not been typed yet.
             return [];
         }
     }
 
-    /// <summary>Anybody may name a group, and a shell puts what is suggested on the command line. So nothing is suggested that would have to be quoted there.</summary>
+    /// <summary>
+    /// Matches names that need no shell quoting. Any client can choose a group name, and the shell inserts completions into the command line.
+    /// </summary>
     [GeneratedRegex(@"^[\w.:/+-]+\z")]
     private static partial Regex Harmless();
 }

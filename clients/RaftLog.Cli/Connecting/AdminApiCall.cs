@@ -5,14 +5,14 @@ using RaftLog.Server.AdminApi;
 
 namespace RaftLog.Cli;
 
-/// <summary>Asks <c>/api/v1</c>. Any broker answers for its cluster, so one that is down or still starting is passed over.</summary>
+/// <summary>Calls <c>/api/v1</c>. Any broker can respond for the whole cluster, so brokers that are down or still starting are skipped.</summary>
 internal static class AdminApiCall
 {
-    /// <param name="run">Knows the cluster.</param>
-    /// <param name="path">Below <c>/api/v1/</c>.</param>
-    /// <param name="shape">Of the answer.</param>
-    /// <param name="longer">How much longer than usual the answer takes.</param>
-    /// <exception cref="CliException">No broker answers, one refuses, or one of another cluster answers.</exception>
+    /// <param name="run">Provides the connection settings.</param>
+    /// <param name="path">The path relative to <c>/api/v1/</c>.</param>
+    /// <param name="shape">The JSON type of the response.</param>
+    /// <param name="longer">Extra time added to the request timeout.</param>
+    /// <exception cref="CliException">No broker responds, the request is rejected, or the endpoint belongs to another cluster.</exception>
     internal static async Task<TAnswer> GetAsync<TAnswer>(Invocation run, string path, JsonTypeInfo<TAnswer> shape, TimeSpan longer)
     {
         var meant = run.Connection.Settings.IsAdminUrlGuessed ? await GuessedEndpoint.MeantClusterAsync(run) : null;
@@ -36,7 +36,7 @@ internal static class AdminApiCall
         if (status != HttpStatusCode.OK) throw Refusal(url, status, body);
     }
 
-    /// <summary>What the API says is wrong; null when these are not its words.</summary>
+    /// <summary>Parses an admin API error response. Returns null if the body has another format.</summary>
     internal static (string Detail, string Code)? ProblemIn(string body)
     {
         try

@@ -7,7 +7,9 @@ using RaftLog.Client.Connections.Security;
 
 namespace RaftLog.Cli;
 
-/// <summary>The HTTP endpoint of one RaftLog broker. It is reached directly: by no proxy, and a login follows no redirect.</summary>
+/// <summary>
+/// A client for one RaftLog broker's admin endpoint. It uses no proxy and follows no redirects, so credentials go only to that endpoint.
+/// </summary>
 internal sealed class AdminEndpoint : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -29,17 +31,19 @@ internal sealed class AdminEndpoint : IDisposable
 
     internal Uri Url { get; }
 
-    /// <summary>True to send no password until the endpoint asks for one as RaftLog does. Any program may be listening at a guessed address.</summary>
+    /// <summary>
+    /// True to withhold the password until the endpoint sends RaftLog's authentication challenge. Any program may be listening at a guessed address.
+    /// </summary>
     internal bool WithholdsPassword { get; set; }
 
-    /// <summary>Gets a page. The status is for the caller to judge, unless it says that the caller may not look.</summary>
-    /// <param name="path">Without a slash before it: <c>readyz?verbose</c>.</param>
-    /// <param name="longer">How much longer than usual the page takes.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="CliException">The endpoint cannot be reached, or does not let this user in.</exception>
+    /// <summary>Sends a GET. Throws on 401 and 403, and returns any other status to the caller.</summary>
+    /// <param name="path">The path without a leading slash, such as <c>readyz?verbose</c>.</param>
+    /// <param name="longer">Extra time added to the request timeout.</param>
+    /// <param name="ct">Cancels the request.</param>
+    /// <exception cref="CliException">The endpoint cannot be reached, or rejects this user.</exception>
     internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, TimeSpan longer, CancellationToken ct) => SendAsync(path, json: null, longer, ct);
 
-    /// <summary>The same for a page that comes at once.</summary>
+    /// <summary>Sends a GET with the default timeout.</summary>
     internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, CancellationToken ct) => GetAsync(path, TimeSpan.Zero, ct);
 
     /// <summary>Sends a POST with <paramref name="json"/>, or a GET if that is null.</summary>
@@ -99,7 +103,7 @@ internal sealed class AdminEndpoint : IDisposable
             handler.SslOptions.CertificateChainPolicy = trust.Policy();
             handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
-                // The handler compares the certificate with the host of the URL.
+                // The handler validated the certificate against the URL's host. Use the configured server name instead.
                 if (tls.ServerName is not null && certificate is X509Certificate2 own)
                     errors = own.MatchesHostname(name) ? errors & ~SslPolicyErrors.RemoteCertificateNameMismatch : errors | SslPolicyErrors.RemoteCertificateNameMismatch;
                 _distrust = trust.ProblemWith(name, certificate, chain, errors) is var (detail, remedy) ? Failures.InFlags($"{detail} {remedy}") : null;

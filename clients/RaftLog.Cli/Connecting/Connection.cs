@@ -2,13 +2,13 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Cli;
 
-/// <summary>The way to one cluster. Secrets are read, or asked for, when they are first needed.</summary>
-/// <param name="run">For whom.</param>
-/// <param name="settings">Which cluster, and as whom.</param>
-/// <param name="first">For a second cluster, the settings of the first.</param>
+/// <summary>The connection to one cluster. Secrets are read or prompted for on first use.</summary>
+/// <param name="run">The current invocation.</param>
+/// <param name="settings">The cluster's address and credentials.</param>
+/// <param name="first">The first cluster's settings, if this connection is to a second cluster.</param>
 internal sealed class Connection(Invocation run, ConnectionSettings settings, ConnectionSettings? first = null) : IAsyncDisposable
 {
-    /// <summary>Long enough for an election, and not so long that people give up first.</summary>
+    /// <summary>Long enough for a leader election, but short enough for interactive use.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     private RaftLogClientOptions? _clientOptions;
@@ -18,7 +18,7 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
 
     private ConnectionOptions Options => run.Tree.Connection;
 
-    /// <summary>For a verb that makes clients of its own.</summary>
+    /// <summary>Returns the client options, for commands that create their own clients.</summary>
     /// <exception cref="CliException">A secret is missing.</exception>
     internal async Task<RaftLogClientOptions> ClientOptionsAsync()
     {
@@ -35,8 +35,8 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         };
     }
 
-    /// <summary>A client that has reached the cluster. Each broker is tried once, so that a wrong address is told at once.</summary>
-    /// <exception cref="CliException">None answers, or the login is refused.</exception>
+    /// <summary>Returns a connected client. Each broker is tried once, so a wrong address fails fast.</summary>
+    /// <exception cref="CliException">No broker responds, or authentication fails.</exception>
     internal async Task<RaftLogClient> ClientAsync()
     {
         if (_client is not null) return _client;
@@ -53,15 +53,15 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         }
     }
 
-    /// <summary>RaftLog's admin endpoint, with the same certificates and the same user. The caller disposes it.</summary>
-    /// <param name="url">That of another broker than <c>--admin-url</c> names.</param>
+    /// <summary>Opens RaftLog's admin endpoint with this connection's certificates and user. The caller disposes it.</summary>
+    /// <param name="url">Overrides <c>--admin-url</c>, to reach another broker.</param>
     /// <exception cref="CliException">A secret is missing, or a certificate cannot be read.</exception>
     internal async Task<AdminEndpoint> OpenAdminAsync(Uri? url = null)
     {
         url ??= settings.AdminUrl;
         var login = (await ClientOptionsAsync()).Sasl;
 
-        // Unlike SCRAM, a login over HTTP shows the password.
+        // Unlike SCRAM, HTTP Basic authentication sends the password in clear text.
         var mayLogIn = url.Scheme == Uri.UriSchemeHttps || url.IsLoopback || settings.IsOn(Options.AllowUnencryptedSecrets);
         return new AdminEndpoint(url, ReadTls(), mayLogIn ? login : null);
     }
@@ -84,7 +84,7 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         {
             var token = SecretOf(Options.SaslTokenFile) ?? throw Missing("token", Options.SaslTokenFile);
 
-            // Somebody may renew the file while a consumer runs.
+            // Reread the file each time: the token may be renewed while a consumer runs.
             return sasl with { TokenProvider = _ => ValueTask.FromResult(File.Exists(settings[Options.SaslTokenFile]) ? SecretOf(Options.SaslTokenFile) ?? token : token) };
         }
 
@@ -99,7 +99,10 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         : IsMeantForFirst(file) ? null
         : run.Surroundings.Variable(SecretVariable(file));
 
-    /// <summary>The variable that logs in at the first cluster is not shown to a second. SCRAM does not send the password, so the same user may try it there.</summary>
+    /// <summary>
+    /// True if the secret's environment variable belongs to the first cluster and must not be sent to this one. The same user may reuse it with
+    /// SCRAM, which does not send the password.
+    /// </summary>
     private bool IsMeantForFirst(Setting file) =>
         first?.Mechanism is { } mechanism && first[file] is null && file == (mechanism == SaslMechanism.OAuthBearer ? Options.SaslTokenFile : Options.SaslPasswordFile)
         && !(settings.Mechanism is SaslMechanism.ScramSha256 or SaslMechanism.ScramSha512 && settings[Options.SaslUser] == first[Options.SaslUser]);

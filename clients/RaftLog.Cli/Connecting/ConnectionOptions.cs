@@ -1,6 +1,6 @@
 namespace RaftLog.Cli;
 
-/// <summary>The options that say where the cluster is. None takes a secret: every user of a machine can read the command lines of the others.</summary>
+/// <summary>The connection options. None takes a secret, because command lines are visible to all users of a machine.</summary>
 internal sealed class ConnectionOptions
 {
     internal Setting BootstrapServers { get; } = new(Values.Text("--bootstrap-servers", "HOST:PORT", "Some brokers, separated by commas; localhost:9092 by default.", "-b"));

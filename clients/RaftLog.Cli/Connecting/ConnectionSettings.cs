@@ -4,8 +4,8 @@ using RaftLog.Client.Connections;
 namespace RaftLog.Cli;
 
 /// <summary>
-/// The value of each <see cref="Setting"/>, and where it comes from. A flag comes first, then the profile that <c>--profile</c> names, then a variable, then
-/// the current profile. That one is left out when a flag or a variable names the brokers: its login is meant for another cluster.
+/// The value and source of each <see cref="Setting"/>. Precedence: flag, profile named by <c>--profile</c>, environment variable, current profile.
+/// The current profile is ignored if a flag or variable sets the bootstrap servers, because its credentials are for another cluster.
 /// </summary>
 internal sealed class ConnectionSettings
 {
@@ -25,7 +25,7 @@ internal sealed class ConnectionSettings
 
     private ConnectionSettings(Invocation run) => (_options, _usualAdminPort) = (run.Tree.Connection, run.Surroundings.UsualAdminPort);
 
-    /// <summary>Those that are set.</summary>
+    /// <summary>The settings that have a value.</summary>
     internal IReadOnlyDictionary<Setting, (string Value, string Source)> All => _values;
 
     internal string BootstrapServers => this[_options.BootstrapServers] ?? DefaultServers;
@@ -36,25 +36,25 @@ internal sealed class ConnectionSettings
 
     internal Uri AdminUrl => AdminUrls[0];
 
-    /// <summary>The one that is named, or else the usual port of each bootstrap server.</summary>
+    /// <summary>The configured admin URL, or else the default admin port of each bootstrap server.</summary>
     internal IReadOnlyList<Uri> AdminUrls => this[_options.AdminUrl] is { } url
         ? [new Uri(url.TrimEnd('/') + "/")]
         : [.. BrokerAddress.ParseList(BootstrapServers).Select(server => new UriBuilder(HasTls ? "https" : "http", server.Host, _usualAdminPort).Uri).Distinct()];
 
-    /// <summary>True when none is named, so that <see cref="AdminUrls"/> may be of another cluster on the same machines.</summary>
+    /// <summary>True if no admin URL is configured. <see cref="AdminUrls"/> may then belong to another cluster on the same hosts.</summary>
     internal bool IsAdminUrlGuessed => this[_options.AdminUrl] is null;
 
-    /// <summary>Null when there is no login.</summary>
+    /// <summary>The SASL mechanism, or null if SASL is not used.</summary>
     internal SaslMechanism? Mechanism =>
         this[_options.SaslMechanism] is { } name ? Mechanisms[name]
         : this[_options.SaslUser] is not null ? SaslMechanism.ScramSha512
         : this[_options.SaslTokenFile] is not null ? SaslMechanism.OAuthBearer
         : null;
 
-    /// <summary>Null when it is not set. A path is a full one.</summary>
+    /// <summary>The setting's value, or null if unset. Paths are absolute.</summary>
     internal string? this[Setting setting] => _values.TryGetValue(setting, out var found) ? found.Value : null;
 
-    /// <exception cref="CliException">A value is wrong, or there is no such profile.</exception>
+    /// <exception cref="CliException">A value is invalid, or the profile does not exist.</exception>
     internal static ConnectionSettings Of(Invocation run)
     {
         var (options, surroundings, profile) = (run.Tree.Connection, run.Surroundings, run.Get(run.Tree.Connection.Profile));
@@ -67,7 +67,7 @@ internal sealed class ConnectionSettings
         return settings.Checked();
     }
 
-    /// <summary>Only what a profile says.</summary>
+    /// <summary>Reads the settings from one profile only.</summary>
     /// <inheritdoc cref="Of"/>
     internal static ConnectionSettings OfProfile(Invocation run, string name)
     {
@@ -76,7 +76,7 @@ internal sealed class ConnectionSettings
         return settings.Checked();
     }
 
-    /// <summary>Only what the command line says.</summary>
+    /// <summary>Reads the settings from the command line only.</summary>
     /// <inheritdoc cref="Of"/>
     internal static ConnectionSettings OfFlags(Invocation run)
     {
@@ -122,7 +122,7 @@ internal sealed class ConnectionSettings
         if (setting.Option is Option<bool>) return value.ToUpperInvariant() is "TRUE" or "FALSE" or "1" or "0" ? null : $"is '{value}', and must be true or false";
         if (setting == _options.SaslMechanism) return Mechanisms.ContainsKey(value) ? null : $"is '{value}', and must be one of {string.Join(", ", Mechanisms.Keys)}";
 
-        // Addresses are not repeated: people write passwords into them.
+        // Do not echo addresses in errors: they may contain passwords.
         if (setting == _options.AdminUrl)
             return Uri.TryCreate(value, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" } ? null : "must be like http://localhost:9644, without a login";
         return setting != _options.BootstrapServers || AreBrokers(value) ? null : "must be like localhost:9092 or node1:9092,node2:9092";

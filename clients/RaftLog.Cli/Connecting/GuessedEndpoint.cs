@@ -5,10 +5,13 @@ using RaftLog.Server.AdminApi;
 
 namespace RaftLog.Cli;
 
-/// <summary>An admin endpoint that nobody has named. What answers at the usual port of a broker's machine may be another cluster, such as that of <c>raftlog dev</c>.</summary>
+/// <summary>
+/// Verifies an admin URL that was derived from the bootstrap servers. The default port on that host may belong to another cluster, such as <c>raftlog
+/// dev</c>.
+/// </summary>
 internal static class GuessedEndpoint
 {
-    /// <summary>The id of the cluster at the bootstrap servers; null when they do not tell it soon, as in the outage that is to be explained.</summary>
+    /// <summary>Returns the cluster id of the bootstrap servers, or null if they do not respond promptly, as during an outage.</summary>
     /// <exception cref="CliException">A secret is missing.</exception>
     internal static async Task<string?> MeantClusterAsync(Invocation run)
     {
@@ -22,8 +25,10 @@ internal static class GuessedEndpoint
         return id is "" ? null : id;
     }
 
-    /// <summary>Why the endpoint is not to be asked; null when it is of the cluster that is meant, or is none that has an overview.</summary>
-    /// <exception cref="CliException">It cannot be reached, or does not let this user in.</exception>
+    /// <summary>
+    /// Returns an error if the endpoint belongs to another cluster. Returns null if the cluster id matches or the endpoint serves no overview.
+    /// </summary>
+    /// <exception cref="CliException">The endpoint cannot be reached, or rejects this user.</exception>
     internal static async Task<CliException?> MismatchAsync(Invocation run, AdminEndpoint endpoint, string meant)
     {
         endpoint.WithholdsPassword = true;
@@ -42,7 +47,7 @@ internal static class GuessedEndpoint
             "Name the right one with --admin-url. Only RaftLog has this endpoint; Apache Kafka has not.");
     }
 
-    /// <summary>Only that one field is read, so the rest may be of any release.</summary>
+    /// <summary>Reads only <c>clusterId</c>, so it works with the overview of any release.</summary>
     private static string? ClusterIn(string overview)
     {
         try

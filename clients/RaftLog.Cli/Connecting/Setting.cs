@@ -1,17 +1,17 @@
 namespace RaftLog.Cli;
 
-/// <summary>One thing that says where a cluster is or how to get in. It is a flag, a variable and a key of profiles, all by the same name.</summary>
-/// <param name="Option">The flag: of text, or a switch.</param>
+/// <summary>One connection setting. Its flag, environment variable and profile key share the same name.</summary>
+/// <param name="Option">The flag, either a string option or a boolean switch.</param>
 /// <param name="IsFile">True when the value is a path.</param>
 internal sealed record Setting(Option Option, bool IsFile = false)
 {
-    /// <summary><c>tls-ca</c></summary>
+    /// <summary>The profile key, such as <c>tls-ca</c>.</summary>
     internal string Key => Option.Name[2..];
 
-    /// <summary><c>RAFTLOG_TLS_CA</c></summary>
+    /// <summary>The environment variable, such as <c>RAFTLOG_TLS_CA</c>.</summary>
     internal string Variable => "RAFTLOG_" + Key.ToUpperInvariant().Replace('-', '_');
 
-    /// <summary>What the command line says; null when it says nothing.</summary>
+    /// <summary>Returns the flag's value, or null if the flag is absent.</summary>
     internal string? FlagIn(Invocation run) => Option switch
     {
         _ when !run.Has(Option) => null,

@@ -3,7 +3,10 @@ using System.Text;
 
 namespace RaftLog.Cli.Debugging;
 
-/// <summary>A zip file in the making. A part that cannot be had is noted, and stops no other: bundles are made of clusters that are ill. Any thread.</summary>
+/// <summary>
+/// Builds the debug bundle's zip file. Bundles are taken from unhealthy clusters, so a failed part is recorded and does not stop the others.
+/// Thread-safe.
+/// </summary>
 internal sealed class Bundle(CancellationToken ct)
 {
     private static readonly TimeSpan PartMax = TimeSpan.FromSeconds(30);
@@ -12,12 +15,12 @@ internal sealed class Bundle(CancellationToken ct)
     private readonly SortedDictionary<string, byte[]> _files = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, string> _missing = new(StringComparer.Ordinal);
 
-    /// <summary>Why each part that is not there is not.</summary>
+    /// <summary>The reason for each missing part.</summary>
     internal IReadOnlyDictionary<string, string> Missing => _missing;
 
     internal IEnumerable<string> Files => _files.Keys;
 
-    /// <summary>Adds a list, as <c>--output json</c> prints one.</summary>
+    /// <summary>Adds a list in the format of <c>--output json</c>.</summary>
     internal void Add(string name, string kind, params IEnumerable<Row> rows) => Keep(name, JsonOf(kind, rows));
 
     /// <inheritdoc cref="Add"/>
@@ -30,8 +33,8 @@ internal sealed class Bundle(CancellationToken ct)
         lock (_gate) _missing[name] = why;
     }
 
-    /// <summary>Writes a new file, which only its owner may read: it names topics, users and addresses.</summary>
-    /// <returns>Its size.</returns>
+    /// <summary>Writes a new file that only its owner can read, because it contains topic names, users and addresses.</summary>
+    /// <returns>The file size in bytes.</returns>
     internal long Save(string path)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };

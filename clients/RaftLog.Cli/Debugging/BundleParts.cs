@@ -6,7 +6,7 @@ using RaftLog.Cli.Transactions;
 
 namespace RaftLog.Cli.Debugging;
 
-/// <summary>What goes into a <see cref="Bundle"/>. Nothing here reads a record, and brokers tell no config that is a secret.</summary>
+/// <summary>Collects the contents of a <see cref="Bundle"/>. It reads no records, and brokers do not return sensitive configs.</summary>
 internal static class BundleParts
 {
     private const string NoLeader = "No leader of the metadata answers.";
@@ -42,7 +42,7 @@ internal static class BundleParts
         var folder = string.Concat($"{endpoint.Url.IdnHost}-{endpoint.Url.Port}".Select(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
         return Task.WhenAll(Pages.Select(page => bundle.AddTextAsync($"{folder}/{page.File}", async ct =>
         {
-            // A probe that fails says why.
+            // Keep the body of a failed probe (503): it contains the reason.
             var (status, body) = await endpoint.GetAsync(page.Path, ct);
             return status is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable
                 ? body
@@ -64,7 +64,7 @@ internal static class BundleParts
             }
             catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnknownTopicOrPartition)
             {
-                // It was deleted a moment ago.
+                // The topic was just deleted.
             }
         }
 

@@ -43,7 +43,10 @@ internal sealed class DebugBundle : Verb
         }));
     }
 
-    /// <summary>Null when Kafka's port does not answer, and endpoints are named: that of a broker which cannot start says why.</summary>
+    /// <summary>
+    /// Returns null if the Kafka listener is unreachable and --endpoint was given. The admin endpoint of a broker that cannot start still reports
+    /// why.
+    /// </summary>
     private async Task<ClusterSurvey?> SurveyAsync(Invocation run, Bundle bundle)
     {
         try
@@ -67,7 +70,7 @@ internal sealed class DebugBundle : Verb
             await BundleParts.AddEndpointAsync(bundle, endpoint);
     }
 
-    /// <summary>Metrics and probes are open to some whom the API refuses. Each page tells for itself when it cannot be had.</summary>
+    /// <summary>Ignores a failed check: a user rejected by the API may still read metrics and probes. Each page records its own failure.</summary>
     private static async Task<CliException?> MismatchAsync(Invocation run, AdminEndpoint endpoint, string meant)
     {
         try

@@ -29,13 +29,13 @@ internal sealed class DebugPing : Verb
             first.Broker.IsFenced ? "Start it." : "Clients go to the address that a broker advertises, not to --bootstrap-servers: check that it is right from here.");
     }
 
-    /// <summary>Without the client's further attempts, which would hide what this is to find.</summary>
+    /// <summary>Bypasses the client's retries, which would hide connection problems.</summary>
     private static async Task<Echo> PingAsync(RaftLogClient client, BrokerDescription broker, int count, CancellationToken ct)
     {
         var (address, times) = (new BrokerAddress(broker.Host, broker.Port), new List<TimeSpan>());
         try
         {
-            // The first one may have to connect and log in.
+            // The first request is not timed, because it may have to connect and authenticate.
             for (var i = 0; i <= count; i++)
             {
                 var start = Stopwatch.GetTimestamp();
@@ -67,6 +67,6 @@ internal sealed class DebugPing : Verb
         TimeSpan? At(int rank) => echo.Times.Length == 0 ? null : echo.Times[rank];
     }
 
-    /// <summary>How long a broker took for each answer, the shortest first, and why there are no more.</summary>
+    /// <summary>A broker's response times in ascending order, and the error that ended the pings, if any.</summary>
     private sealed record Echo(BrokerDescription Broker, TimeSpan[] Times, string? Problem);
 }

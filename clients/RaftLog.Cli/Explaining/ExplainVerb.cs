@@ -5,22 +5,22 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Cli.Explaining;
 
-/// <summary>A verb of <c>raftlog explain</c>: asks the admin API, and prints the answer, its causes and its figures.</summary>
+/// <summary>Base class of the <c>raftlog explain</c> commands. Calls the admin API and prints the conclusion, causes and measurements.</summary>
 internal abstract class ExplainVerb<TFigures> : Verb
 {
     private static readonly TimeSpan WatchMin = TimeSpan.FromMilliseconds(100), WatchMax = TimeSpan.FromMinutes(2);
 
     private readonly Option<TimeSpan?> _watch;
 
-    /// <param name="name">Its word.</param>
-    /// <param name="description">Its help.</param>
-    /// <param name="watchHelp">What the help of <c>--for</c> ends with.</param>
-    /// <param name="examples">For its help.</param>
+    /// <param name="name">The command name.</param>
+    /// <param name="description">The help text.</param>
+    /// <param name="watchHelp">The end of the help text for <c>--for</c>.</param>
+    /// <param name="examples">Examples shown in the help.</param>
     protected ExplainVerb(string name, string description, string watchHelp, params string[] examples)
         : base(name, description, examples) =>
         Add(_watch = Values.Of<TimeSpan?>("--for", "DURATION", $"How long to watch; {watchHelp}", static text => ParseWatch(text)));
 
-    /// <summary>What scripts know the result by.</summary>
+    /// <summary>The <c>kind</c> that identifies the result in machine-readable output.</summary>
     protected abstract string Kind { get; }
 
     protected abstract JsonTypeInfo<Explanation<TFigures>> Shape { get; }
@@ -51,22 +51,24 @@ internal abstract class ExplainVerb<TFigures> : Verb
         foreach (var gap in explanation.Missing) run.Terminal.Note($"This is not everything. {gap.Reason}");
     }
 
-    /// <summary>A time of the API as one of a result.</summary>
+    /// <summary>Converts an API duration to an output cell.</summary>
     protected static Cell Milliseconds(double? milliseconds) => milliseconds is { } known ? TimeSpan.FromMilliseconds(known) : (TimeSpan?)null;
 
-    /// <summary>As the API writes it.</summary>
+    /// <summary>Formats an enum value in camel case, as the API does.</summary>
     protected static string WordOf<TEnum>(TEnum value)
         where TEnum : struct, Enum => JsonNamingPolicy.CamelCase.ConvertName(value.ToString());
 
-    /// <summary>Below <c>explain/</c>.</summary>
+    /// <summary>Returns the request path relative to <c>explain/</c>.</summary>
     protected abstract string PathOf(Invocation run);
 
     protected abstract Row RowOf(TFigures figures);
 
-    /// <summary>The figures that people get; null for all.</summary>
+    /// <summary>Selects the rows for table output. Null means all rows.</summary>
     protected virtual IEnumerable<TFigures>? Shorten(IReadOnlyList<TFigures> figures, Invocation run) => null;
 
-    /// <summary>Other verbs do not go by the admin endpoint.</summary>
+    /// <summary>
+    /// True if only --admin-url identifies the cluster. Suggested commands use the bootstrap servers, which may be another cluster.
+    /// </summary>
     private static bool NamesOnlyEndpoint(Invocation run) =>
         run.Tree.Connection is var options && run.Has(options.AdminUrl.Option) && !run.Has(options.BootstrapServers.Option) && !run.Has(options.Profile);
 

@@ -4,19 +4,23 @@ using RaftLog.Server;
 namespace RaftLog.Cli;
 
 /// <summary>
-/// The commands that advice ends with. A line that is pasted must go to the cluster that it is about, and not to that of the current profile: so each gets
-/// the flags of the connection that this command line has. None of those takes a secret.
+/// Adds this invocation's connection flags to suggested commands, so that a pasted command targets the same cluster and not the current profile's.
+/// None of these flags takes a secret.
 /// </summary>
-/// <remarks>They are found in the text because brokers write advice, too, and do not know how their caller reaches them.</remarks>
+/// <remarks>
+/// Commands are found by searching the text, because brokers also suggest commands and do not know the caller's connection settings.
+/// </remarks>
 internal static partial class AdvisedCommands
 {
-    /// <summary>A command is the end of its text, so the same word further on is in somebody's name.</summary>
+    /// <summary>
+    /// Inserts the flags after the first <c>raftlog</c>. A command runs to the end of the text, so any later occurrence is part of a name.
+    /// </summary>
     internal static string LeadTo(IEnumerable<string> flags, string text) =>
         Program().Match(text) is { Success: true } program && program.Index + program.Length is var verb && !NeedsNoCluster().IsMatch(text.AsSpan(verb))
             ? text.Insert(verb, string.Concat(flags.Select(static word => UserText.ShellWord(word, "VALUE") + " ")))
             : text;
 
-    /// <summary>The same for what a failure says to try.</summary>
+    /// <summary>Inserts the flags into a failure's advice.</summary>
     internal static CliException LeadTo(IEnumerable<string> flags, CliException failure) =>
         new(failure.ExitCode, failure.Message, failure.Why, LeadTo(flags, failure.Advice)) { Code = failure.Code };
 

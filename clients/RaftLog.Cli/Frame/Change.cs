@@ -1,8 +1,8 @@
 namespace RaftLog.Cli;
 
-/// <summary>Something that a verb is about to do.</summary>
-/// <param name="Plan">What, to follow "This will" and "Would": <c>delete topic orders with 6 records</c>.</param>
-/// <param name="Done">The sentence for afterwards: <c>Deleted topic orders.</c></param>
-/// <param name="Row">The same for scripts; it gets a <c>status</c>. People see the tables in it as a preview.</param>
-/// <param name="Apply">Does it. It may add to <paramref name="Row"/>.</param>
+/// <summary>A change that a command is about to apply.</summary>
+/// <param name="Plan">The phrase that follows "This will" or "Would": <c>delete topic orders with 6 records</c>.</param>
+/// <param name="Done">The success message: <c>Deleted topic orders.</c></param>
+/// <param name="Row">The machine-readable result, to which a <c>status</c> is added. Its tables are shown to the user as a preview.</param>
+/// <param name="Apply">Applies the change. May add fields to <paramref name="Row"/>.</param>
 internal sealed record Change(string Plan, string Done, Row Row, Func<Task> Apply);

@@ -1,9 +1,9 @@
 namespace RaftLog.Cli;
 
-/// <summary>The one way in which verbs change something: so all of them ask alike, and none forgets <c>--dry-run</c>.</summary>
+/// <summary>Applies the changes of all commands, so that confirmation and <c>--dry-run</c> work consistently.</summary>
 internal static class Changes
 {
-    /// <exception cref="CliException">The answer is no, or nobody can be asked.</exception>
+    /// <exception cref="CliException">The user declined, or there is no terminal for the prompt.</exception>
     internal static async Task ConfirmAsync(Invocation run, IReadOnlyList<Change> changes, string? cluster)
     {
         if (!run.Surroundings.IsInTerminal)

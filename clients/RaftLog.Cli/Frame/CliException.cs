@@ -1,10 +1,10 @@
 namespace RaftLog.Cli;
 
-/// <summary>Ends a command with an exit code and three lines.</summary>
-/// <param name="exitCode">How the process ends.</param>
-/// <param name="what">What failed.</param>
+/// <summary>Ends a command with an exit code and a three-line error message.</summary>
+/// <param name="exitCode">The process exit code.</param>
+/// <param name="what">The description of the failure.</param>
 /// <param name="why">The reason.</param>
-/// <param name="advice">What to try.</param>
+/// <param name="advice">The suggested fix.</param>
 internal sealed class CliException(ExitCode exitCode, string what, string why, string advice) : Exception(what)
 {
     internal ExitCode ExitCode => exitCode;
@@ -13,7 +13,7 @@ internal sealed class CliException(ExitCode exitCode, string what, string why, s
 
     internal string Advice => advice;
 
-    /// <summary>Kafka's name of the error; null when no broker has to do with it.</summary>
+    /// <summary>The Kafka error code name, or null if no broker was involved.</summary>
     internal string? Code { get; init; }
 
     internal Row ToRow() => new() { { "exitCode", (int)exitCode }, { "code", Code }, { "what", Message }, { "why", why }, { "try", advice } };

@@ -4,12 +4,12 @@ using RaftLog.Cli.Completion;
 
 namespace RaftLog.Cli;
 
-/// <summary>The life of a command: its words are read, its verb runs, and whatever ends it becomes an exit code and three lines.</summary>
+/// <summary>Parses the arguments, runs the command, and turns any failure into an exit code and a three-line error message.</summary>
 internal static class CliProgram
 {
-    /// <param name="arguments">The words behind the program's name.</param>
-    /// <param name="surroundings">The process.</param>
-    /// <param name="interrupt">Ctrl-C.</param>
+    /// <param name="arguments">The arguments after the program name.</param>
+    /// <param name="surroundings">The process environment.</param>
+    /// <param name="interrupt">Cancelled by Ctrl-C.</param>
     /// <returns>One of <see cref="ExitCode"/>.</returns>
     internal static async Task<int> RunAsync(string[] arguments, Surroundings surroundings, CancellationToken interrupt)
     {
@@ -37,7 +37,7 @@ internal static class CliProgram
         }
         catch (IOException e) when (Printer.IsBrokenPipe(e))
         {
-            // Whoever read the results has all that they wanted, as head has.
+            // The reader closed the pipe, as head does. This is not an error.
             return (int)ExitCode.Done;
         }
         catch (IOException e)

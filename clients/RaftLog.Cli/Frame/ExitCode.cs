@@ -1,11 +1,11 @@
 namespace RaftLog.Cli;
 
-/// <summary>How a command ends; scripts rely on these.</summary>
+/// <summary>Process exit codes. Scripts rely on these values.</summary>
 internal enum ExitCode
 {
     Done = 0,
 
-    /// <summary>Also when one item of many failed.</summary>
+    /// <summary>A general failure, including the failure of one item out of several.</summary>
     Failed = 1,
 
     WrongUse = 2,
@@ -13,12 +13,12 @@ internal enum ExitCode
     NotAuthorized = 4,
     NotFound = 5,
 
-    /// <summary>It exists already, or is not in the state that this takes.</summary>
+    /// <summary>The resource already exists, or is not in the required state.</summary>
     Conflict = 6,
 
-    /// <summary>As timeout(1) has it.</summary>
+    /// <summary>Matches timeout(1).</summary>
     TimedOut = 124,
 
-    /// <summary>As shells have it for SIGINT.</summary>
+    /// <summary>Matches the shell convention for SIGINT.</summary>
     Interrupted = 130,
 }

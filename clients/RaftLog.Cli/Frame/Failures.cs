@@ -1,9 +1,9 @@
 namespace RaftLog.Cli;
 
-/// <summary>Puts what the libraries throw into the words and exit codes of the command line.</summary>
+/// <summary>Translates library exceptions into CLI error messages and exit codes.</summary>
 internal static class Failures
 {
-    /// <summary>The client speaks of its options. People at a terminal know them by their flags. Longer phrases come first.</summary>
+    /// <summary>Maps client option names in error messages to CLI flags. Longer phrases come first.</summary>
     private static readonly (string Option, string Flag)[] Flags =
     [
         ("Check Sasl in the client's options: the mechanism, the user and the password or token", "Check --sasl-mechanism, --sasl-user and the password or token"),
@@ -22,7 +22,7 @@ internal static class Failures
         ("at Position.Earliest", "with --from start"),
     ];
 
-    /// <summary>What to tell of an exception; null for one that is a defect of this program.</summary>
+    /// <summary>Returns the user-facing error, or null if the exception indicates a bug in this program.</summary>
     internal static CliException? Explain(Exception exception) => exception switch
     {
         CliException explained => explained,
@@ -40,7 +40,7 @@ internal static class Failures
         return new CliException(ExitCodeOf(code), what, $"{InFlags(failure.Problem.Sentence)} ({name})", InFlags(advice)) { Code = name };
     }
 
-    /// <summary>A sentence of the client, with flags in place of its options.</summary>
+    /// <summary>Replaces client option names in a message with CLI flags.</summary>
     internal static string InFlags(string sentence) =>
         Flags.Aggregate(sentence, static (text, pair) => text.Replace(pair.Option, pair.Flag, StringComparison.Ordinal));
 
@@ -55,7 +55,7 @@ internal static class Failures
         _ => ExitCode.Failed,
     };
 
-    /// <summary>Where a command is the best advice.</summary>
+    /// <summary>Returns CLI-specific advice for an error code, or null if there is none.</summary>
     private static string? AdviceFor(ErrorCode code) => code switch
     {
         ErrorCode.NetworkException => "Check --bootstrap-servers, and that a broker runs there. To start one on this machine: raftlog dev",

@@ -1,6 +1,6 @@
 namespace RaftLog.Cli;
 
-/// <summary>The options of every command, but for those that say where the cluster is (<see cref="ConnectionOptions"/>).</summary>
+/// <summary>The options shared by all commands, apart from <see cref="ConnectionOptions"/>.</summary>
 internal sealed class GlobalOptions
 {
     internal Option<OutputFormat> Output { get; } = Values.Choice<OutputFormat>("--output", "How results are printed; table by default.", "-o");

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace RaftLog.Cli;
 
-/// <summary>What <c>--help</c> prints. The options that all commands have are listed once, at the root, so that those of a verb stand out.</summary>
+/// <summary>Formats the output of <c>--help</c>. Global options are listed only at the root, so that a command's own options stand out.</summary>
 internal static class HelpText
 {
     private const int Width = 100;
@@ -17,7 +17,7 @@ internal static class HelpText
 
         """;
 
-    /// <summary>A command's own options, then those of all.</summary>
+    /// <summary>Returns a command's own options, followed by the inherited options.</summary>
     internal static IEnumerable<Option> OptionsOf(Command command) =>
         command.Options.Concat(command.Parents.OfType<Command>().SelectMany(OptionsOf)).Where(static option => !option.Hidden);
 

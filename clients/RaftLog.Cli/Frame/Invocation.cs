@@ -2,7 +2,7 @@ using System.CommandLine.Parsing;
 
 namespace RaftLog.Cli;
 
-/// <summary>One run of a verb: its values, its cluster, and where it prints.</summary>
+/// <summary>One execution of a command: its parsed arguments, cluster connection and output.</summary>
 internal sealed class Invocation : IAsyncDisposable
 {
     private readonly ParseResult _line;
@@ -26,13 +26,13 @@ internal sealed class Invocation : IAsyncDisposable
 
     internal Surroundings Surroundings { get; }
 
-    /// <summary>Stdout.</summary>
+    /// <summary>Prints results to stdout.</summary>
     internal Printer Output { get; }
 
-    /// <summary>Stderr, and whoever sits there.</summary>
+    /// <summary>Prints messages and prompts to stderr.</summary>
     internal Terminal Terminal { get; }
 
-    /// <summary>Ends at Ctrl-C, and when the time of <c>--timeout</c> is over.</summary>
+    /// <summary>Cancelled by Ctrl-C or when <c>--timeout</c> expires.</summary>
     internal CancellationToken Token => _end.Token;
 
     /// <summary>True after Ctrl-C.</summary>
@@ -42,41 +42,45 @@ internal sealed class Invocation : IAsyncDisposable
 
     internal bool IsDryRun => Get(Tree.Globals.DryRun);
 
-    /// <summary>For a verb that has said itself what went wrong. Others throw.</summary>
+    /// <summary>Set by a command that has already printed its own failure. Other commands throw.</summary>
     internal ExitCode ExitCode { get; set; }
 
-    /// <summary>The cluster that flags, variables and profile name.</summary>
-    /// <exception cref="CliException">They are wrong.</exception>
+    /// <summary>The connection to the cluster selected by flags, environment variables and profile.</summary>
+    /// <exception cref="CliException">The connection settings are invalid.</exception>
     internal Connection Connection => _connection ??= new Connection(this, ConnectionSettings.Of(this));
 
-    internal T Get<T>(Option<T> option) => _line.GetValue(option)!; // T says whether it may be null
+    internal T Get<T>(Option<T> option) => _line.GetValue(option)!; // T carries the nullability
 
-    internal T Get<T>(Argument<T> argument) => _line.GetValue(argument)!; // likewise
+    internal T Get<T>(Argument<T> argument) => _line.GetValue(argument)!; // T carries the nullability
 
-    /// <summary>True when the command line names the option.</summary>
+    /// <summary>True if the option was given on the command line.</summary>
     internal bool Has(Option option) => _line.GetResult(option) is { Implicit: false };
 
-    /// <summary>A client that has reached the cluster. It belongs to this run.</summary>
+    /// <summary>Returns a connected client, owned by this invocation.</summary>
     internal Task<RaftLogClient> ConnectAsync() => Connection.ClientAsync();
 
-    /// <summary>What to throw for words that are right each, and do not fit together.</summary>
+    /// <summary>Creates a usage error for arguments that are valid individually but not in combination.</summary>
     internal CliException WrongUse(string why) => Cli.WrongUse.Of(_line.CommandResult.Command, why);
 
-    /// <summary>A text that ends with a command to paste, which then goes to this run's cluster.</summary>
+    /// <summary>Adds this invocation's connection flags to the suggested command at the end of the text.</summary>
     internal string Advise(string text) => AdvisedCommands.LeadTo(AdvisedCommands.FlagsOf(this), text);
 
-    /// <summary>The same for what a failure says to try.</summary>
+    /// <summary>Adds this invocation's connection flags to a failure's advice.</summary>
     internal CliException Advise(CliException failure) => AdvisedCommands.LeadTo(AdvisedCommands.FlagsOf(this), failure);
 
-    /// <summary>Makes changes and prints how each went; with <c>--dry-run</c> it only prints them. One that fails does not stop the others.</summary>
-    /// <param name="kind">What scripts know the result by.</param>
-    /// <param name="changes">In order.</param>
+    /// <summary>
+    /// Applies the changes and prints each outcome; with <c>--dry-run</c>, only prints the plans. A failed change does not stop the others.
+    /// </summary>
+    /// <param name="kind">The <c>kind</c> that identifies the result in machine-readable output.</param>
+    /// <param name="changes">The changes, applied in order.</param>
     internal Task ApplyAsync(string kind, params IReadOnlyList<Change> changes) => Changes.ApplyAsync(this, kind, changes);
 
-    /// <summary>As <see cref="ApplyAsync"/>, for what cannot be undone: shows the plans and asks first, unless <c>--yes</c> is given.</summary>
+    /// <summary>
+    /// Like <see cref="ApplyAsync"/>, for irreversible changes: first shows the plans and asks for confirmation, unless <c>--yes</c> is given.
+    /// </summary>
     internal Task ConfirmAndApplyAsync(string kind, params IReadOnlyList<Change> changes) => ConfirmAndApplyAtAsync(_connection?.Settings.BootstrapServers, kind, changes);
 
-    /// <summary>As <see cref="ConfirmAndApplyAsync"/>, with the address that the question names.</summary>
+    /// <summary>Like <see cref="ConfirmAndApplyAsync"/>, but the prompt shows the given address.</summary>
     internal async Task ConfirmAndApplyAtAsync(string? address, string kind, params IReadOnlyList<Change> changes)
     {
         if (changes.Count > 0 && !IsDryRun && !Get(Tree.Globals.Yes)) await Changes.ConfirmAsync(this, changes, address);
@@ -90,7 +94,7 @@ internal sealed class Invocation : IAsyncDisposable
         _end.Dispose();
     }
 
-    /// <summary>A wrong command line is refused in the format that it asks for, as far as that can be read.</summary>
+    /// <summary>Returns an option's value, or the default if it failed to parse. This lets usage errors honor the requested output format.</summary>
     private T? GetIfRight<T>(Option<T> option) =>
         _line.Errors.Any(error => (error.SymbolResult as OptionResult ?? error.SymbolResult?.Parent as OptionResult)?.Option == option) ? default : _line.GetValue(option);
 }

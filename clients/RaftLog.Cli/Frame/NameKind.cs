@@ -1,6 +1,6 @@
 namespace RaftLog.Cli;
 
-/// <summary>What a word of a command line names.</summary>
+/// <summary>The kind of resource that an argument names, for shell completion.</summary>
 internal enum NameKind
 {
     Topic,

@@ -5,12 +5,12 @@ using RaftLog.Broker;
 
 namespace RaftLog.Cli;
 
-/// <summary>The surroundings of the real process.</summary>
+/// <summary>Creates the <c>Surroundings</c> of the real process.</summary>
 internal static class ProcessSurroundings
 {
     internal static Surroundings Create()
     {
-        // Results are UTF-8, and a console of Windows has to be told.
+        // Results are UTF-8, which is not the Windows console's default.
         if (OperatingSystem.IsWindows() && !Console.IsOutputRedirected) Console.OutputEncoding = new UTF8Encoding(false);
         return new Surroundings
         {
@@ -28,8 +28,8 @@ internal static class ProcessSurroundings
     }
 
     /// <summary>
-    /// The console's stream hides that a pipe has lost its reader, so <c>raftlog consume orders | head</c> would never end. A file stream tells. It does not
-    /// suit files, whose position it would not share with the shell.
+    /// Uses a FileStream for pipes, because the console stream ignores broken pipes and <c>raftlog consume orders | head</c> would never exit.
+    /// Regular files keep the console stream, because a FileStream would not share the file position with the shell.
     /// </summary>
     private static Stream OpenOutput()
     {

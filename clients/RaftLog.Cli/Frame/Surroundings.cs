@@ -1,28 +1,28 @@
 namespace RaftLog.Cli;
 
-/// <summary>All that the program takes from its process. Tests give it streams, variables and a folder of their own.</summary>
+/// <summary>The program's dependencies on its process. Tests supply their own streams, environment variables and working directory.</summary>
 internal sealed record Surroundings
 {
     public required Stream In { get; init; }
 
-    /// <summary>Carries results, and nothing else.</summary>
+    /// <summary>Receives results only.</summary>
     public required Stream Out { get; init; }
 
-    /// <summary>Carries errors, questions and notes. Any thread may write.</summary>
+    /// <summary>Receives errors, prompts and notes. Any thread may write.</summary>
     public required TextWriter Error { get; init; }
 
     public required IReadOnlyDictionary<string, string> Variables { get; init; }
 
-    /// <summary>Where relative paths begin.</summary>
+    /// <summary>The base directory for relative paths.</summary>
     public required string Folder { get; init; }
 
-    /// <summary>Reads a line that somebody types, without showing it. Blocks.</summary>
+    /// <summary>Reads a line from the terminal without echo. Blocks.</summary>
     public required Func<string> ReadHidden { get; init; }
 
-    /// <summary>Is raftlog-broker with these arguments, and returns its exit code.</summary>
+    /// <summary>Runs raftlog-broker with the given arguments and returns its exit code.</summary>
     public required Func<string[], CancellationToken, Task<int>> RunBroker { get; init; }
 
-    /// <summary>Where a broker's admin endpoint is looked for when none is named.</summary>
+    /// <summary>The admin port to try when no admin URL is configured.</summary>
     public int UsualAdminPort { get; init; } = 9644;
 
     public bool IsInTerminal { get; init; }
@@ -31,7 +31,7 @@ internal sealed record Surroundings
 
     public bool IsErrorTerminal { get; init; }
 
-    /// <summary>An environment variable; null when it is empty, too.</summary>
+    /// <summary>Returns an environment variable, or null if it is unset or empty.</summary>
     public string? Variable(string name) => Variables.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
 
     public string FullPath(string path) => Path.GetFullPath(path, Folder);

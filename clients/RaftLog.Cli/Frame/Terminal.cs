@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RaftLog.Cli;
 
-/// <summary>All that is said to people beside the results: notes, progress, questions and errors. It goes to stderr, with control characters escaped. Any thread.</summary>
+/// <summary>Writes notes, progress, prompts and errors to stderr, with control characters escaped. Thread-safe.</summary>
 internal sealed class Terminal(Surroundings surroundings)
 {
     private const string ClearLine = "\r\e[K";
@@ -18,27 +18,30 @@ internal sealed class Terminal(Surroundings surroundings)
 
     internal bool IsVerbose { get; init; }
 
-    /// <summary>True when terminals may be sent colours.</summary>
+    /// <summary>True if colors are allowed in terminal output.</summary>
     internal bool HasColor { get; init; }
 
     private bool IsStyled => HasColor && surroundings.IsErrorTerminal;
 
-    /// <summary>Lines that are said in any case.</summary>
+    /// <summary>Prints lines, even with <c>--quiet</c>.</summary>
     internal void Show(params IEnumerable<string> lines) => Write(string.Concat(lines.Select(static line => SafeText.Of(line) + "\n")));
 
-    /// <summary>Lines that <c>--quiet</c> leaves out.</summary>
+    /// <summary>Prints lines unless <c>--quiet</c> is given.</summary>
     internal void Note(params IEnumerable<string> lines)
     {
         if (!IsQuiet) Show(lines);
     }
 
-    /// <summary>Lines for <c>--verbose</c>.</summary>
+    /// <summary>Prints lines only with <c>--verbose</c>.</summary>
     internal void Detail(params IEnumerable<string> lines)
     {
         if (IsVerbose) Show(lines);
     }
 
-    /// <summary>How far a long task is; may be called often. A terminal gets one short line that changes, a log a line every ten seconds.</summary>
+    /// <summary>
+    /// Reports progress. Output is rate-limited, so this may be called often. A terminal shows one updating line; a log gets a new line every ten
+    /// seconds.
+    /// </summary>
     internal void Progress(Func<string> line)
     {
         if (IsQuiet || Stopwatch.GetElapsedTime(Volatile.Read(ref _lastProgress)) < (IsStyled ? RedrawInterval : LogInterval)) return;
@@ -50,7 +53,7 @@ internal sealed class Terminal(Surroundings surroundings)
         }
     }
 
-    /// <summary>Takes the line of <see cref="Progress"/> away.</summary>
+    /// <summary>Clears the <see cref="Progress"/> line.</summary>
     internal void EndProgress() => Write("");
 
     internal void Fail(CliException failure)
@@ -65,7 +68,7 @@ internal sealed class Terminal(Surroundings surroundings)
         return (await Task.Run(ReadLine, ct).WaitAsync(ct)).Trim().ToUpperInvariant() is "Y" or "YES";
     }
 
-    /// <summary>Asks for a secret without showing it. Where stdin is no terminal, the secret is its next line.</summary>
+    /// <summary>Prompts for a secret without echo. If stdin is not a terminal, reads its next line instead.</summary>
     internal async Task<string> AskSecretAsync(string prompt, CancellationToken ct)
     {
         if (!surroundings.IsInTerminal) return await Task.Run(ReadLine, ct).WaitAsync(ct);
@@ -75,7 +78,7 @@ internal sealed class Terminal(Surroundings surroundings)
         return secret;
     }
 
-    /// <summary>Byte by byte, so that nothing behind the line is taken from a later reader.</summary>
+    /// <summary>Reads byte by byte, so that input after the line remains available to later readers.</summary>
     private string ReadLine()
     {
         var line = new List<byte>();

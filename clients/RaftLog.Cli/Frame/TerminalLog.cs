@@ -2,10 +2,10 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Cli;
 
-/// <summary>The log of a client or a broker, on stderr.</summary>
-/// <param name="terminal">Where.</param>
-/// <param name="least">The least important level that is shown.</param>
-/// <param name="prefix">What each line begins with.</param>
+/// <summary>Writes client or broker logs to stderr.</summary>
+/// <param name="terminal">The destination.</param>
+/// <param name="least">The minimum log level.</param>
+/// <param name="prefix">The prefix of each line.</param>
 internal sealed class TerminalLog(Terminal terminal, LogLevel least, string prefix = "") : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) =>
@@ -27,6 +27,6 @@ internal sealed class TerminalLog(Terminal terminal, LogLevel least, string pref
 
     public void Dispose()
     {
-        // Nothing is held back.
+        // Nothing is buffered.
     }
 }

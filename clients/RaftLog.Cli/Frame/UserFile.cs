@@ -2,14 +2,14 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Cli;
 
-/// <summary>Small files that people write, read as the broker reads its own: UTF-8, or what a byte order mark says.</summary>
+/// <summary>Reads small user-written files as the broker does: as UTF-8, unless a byte order mark selects another encoding.</summary>
 internal static class UserFile
 {
     private const int BytesMax = 4 << 20;
 
-    /// <param name="what">What the file is, or the option that names it.</param>
-    /// <param name="path">Its full path. It may be a pipe.</param>
-    /// <exception cref="CliException">It cannot be read, or is no text.</exception>
+    /// <param name="what">The file's description or option name, for error messages.</param>
+    /// <param name="path">The absolute path. It may refer to a pipe.</param>
+    /// <exception cref="CliException">The file cannot be read, or is not valid text.</exception>
     internal static string ReadText(string what, string path)
     {
         using var file = Open(what, path);
@@ -22,12 +22,12 @@ internal static class UserFile
         }
         catch (UnreadableTextException e)
         {
-            // Its message would quote a byte of what may be a secret.
+            // Omit the exception's message: it quotes a byte that may be part of a secret.
             throw Unusable(what, $"{path}:{e.Line}:{e.Column} is neither UTF-8 nor what a byte order mark says; save the file as UTF-8.");
         }
     }
 
-    /// <summary>A password or a token, without the white space around it.</summary>
+    /// <summary>Reads a password or token and trims surrounding whitespace.</summary>
     /// <inheritdoc cref="ReadText"/>
     internal static string ReadSecret(string what, string path) =>
         ReadText(what, path).Trim() is { Length: > 0 } secret ? secret : throw Unusable(what, $"{path} is empty.");

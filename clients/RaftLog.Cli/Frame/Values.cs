@@ -5,37 +5,39 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Cli;
 
-/// <summary>Options whose values are checked while the command line is read, so before anything connects. Units are those of broker.yaml.</summary>
+/// <summary>
+/// Creates options and arguments that are validated during parsing, before any connection is opened. Units are the same as in broker.yaml.
+/// </summary>
 internal static class Values
 {
-    /// <summary>Timers take no more.</summary>
+    /// <summary>The longest delay that timers support.</summary>
     private const long MillisecondsMax = int.MaxValue;
 
-    /// <summary>An option with a value of its own kind; the type's default when it is not given.</summary>
-    /// <param name="name">With its dashes.</param>
-    /// <param name="valueName">What the help calls the value.</param>
-    /// <param name="description">A sentence.</param>
-    /// <param name="parse">Throws a <see cref="FormatException"/> whose message goes on after "it must be".</param>
+    /// <summary>Creates an option with a custom parser. If the option is absent, its value is the type's default.</summary>
+    /// <param name="name">The option name, including dashes.</param>
+    /// <param name="valueName">The value's placeholder in the help.</param>
+    /// <param name="description">One sentence of help text.</param>
+    /// <param name="parse">Parses the value, or throws a <see cref="FormatException"/> whose message completes "it must be".</param>
     /// <param name="aliases">Short names.</param>
     internal static Option<T> Of<T>(string name, string valueName, string description, Func<string, T> parse, params string[] aliases) =>
         new(name, aliases) { Description = description, HelpName = valueName, Arity = ArgumentArity.ExactlyOne, CustomParser = result => Read(name, result, result.Tokens[0], parse) };
 
-    /// <summary>An option that may be given several times; empty when it is not.</summary>
+    /// <summary>Creates a repeatable option. If the option is absent, its value is empty.</summary>
     /// <inheritdoc cref="Of"/>
     internal static Option<T[]> Many<T>(string name, string valueName, string description, Func<string, T> parse, params string[] aliases) =>
         new(name, aliases) { Description = description, HelpName = valueName, CustomParser = result => ReadAll(name, result, parse), DefaultValueFactory = static _ => [] };
 
-    /// <summary>An argument with one name, which is not empty.</summary>
+    /// <summary>An argument with one non-empty name.</summary>
     internal static Argument<string> Name(string name, string description) => One(name, description, NotEmpty);
 
     /// <summary>An argument with one value.</summary>
     internal static Argument<T> One<T>(string name, string description, Func<string, T> parse) =>
         new(name) { Description = description, Arity = ArgumentArity.ExactlyOne, CustomParser = result => Read(name.ToUpperInvariant(), result, result.Tokens[0], parse) };
 
-    /// <summary>An argument with one name or more.</summary>
+    /// <summary>An argument with one or more names.</summary>
     internal static Argument<string[]> Names(string name, string description, bool isOptional = false) => List(name, description, NotEmpty, isOptional);
 
-    /// <summary>An argument with one value or more.</summary>
+    /// <summary>An argument with one or more values.</summary>
     internal static Argument<T[]> List<T>(string name, string description, Func<string, T> parse, bool isOptional = false) => new(name)
     {
         Description = description,
@@ -55,7 +57,7 @@ internal static class Values
     internal static Option<long?> Size(string name, string description, params string[] aliases) =>
         Of<long?>(name, "SIZE", description, static text => ParseSize(text), aliases);
 
-    /// <summary>One of an enum's members, written as <c>read-committed</c>; that with the value 0 when it is not given.</summary>
+    /// <summary>Creates an enum option with kebab-case values such as <c>read-committed</c>. The default is the member with value 0.</summary>
     internal static Option<T> Choice<T>(string name, string description, params string[] aliases)
         where T : struct, Enum
     {
@@ -70,7 +72,7 @@ internal static class Values
             ? number
             : throw new FormatException(max >= int.MaxValue && number <= max ? $"a whole number, {min} or more" : $"a whole number from {min} to {max}");
 
-    /// <summary>A bare number would be seconds to some and milliseconds to others.</summary>
+    /// <summary>Requires a unit, because a bare number could mean seconds or milliseconds.</summary>
     internal static TimeSpan ParseDuration(string text) =>
         text is [.., not (>= '0' and <= '9')] && Units.TryParseMilliseconds(text, out var milliseconds) && milliseconds is > 0 and <= MillisecondsMax
             ? TimeSpan.FromMilliseconds(milliseconds)
@@ -79,7 +81,7 @@ internal static class Values
     internal static long ParseSize(string text) =>
         Units.TryParseSize(text, out var bytes) ? bytes : throw new FormatException($"a number of bytes, or one with a unit ({Units.OfSizes}), such as 64MiB");
 
-    /// <summary><c>name=value</c>; the value may be empty, and have further equals signs.</summary>
+    /// <summary>Parses <c>name=value</c>. The value may be empty or contain more equals signs.</summary>
     internal static KeyValuePair<string, string> ParsePair(string text) =>
         text.Split('=', 2) is [{ Length: > 0 } name, var value] ? new(name, value) : throw new FormatException("NAME=VALUE");
 
@@ -96,7 +98,7 @@ internal static class Values
         catch (FormatException e)
         {
             result.AddError($"{name} is '{token.Value}', and must be {e.Message}.");
-            return default!; // no verb runs after an error
+            return default!; // no command runs after a parse error
         }
     }
 }

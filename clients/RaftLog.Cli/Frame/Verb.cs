@@ -1,9 +1,9 @@
 namespace RaftLog.Cli;
 
-/// <summary>A command that does something. It prints through its <see cref="Invocation"/>, and fails by throwing.</summary>
-/// <param name="name">Its word.</param>
-/// <param name="description">A sentence for lists of commands. Further lines are only in its own help.</param>
-/// <param name="examples">Command lines for its help, at least one. The tests run them.</param>
+/// <summary>An executable command. It prints through its <see cref="Invocation"/> and reports failure by throwing.</summary>
+/// <param name="name">The command name.</param>
+/// <param name="description">The help text. Command lists show only its first line.</param>
+/// <param name="examples">One or more example command lines for the help. The tests run them.</param>
 internal abstract class Verb(string name, string description, params string[] examples) : Command(name, description)
 {
     private readonly Dictionary<Symbol, NameKind> _names = [];
@@ -13,8 +13,8 @@ internal abstract class Verb(string name, string description, params string[] ex
     /// <summary>The arguments and options whose values a shell can complete.</summary>
     internal IReadOnlyDictionary<Symbol, NameKind> Names => _names;
 
-    /// <exception cref="CliException">It failed. What was printed before stays valid.</exception>
-    /// <exception cref="RaftLogException">Likewise.</exception>
+    /// <exception cref="CliException">The command failed. Output already printed remains valid.</exception>
+    /// <exception cref="RaftLogException">A client call failed. Output already printed remains valid.</exception>
     internal abstract Task RunAsync(Invocation run);
 
     protected void Add(Argument argument, NameKind names)

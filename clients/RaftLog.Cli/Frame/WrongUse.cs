@@ -2,13 +2,13 @@ using System.CommandLine.Parsing;
 
 namespace RaftLog.Cli;
 
-/// <summary>Finds the first mistake in a command line. The words behind it are not repeated: they may be a password that has lost its option.</summary>
+/// <summary>Finds the first usage error in a command line. Later arguments are not echoed, because one may be a misplaced password.</summary>
 internal static class WrongUse
 {
     internal static CliException Of(Command command, string why) =>
         new(ExitCode.WrongUse, $"Wrong use of {CommandTree.PathOf(command)}.", why, $"{CommandTree.PathOf(command)} --help");
 
-    /// <summary>Null when there is none.</summary>
+    /// <summary>Returns the first usage error, or null if there is none.</summary>
     internal static CliException? In(ParseResult line) => ReasonIn(line) is { } why ? Of(line.CommandResult.Command, why) : null;
 
     private static string? ReasonIn(ParseResult line)
@@ -37,7 +37,10 @@ internal static class WrongUse
         };
     }
 
-    /// <summary>The parser takes an option that it does not know for an argument: a topic would be created by that name. Behind <c>--</c> that is meant.</summary>
+    /// <summary>
+    /// Finds an unknown option. The parser treats it as an argument, which could create a topic with that name. Tokens after <c>--</c> are intended
+    /// as arguments.
+    /// </summary>
     private static string? UnknownOption(ParseResult line)
     {
         var values = new HashSet<Token>(ReferenceEqualityComparer.Instance);

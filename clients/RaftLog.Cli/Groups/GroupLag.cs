@@ -28,7 +28,7 @@ internal sealed class GroupLag : Verb
             }
             catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && named.Length == 0)
             {
-                // It was deleted since the list was made, or is no group of consumers.
+                // The group was deleted after the listing, or is not a consumer group.
                 found[group] = [];
             }
         });

@@ -75,8 +75,8 @@ internal sealed class GroupSeek : Verb
     }
 
     /// <param name="Name">The partition.</param>
-    /// <param name="From">Null when the group has no offset there.</param>
-    /// <param name="To">The offset of its next record.</param>
+    /// <param name="From">The committed offset, or null if there is none.</param>
+    /// <param name="To">The offset to commit.</param>
     private sealed record Move(TopicPartition Name, long? From, long To)
     {
         internal long Skipped => Math.Max(0, To - (From ?? To));

@@ -3,12 +3,12 @@ using RaftLog.Cli.Topics;
 
 namespace RaftLog.Cli.Groups;
 
-/// <summary>How far groups are behind. The ends of a topic are asked for once, however many groups read it. Any thread.</summary>
+/// <summary>Computes consumer lag. Each topic's end offsets are fetched once and shared by all groups. Thread-safe.</summary>
 internal sealed class LagSurvey(Invocation run, RaftLogClient client)
 {
     private readonly ConcurrentDictionary<string, Lazy<Task<Dictionary<int, long>?>>> _ends = new(StringComparer.Ordinal);
 
-    /// <summary>The partitions in which a group has an offset or a member, in order.</summary>
+    /// <summary>Returns the lag of each partition that has a committed offset or an assigned member, sorted by topic and partition.</summary>
     internal async Task<List<PartitionLag>> ReadAsync(GroupDescription group)
     {
         var offsets = await client.Admin.ListGroupOffsetsAsync(group.GroupId, run.Token);

@@ -2,17 +2,20 @@ using RaftLog.Server.AdminApi;
 
 namespace RaftLog.Cli.Groups;
 
-/// <summary>How far a group is in one partition.</summary>
+/// <summary>A group's lag in one partition.</summary>
 /// <param name="Name">The partition.</param>
-/// <param name="Committed">The offset of the group's next record; null when it has committed none.</param>
-/// <param name="End">Null when no leader says it.</param>
-/// <param name="Member">Who reads it; null for nobody.</param>
+/// <param name="Committed">The committed offset, or null if there is none.</param>
+/// <param name="End">The end offset, or null if no leader reported it.</param>
+/// <param name="Member">The assigned member, or null if unassigned.</param>
 internal sealed record PartitionLag(TopicPartition Name, long? Committed, long? End, GroupMember? Member)
 {
-    /// <summary>The end may have been asked for before the group moved.</summary>
+    /// <summary>Clamped to zero, because the end offset may have been fetched before the group's latest commit.</summary>
     internal long? Lag => End - Committed is { } lag ? Math.Max(0, lag) : null;
 
-    /// <summary>The sum over those with an offset; null when none has one, or when the end of one is not known, since the rest would look better than it is.</summary>
+    /// <summary>
+    /// Sums the lag of partitions with a committed offset. Returns null if there are none, or if any of their end offsets is unknown, since a partial
+    /// sum would understate the lag.
+    /// </summary>
     internal static long? Total(IEnumerable<PartitionLag> partitions) => Figures.Sum(partitions.Where(static p => p.Committed is not null).Select(static p => p.Lag));
 
     internal Row AddTo(Row row)

@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace RaftLog.Cli;
 
-/// <summary>A value of a result: exact for scripts, and easy to read for people. What is not known is null, and a dash in tables.</summary>
+/// <summary>
+/// One output value, with an exact machine-readable form and a human-readable form. An unknown value is null, shown as a dash in tables.
+/// </summary>
 internal readonly struct Cell
 {
     private readonly string? _text;
@@ -12,10 +14,10 @@ internal readonly struct Cell
     /// <summary>Null, a string, a long, a double, a bool, a <see cref="Row"/>, or an array of cells or of rows.</summary>
     internal object? Value { get; }
 
-    /// <summary>The end of a field's name that the heading leaves out, since <see cref="Text"/> has a unit of its own.</summary>
+    /// <summary>The field name's unit suffix. Column headings omit it, since <see cref="Text"/> includes a unit.</summary>
     internal string? Unit { get; private init; }
 
-    /// <summary>For people; not yet made safe.</summary>
+    /// <summary>The human-readable form, not yet escaped.</summary>
     internal string Text => _text ?? Value switch
     {
         null or "" or Cell[] { Length: 0 } => "-",
@@ -27,7 +29,7 @@ internal readonly struct Cell
         _ => Convert.ToString(Value, CultureInfo.InvariantCulture) ?? "",
     };
 
-    /// <summary>What is in a list or a table.</summary>
+    /// <summary>The elements of a list or table.</summary>
     internal IEnumerable<Cell> Items => Value as Cell[] ?? (Value as Row[] ?? []).Select(static Cell (row) => row);
 
     public static implicit operator Cell(string? value) => new(value);
@@ -40,7 +42,7 @@ internal readonly struct Cell
 
     public static implicit operator Cell(Row? value) => new(value);
 
-    /// <summary>As Kafka's tools write ids.</summary>
+    /// <summary>Formats the id as Kafka's tools do.</summary>
     public static implicit operator Cell(Guid value) => new(value == Guid.Empty ? null : value.ToKafkaString());
 
     public static implicit operator Cell(DateTimeOffset? value) => new(value is { } time ? Wording.Time(time) : null);
@@ -49,16 +51,16 @@ internal readonly struct Cell
     public static implicit operator Cell(TimeSpan? value) =>
         new(value is { } time ? Math.Round(time.TotalMilliseconds, 3) : null, value is { } known ? Wording.Duration(known) : null) { Unit = "Ms" };
 
-    /// <summary>The field's name ends with <c>Bytes</c>.</summary>
+    /// <summary>A size in bytes; the field's name ends with <c>Bytes</c>.</summary>
     internal static Cell Bytes(long? bytes) => new(bytes, bytes is { } known ? Wording.Bytes(known) : null) { Unit = "Bytes" };
 
     internal static Cell List(IEnumerable<int> numbers) => new(numbers.Select(static Cell (number) => number).ToArray());
 
     internal static Cell List(IEnumerable<string> words) => new(words.Select(static Cell (word) => word).ToArray());
 
-    /// <summary>People see it as a table below its item, and in a list as the number of its rows.</summary>
+    /// <summary>A nested table. Table output shows it below a single item, or as a row count in a list.</summary>
     internal static Cell Table(IEnumerable<Row> rows) => new(rows.ToArray());
 
-    /// <summary>The same value, in other words for people.</summary>
+    /// <summary>Returns the same value with different human-readable text.</summary>
     internal Cell Reading(string text) => new(Value, text) { Unit = Unit };
 }

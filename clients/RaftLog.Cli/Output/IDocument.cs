@@ -1,17 +1,17 @@
 namespace RaftLog.Cli;
 
-/// <summary>A result for scripts. It is written item by item, and is whole after <see cref="End"/> wherever its verb has stopped.</summary>
+/// <summary>A machine-readable result, written item by item. It is well-formed after <see cref="End"/>, even if the command stopped early.</summary>
 internal interface IDocument
 {
-    /// <summary>Rises when a field goes or changes its meaning. New fields may come at any time.</summary>
+    /// <summary>Incremented when a field is removed or changes meaning. New fields may be added at any time.</summary>
     const int Version = 1;
 
-    /// <param name="kind">What scripts know the result by.</param>
+    /// <param name="kind">Identifies the result type for scripts.</param>
     /// <param name="isList">True for any number of <c>items</c>, false for one <c>item</c>.</param>
     void Begin(string kind, bool isList);
 
     void Add(Row item);
 
-    /// <param name="error">What has ended the verb; null when it is done.</param>
+    /// <param name="error">The error that ended the command, or null on success.</param>
     void End(Row? error);
 }

@@ -6,7 +6,10 @@ using RaftLog.Server;
 
 namespace RaftLog.Cli;
 
-/// <summary><c>{"kind": "TopicList", "version": 1, "items": […]}</c>, or as JSON Lines only the items and, after a failure, one line of the kind <c>Error</c>.</summary>
+/// <summary>
+/// Writes JSON such as <c>{"kind": "TopicList", "version": 1, "items": […]}</c>. JSON Lines output has only the items, plus one line of kind
+/// <c>Error</c> after a failure.
+/// </summary>
 internal sealed class JsonResult : IDocument, IDisposable
 {
     private readonly ArrayBufferWriter<byte> _buffer = new();
@@ -19,7 +22,7 @@ internal sealed class JsonResult : IDocument, IDisposable
     {
         (_output, _isLines) = (output, isLines);
 
-        // It is put into no page, so letters stay letters. Control characters are escaped all the same.
+        // Relaxed escaping is safe because the output is not embedded in HTML. Control characters are still escaped.
         _json = new Utf8JsonWriter(_buffer, new JsonWriterOptions { Indented = !isLines, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
     }
 

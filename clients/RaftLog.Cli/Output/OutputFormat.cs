@@ -10,7 +10,7 @@ internal enum OutputFormat
 
     Json,
 
-    /// <summary>One item on each line, with nothing around them.</summary>
+    /// <summary>One item per line, without an envelope.</summary>
     Jsonl,
 
     Yaml,

@@ -2,10 +2,10 @@ using System.Text;
 
 namespace RaftLog.Cli;
 
-/// <summary>Prints a verb's one result on stdout, in the format that was asked for.</summary>
+/// <summary>Prints a command's single result to stdout in the requested format.</summary>
 /// <remarks>
-/// When the reader of a pipe has gone, <see cref="Raw"/>, <see cref="Add"/> and <see cref="Flush"/> throw, which ends a stream of records. Nothing else does:
-/// what a verb changes, and its exit code, do not depend on who reads of it.
+/// On a broken pipe, <see cref="Raw"/>, <see cref="Add"/> and <see cref="Flush"/> throw, which ends a stream of records. All other members ignore it,
+/// so a command's changes and exit code do not depend on its output being read.
 /// </remarks>
 internal sealed class Printer : IDisposable
 {
@@ -39,15 +39,15 @@ internal sealed class Printer : IDisposable
 
     internal bool IsWide => _isWide;
 
-    /// <summary>For a verb whose text for people has a form of its own. It makes that safe itself.</summary>
+    /// <summary>The output stream, for commands with a custom text format. The caller must escape control characters.</summary>
     internal Stream Raw => _output;
 
     internal static bool IsBrokenPipe(Exception exception) => exception is IOException { HResult: BrokenPipe };
 
-    /// <summary>Any number of items.</summary>
-    /// <param name="kind">What scripts know the result by: <c>TopicList</c>.</param>
+    /// <summary>Prints a list of items.</summary>
+    /// <param name="kind">Identifies the result type for scripts, such as <c>TopicList</c>.</param>
     /// <param name="rows">The items.</param>
-    /// <param name="whenEmpty">What people are told on stderr when there are none.</param>
+    /// <param name="whenEmpty">The note printed to stderr instead of an empty table.</param>
     internal void List(string kind, IEnumerable<Row> rows, string whenEmpty) => WhileRead(() =>
     {
         List<Row> all = [.. rows];
@@ -58,7 +58,7 @@ internal sealed class Printer : IDisposable
         else Lines(Table.Of(all, _isWide).Select((line, i) => i == 0 && _isStyled ? $"\e[1m{line}\e[0m" : line));
     });
 
-    /// <summary>One item, with the tables in it.</summary>
+    /// <summary>Prints one item with its nested tables.</summary>
     internal void Item(string kind, Row item) => WhileRead(() =>
     {
         Begin(kind, isList: false);
@@ -66,7 +66,7 @@ internal sealed class Printer : IDisposable
         else Lines(Table.Of(item, _isWide));
     });
 
-    /// <summary>One item, of which people get lines of text. It leaves at once, since the verb may go on.</summary>
+    /// <summary>Prints one item, or the given lines in human-readable output. Flushes immediately, since the command may keep running.</summary>
     internal void Sentence(string kind, Row item, params IEnumerable<string> lines) => WhileRead(() =>
     {
         Begin(kind, isList: false);
@@ -75,13 +75,15 @@ internal sealed class Printer : IDisposable
         Flush();
     });
 
-    /// <summary>Begins a list whose items come one by one: by <see cref="Tell"/> or <see cref="Add"/>.</summary>
+    /// <summary>Begins a list whose items are streamed with <see cref="Tell"/> or <see cref="Add"/>.</summary>
     internal void Begin(string kind) => WhileRead(() => Begin(kind, isList: true));
 
-    /// <summary>An item for scripts; people get nothing.</summary>
+    /// <summary>Adds an item to machine-readable output only.</summary>
     internal void Add(Row item) => _document?.Add(item);
 
-    /// <summary>An item of which people get a sentence, and the tables in it; with null or <c>--quiet</c> they get nothing.</summary>
+    /// <summary>
+    /// Adds an item. Human-readable output shows the sentence and the item's nested tables, unless the sentence is null or <c>--quiet</c> is given.
+    /// </summary>
     internal void Tell(Row item, string? sentence) => WhileRead(() =>
     {
         Add(item);
@@ -89,14 +91,14 @@ internal sealed class Printer : IDisposable
         Flush();
     });
 
-    /// <summary>Hands over what was printed, before the verb waits.</summary>
+    /// <summary>Flushes buffered output. Call this before the command waits.</summary>
     internal void Flush()
     {
         _terminal.EndProgress();
         _output.Flush();
     }
 
-    /// <summary>Makes the result whole. The frame calls it.</summary>
+    /// <summary>Completes the document. Called by <c>CliProgram</c>.</summary>
     internal void End(CliException? failure) => WhileRead(() =>
     {
         if (!_hasBegun && failure is not null) Begin("Error", isList: false);
@@ -104,7 +106,7 @@ internal sealed class Printer : IDisposable
         Flush();
     });
 
-    /// <summary>Stdout stays open, and is not written to again: that may be what has failed.</summary>
+    /// <summary>Neither closes nor flushes stdout, since writing to it may have caused the failure.</summary>
     public void Dispose() => (_document as IDisposable)?.Dispose();
 
     private void WhileRead(Action print)

@@ -5,13 +5,13 @@ using RaftLog.Server;
 
 namespace RaftLog.Cli;
 
-/// <summary>Keeps other people's text from giving orders to a terminal: what would move the cursor, or turn the direction of writing, is shown as an escape.</summary>
+/// <summary>Prevents terminal injection by escaping control characters and bidirectional overrides in untrusted text.</summary>
 internal static class SafeText
 {
-    /// <summary>The text on one line.</summary>
+    /// <summary>Escapes the text, including line breaks.</summary>
     internal static string Of(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Of(Encoding.UTF8.GetBytes(text), keepsLayout: false) : text;
 
-    /// <param name="bytes">UTF-8. Bytes that are not become <c>\xFF</c>.</param>
+    /// <param name="bytes">UTF-8 text. Invalid bytes become hex escapes such as <c>\xFF</c>.</param>
     /// <param name="keepsLayout">True to leave line feeds and tabs as they are.</param>
     internal static string Of(ReadOnlySpan<byte> bytes, bool keepsLayout)
     {
@@ -37,7 +37,7 @@ internal static class SafeText
         return text.ToString();
     }
 
-    /// <summary>How many columns a terminal gives to safe text: none to accents, and two to the scripts of East Asia and to emoji.</summary>
+    /// <summary>Returns the width of escaped text in terminal columns. Combining marks take none; East Asian characters and emoji take two.</summary>
     internal static int WidthOf(string text)
     {
         var width = 0;

@@ -1,6 +1,6 @@
 namespace RaftLog.Cli;
 
-/// <summary>Which tables have a field. Scripts get all fields.</summary>
+/// <summary>A field's visibility in tables. Machine-readable output has all fields.</summary>
 internal enum Shown
 {
     Always,

@@ -2,12 +2,12 @@ using System.Text.Json;
 
 namespace RaftLog.Cli;
 
-/// <summary>Rows as lines for people: plain columns without boxes, so that grep and awk read them too. The lines are safe for a terminal.</summary>
+/// <summary>Formats rows as plain columns without borders, so that grep and awk can read them too. Control characters are escaped.</summary>
 internal static class Table
 {
     private const string Gap = "  ";
 
-    /// <summary>The headings, then a line for each row. Numbers stand to the right.</summary>
+    /// <summary>Returns the headings, then one line per row. Numbers are right-aligned.</summary>
     internal static IEnumerable<string> Of(IReadOnlyList<Row> rows, bool isWide)
     {
         if (rows.Count == 0) return [];
@@ -19,7 +19,7 @@ internal static class Table
         return lines.Select(line => string.Join(Gap, line.Select((text, i) => Pad(text, columns[i].Width, columns[i].IsNumber))).TrimEnd(' '));
     }
 
-    /// <summary>One item: a line for each field, then its tables.</summary>
+    /// <summary>Formats one item: one line per field, then its nested tables.</summary>
     internal static IEnumerable<string> Of(Row item, bool isWide)
     {
         var fields = FieldsOf(item, isWide).Where(static f => f.Value.Value is not Row[]).ToList();
@@ -27,7 +27,7 @@ internal static class Table
         return fields.Select(f => HeadingOf(f).PadRight(width) + Gap + SafeText.Of(f.Value.Text)).Concat(Below(item, isWide));
     }
 
-    /// <summary>The tables in an item, each behind an empty line.</summary>
+    /// <summary>Formats an item's nested tables, each after an empty line.</summary>
     internal static IEnumerable<string> Below(Row item, bool isWide) =>
         FieldsOf(item, isWide).SelectMany(f => f.Value.Value is Row[] { Length: > 0 } rows ? Of(rows, isWide).Prepend("") : []);
 
@@ -36,7 +36,7 @@ internal static class Table
     private static string HeadingOf(Row.Field field)
     {
         var hasUnit = field.Value.Unit is { } unit && field.Name.EndsWith(unit, StringComparison.Ordinal);
-        return JsonNamingPolicy.KebabCaseUpper.ConvertName(hasUnit ? field.Name[..^field.Value.Unit!.Length] : field.Name); // it has one
+        return JsonNamingPolicy.KebabCaseUpper.ConvertName(hasUnit ? field.Name[..^field.Value.Unit!.Length] : field.Name); // checked by hasUnit
     }
 
     private static string Pad(string text, int width, bool isNumber)

@@ -7,7 +7,7 @@ using YamlDotNet.Core.Events;
 
 namespace RaftLog.Cli;
 
-/// <summary>What <see cref="JsonResult"/> writes, as YAML. Each item is emitted by itself, so that a reader has it at once.</summary>
+/// <summary>The YAML equivalent of <see cref="JsonResult"/>. Each item is emitted separately, so that output can be streamed.</summary>
 internal sealed partial class YamlResult(Stream output) : IDocument
 {
     private bool _isList;
@@ -73,7 +73,7 @@ internal sealed partial class YamlResult(Stream output) : IDocument
         }
     }
 
-    /// <summary>Text that no version of YAML takes for anything else.</summary>
+    /// <summary>Matches text that every YAML version parses as a string without quotes.</summary>
     [GeneratedRegex(@"^(?!(y|n|yes|no|on|off|true|false|null)\z)[a-z][a-z0-9_./-]*\z", RegexOptions.IgnoreCase)]
     private static partial Regex Word();
 }

@@ -3,15 +3,15 @@ using YamlDotNet.RepresentationModel;
 
 namespace RaftLog.Cli.Profiles;
 
-/// <summary>The user's <c>profiles.yaml</c>: for each profile its settings by the names of their flags, and which one is current. It holds no secret.</summary>
+/// <summary>The user's <c>profiles.yaml</c>: each profile's settings, keyed by flag name, and the current profile. It holds no secrets.</summary>
 internal sealed class ProfileFile
 {
-    /// <summary>Names a profile for one shell.</summary>
+    /// <summary>The environment variable that selects a profile for one shell.</summary>
     internal const string Variable = "RAFTLOG_PROFILE";
 
     private ProfileFile(string folder) => Folder = folder;
 
-    /// <summary>Where relative paths in it begin.</summary>
+    /// <summary>The base directory for relative paths in the file.</summary>
     internal string Folder { get; }
 
     internal string Location => Path.Combine(Folder, "profiles.yaml");
@@ -20,8 +20,8 @@ internal sealed class ProfileFile
 
     internal SortedDictionary<string, Dictionary<string, string>> Profiles { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Without a file there are no profiles.</summary>
-    /// <exception cref="CliException">It cannot be read, or is wrong.</exception>
+    /// <summary>Reads the file. A missing file means no profiles.</summary>
+    /// <exception cref="CliException">The file is unreadable or invalid.</exception>
     internal static ProfileFile Read(Invocation run)
     {
         var surroundings = run.Surroundings;
@@ -40,7 +40,7 @@ internal sealed class ProfileFile
         }
         catch (InvalidOperationException)
         {
-            // The scanner's word for a bracket that is never closed.
+            // The YAML scanner throws this for an unclosed bracket.
             throw file.Wrong(Mark.Empty, "it is not YAML");
         }
 
@@ -55,7 +55,7 @@ internal sealed class ProfileFile
         Profiles.Count == 0 ? $"{Location} has none." : $"{Location} has {string.Join(", ", Profiles.Keys)}.",
         $"Choose another one, or make it: raftlog profile add {name} -b HOST:PORT");
 
-    /// <summary>Replaces the file as a whole, so that no reader sees half of it. A link to it stays a link.</summary>
+    /// <summary>Replaces the file atomically. A symbolic link is preserved.</summary>
     internal async Task SaveAsync()
     {
         var root = new YamlMappingNode();

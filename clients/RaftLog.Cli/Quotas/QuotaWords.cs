@@ -3,7 +3,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Cli.Quotas;
 
-/// <summary>The options by which the verbs of <c>quota</c> name an entity, and how they read and show its quotas.</summary>
+/// <summary>The options that select an entity in the <c>quota</c> commands, and the parsing and formatting of quotas.</summary>
 internal sealed class QuotaWords
 {
     private const string OfAddresses = "connection_creation_rate";
@@ -41,16 +41,16 @@ internal sealed class QuotaWords
             { "value", IsInBytes(quota.Key) ? ((Cell)quota.Value).Reading($"{Wording.Bytes((long)quota.Value)}/s") : quota.Value },
         });
 
-    /// <summary>What the options name; it may be nothing.</summary>
-    /// <exception cref="CliException">They do not fit together.</exception>
+    /// <summary>Returns the entity selected by the options, which may be empty.</summary>
+    /// <exception cref="CliException">The combination of options is invalid.</exception>
     internal QuotaEntity FilterOf(Invocation run)
     {
         var entity = new QuotaEntity { User = _user.Read(run), ClientId = _clientId.Read(run), Address = _address.Read(run) };
         return entity.Address is null || (entity.User ?? entity.ClientId) is null ? entity : throw run.WrongUse("An IP address goes with neither a user nor a client id.");
     }
 
-    /// <summary>Whose quotas are to change.</summary>
-    /// <exception cref="CliException">The options name nobody, or somebody who cannot have these quotas.</exception>
+    /// <summary>Returns the entity whose quotas will be changed.</summary>
+    /// <exception cref="CliException">The options select no entity, or one that does not support these quotas.</exception>
     internal QuotaEntity EntityOf(Invocation run, IEnumerable<string> quotas)
     {
         var entity = FilterOf(run);

@@ -1,6 +1,6 @@
 namespace RaftLog.Cli.Topics;
 
-/// <summary>Partitions that a command line names.</summary>
+/// <summary>The --partition option and its validation.</summary>
 internal static class Partitions
 {
     internal static Option<int[]> Option(string description) =>

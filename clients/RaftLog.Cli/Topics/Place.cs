@@ -3,14 +3,17 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Cli.Topics;
 
-/// <summary>A place in each partition of a topic, as people write it: <c>start</c>, <c>end</c>, <c>@42</c>, <c>-100</c>, <c>-2h</c>, <c>2026-01-31T10:00Z</c>.</summary>
+/// <summary>
+/// A position in each partition of a topic, in command-line syntax: <c>start</c>, <c>end</c>, <c>@42</c>, <c>-100</c>, <c>-2h</c>,
+/// <c>2026-01-31T10:00Z</c>.
+/// </summary>
 internal sealed class Place
 {
     internal const string Help = "start, end, @OFFSET, -N (so many before the end of each partition), -2h (so long ago), or a time such as 2026-01-31T10:00Z.";
 
     private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
 
-    /// <summary>From the end of a partition to the offset that is meant.</summary>
+    /// <summary>Maps a partition's end offset to the requested offset.</summary>
     private readonly Func<long, long>? _offsetOf;
 
     private Place(Position position) => Position = position;
@@ -21,12 +24,12 @@ internal sealed class Place
 
     internal static Place End { get; } = new(Position.End);
 
-    /// <summary>Null for a place that is counted in offsets: it takes a look at the partitions.</summary>
+    /// <summary>Null for absolute and relative offsets, which must be resolved against each partition.</summary>
     internal Position? Position { get; }
 
     internal static Option<Place?> Option(string name, string description) => Values.Of<Place?>(name, "PLACE", description, Parse);
 
-    /// <exception cref="FormatException">It is none.</exception>
+    /// <exception cref="FormatException">The text is not a valid position.</exception>
     internal static Place Parse(string text) => text switch
     {
         "start" => Start,
@@ -39,20 +42,20 @@ internal sealed class Place
         _ => throw new FormatException("start, end, an offset (@42), records before the end (-100), a time ago (-2h), or a time with its zone (2026-01-31T10:00Z)"),
     };
 
-    /// <summary>ISO 8601 with a zone: without one, people mean local time or UTC, and records would be lost by the difference.</summary>
+    /// <summary>Parses ISO 8601 and requires a time zone. Confusing local time with UTC could lose records.</summary>
     internal static bool TryParseTime(string text, out DateTimeOffset time) =>
         DateTimeOffset.TryParseExact(text.EndsWith('Z') ? text[..^1] + "+00:00" : text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out time);
 
-    /// <summary>The offset in each partition. One that a partition does not have becomes its first or its end.</summary>
+    /// <summary>Resolves the offset in each partition, clamped to the partition's start and end offsets.</summary>
     internal async Task<IReadOnlyDictionary<int, long>> FindAsync(AdminClient admin, string topic, CancellationToken ct)
     {
-        if (_offsetOf is null) return await admin.ListOffsetsAsync(topic, Position!, ct); // it has one of the two
+        if (_offsetOf is null) return await admin.ListOffsetsAsync(topic, Position!, ct); // set when _offsetOf is null
         var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, ct);
         var ends = await admin.ListOffsetsAsync(topic, Position.End, ct);
         return ends.ToDictionary(static end => end.Key, end => Math.Min(end.Value, Math.Max(starts.GetValueOrDefault(end.Key), _offsetOf(end.Value))));
     }
 
-    /// <summary>As <see cref="FindAsync(AdminClient, string, CancellationToken)"/>, in some partitions; in all when none is named.</summary>
+    /// <summary>Like <see cref="FindAsync(AdminClient, string, CancellationToken)"/>, for the given partitions. An empty array means all.</summary>
     /// <exception cref="CliException">The topic has no such partition.</exception>
     internal async Task<SortedDictionary<int, long>> FindAsync(AdminClient admin, string topic, int[] partitions, CancellationToken ct)
     {
@@ -61,7 +64,7 @@ internal sealed class Place
         return new SortedDictionary<int, long>(all.Where(p => partitions.Length == 0 || partitions.Contains(p.Key)).ToDictionary());
     }
 
-    /// <summary>The place for a reader of some partitions; of all when none is named.</summary>
+    /// <summary>Converts to a reader position for the given partitions. An empty array means all.</summary>
     internal async Task<Position> ToPositionAsync(AdminClient admin, string topic, int[] partitions, CancellationToken ct) =>
         partitions.Length == 0 && Position is not null ? Position : Position.AtOffsets(await FindAsync(admin, topic, partitions, ct));
 

@@ -1,13 +1,13 @@
 namespace RaftLog.Cli.Topics;
 
-/// <summary>How large partitions are on the brokers' disks. It takes the permission to describe the cluster; without it, no size is known.</summary>
+/// <summary>Partition sizes on the brokers' disks. They are unknown if the user is not authorized to describe the cluster.</summary>
 internal sealed class ReplicaSizes
 {
     private readonly Dictionary<TopicPartition, long> _largest = [];
 
     internal static ReplicaSizes Unknown { get; } = new();
 
-    /// <summary>Asks the brokers that lead the partitions of some topics, side by side.</summary>
+    /// <summary>Queries the leaders of the topics' partitions in parallel.</summary>
     internal static async Task<ReplicaSizes> ReadAsync(Invocation run, AdminClient admin, IEnumerable<TopicDescription> topics)
     {
         var leaders = topics.SelectMany(static topic => topic.Partitions).Select(static partition => partition.Leader).Where(static leader => leader >= 0).Distinct();
@@ -18,9 +18,9 @@ internal sealed class ReplicaSizes
         return sizes;
     }
 
-    /// <summary>Bytes of the largest replica.</summary>
+    /// <summary>Returns the size of the largest replica in bytes.</summary>
     internal long? Of(string topic, int partition) => _largest.TryGetValue(new TopicPartition(topic, partition), out var bytes) ? bytes : null;
 
-    /// <summary>Bytes of one copy of the topic; null unless all partitions are known.</summary>
+    /// <summary>Returns the size of one copy of the topic in bytes, or null if any partition's size is unknown.</summary>
     internal long? Of(TopicDescription topic) => topic.Partitions.Index().Aggregate((long?)0, (sum, partition) => sum + Of(topic.Name, partition.Index));
 }

@@ -1,11 +1,11 @@
 namespace RaftLog.Cli.Topics;
 
-/// <summary>Questions that a verb can do without: people look at a cluster most when a part of it is down, and need to see the rest.</summary>
+/// <summary>Best-effort queries for optional details, so that commands still show what they can when part of the cluster is down.</summary>
 internal static class Sideline
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>The answer; null when it is refused or does not come soon. <c>--verbose</c> tells which.</summary>
+    /// <summary>Returns the response, or null if the request fails or times out. <c>--verbose</c> prints the reason.</summary>
     internal static async Task<T?> AskAsync<T>(Invocation run, string what, Func<CancellationToken, Task<T>> ask)
         where T : class
     {

@@ -1,9 +1,9 @@
 namespace RaftLog.Cli.Topics;
 
-/// <summary>What <c>topic config set</c> and <c>unset</c> share: all configs change together, or none.</summary>
+/// <summary>Base class of <c>topic config set</c> and <c>unset</c>. The configs change atomically.</summary>
 internal abstract class TopicConfigChange : Verb
 {
-    /// <summary>By these, brokers delete records.</summary>
+    /// <summary>The configs that can cause records to be deleted.</summary>
     private static readonly string[] Deleting = ["retention.ms", "retention.bytes", "cleanup.policy"];
 
     private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
@@ -17,7 +17,7 @@ internal abstract class TopicConfigChange : Verb
         var admin = (await run.ConnectAsync()).Admin;
         var configs = await admin.DescribeTopicConfigAsync(topic, run.Token);
 
-        // Kafka has configs that it tells of only once they are set, so the broker judges the names.
+        // Leave name validation to the broker: Kafka lists some configs only after they are set.
         var rows = changes.Select(change => new Row
         {
             { "name", change.Key },
@@ -32,6 +32,6 @@ internal abstract class TopicConfigChange : Verb
         await (mayDelete ? run.ConfirmAndApplyAsync("TopicConfigChange", all) : run.ApplyAsync("TopicConfigChange", all));
     }
 
-    /// <summary>The new values by name; null for the cluster's.</summary>
+    /// <summary>Returns the new values by name. Null restores the cluster default.</summary>
     protected abstract Dictionary<string, string?> ChangesOf(Invocation run);
 }

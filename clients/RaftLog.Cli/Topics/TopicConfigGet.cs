@@ -6,7 +6,7 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic config get</c></summary>
 internal sealed class TopicConfigGet : Verb
 {
-    /// <summary>Kafka says "never" with the largest number.</summary>
+    /// <summary>Larger values are shown without a unit: Kafka uses the maximum long for "never".</summary>
     private const long MillisecondsMax = 100L * 365 * 86_400_000;
 
     private readonly Argument<string> _topic = Values.Name("topic", "The topic.");

@@ -2,7 +2,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Cli.Topics;
 
-/// <summary>Topic configs as people write them: by Kafka's names, and with the units of broker.yaml where Kafka knows plain numbers only.</summary>
+/// <summary>Parses topic configs. They use Kafka's names, but also accept the units of broker.yaml where Kafka takes only plain numbers.</summary>
 internal static class TopicConfigs
 {
     internal const string Help = "A topic config by Kafka's name. Times and sizes may have units: retention.ms=7d, segment.bytes=64MiB.";
@@ -13,7 +13,7 @@ internal static class TopicConfigs
         return new(name, KafkaConfigsKey.WithoutUnit(name, value));
     }
 
-    /// <exception cref="CliException">A config has two values.</exception>
+    /// <exception cref="CliException">A config is given twice.</exception>
     internal static Dictionary<string, string> Once(Invocation run, IEnumerable<KeyValuePair<string, string>> configs)
     {
         var once = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -50,7 +50,8 @@ internal sealed class TopicCopy : Verb
             return;
         }
 
-        // The reader gets the offsets that were checked: it would take an end or a time to be before any open transaction. From the start on, it follows retention.
+        // Pass the offsets checked above: the reader would cap an end or time position at the last stable offset. The start stays Earliest, so that
+        // it follows retention.
         await using var reader = from.CreateReader<byte[], byte[]>(source);
         var first = start == Place.Start ? Position.Earliest : Position.AtOffsets(starts);
         var records = reader.ReadAsync(first, Position.AtOffsets(ends), run.Token).Select(record => new OutgoingRecord(record.Key, record.Value)
@@ -62,7 +63,7 @@ internal sealed class TopicCopy : Verb
         await RecordSink.WriteAsync(run, to, target, run.Get(_compression), records);
     }
 
-    /// <summary>What to try for a target that is missing is about its own cluster.</summary>
+    /// <summary>Returns the target's partition count. On failure, the suggested command points to the target's cluster.</summary>
     private async Task<int> CountPartitionsAsync(Invocation run, RaftLogClient client, string target)
     {
         try

@@ -20,7 +20,7 @@ internal sealed class TopicList : Verb
         run.Output.List("TopicList", topics.Select(topic => RowOf(topic, sizes)), run.Advise("There are no topics that you may see. To make one: raftlog topic create NAME"));
     }
 
-    /// <summary>The worst that is true of a partition.</summary>
+    /// <summary>Returns the worst state among the topic's partitions.</summary>
     internal static string StateOf(TopicDescription topic) =>
         topic.Partitions.Any(static partition => partition.Leader < 0) ? "offline"
         : topic.Partitions.Any(static partition => partition.InSyncReplicas.Count < partition.Replicas.Count) ? "under-replicated"

@@ -2,10 +2,13 @@ using RaftLog.Client.Reading;
 
 namespace RaftLog.Cli.Topics;
 
-/// <summary>Where the partitions of a topic begin and end, as far as they have leaders that say so.</summary>
+/// <summary>The start and end offsets of a topic's partitions, where their leaders reported them.</summary>
 internal sealed class TopicOffsets(int partitions, Dictionary<int, long>? starts, Dictionary<int, long>? ends)
 {
-    /// <summary>The offsets between start and end. Compaction and transactions leave fewer records than that. Null unless all partitions are known.</summary>
+    /// <summary>
+    /// The number of offsets between start and end, or null if any partition is unknown. Compaction and transactions make the real record count
+    /// lower.
+    /// </summary>
     internal long? Records => Enumerable.Range(0, partitions).Aggregate((long?)0, (sum, partition) => sum + EndOf(partition) - StartOf(partition));
 
     internal static async Task<TopicOffsets> ReadAsync(Invocation run, RaftLogClient client, TopicDescription topic)

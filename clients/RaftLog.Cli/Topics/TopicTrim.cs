@@ -21,8 +21,8 @@ internal sealed class TopicTrim : Verb
         var admin = (await run.ConnectAsync()).Admin;
         var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
 
-        // What is shown is what is deleted, however long the answer takes and whatever is written meanwhile.
-        // The ends come first: a time without a later record means the end, and by then one may have arrived.
+        // Resolve the offsets now, so that only the previewed records are deleted, whatever is produced during the prompt. Fetch the end offsets
+        // first, as a cap: a time with no later record resolves to the end, and a newer record may have arrived by then.
         var ends = await admin.ListOffsetsAsync(topic, Position.End, run.Token);
         var found = await before.FindAsync(admin, topic, run.Get(_partitions), run.Token);
         var offsets = found.ToDictionary(static cut => cut.Key, cut => Math.Min(cut.Value, ends.GetValueOrDefault(cut.Key)));

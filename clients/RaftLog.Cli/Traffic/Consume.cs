@@ -11,7 +11,7 @@ internal sealed class Consume : Verb
     private const string FormatHelp =
         @"A template such as '%k\t%v\n', with %t topic, %p partition, %o offset, %k key, %v value, %h headers, %d time, %T time in milliseconds. By default '%v\n'.";
 
-    /// <summary>Records between the readers of the topics and the printer.</summary>
+    /// <summary>The capacity of the queue between the topic readers and the printer.</summary>
     private const int RecordsAheadMax = 1024;
 
     private readonly Argument<string[]> _topics = Values.Names("topic", "The topics.");
@@ -59,7 +59,7 @@ internal sealed class Consume : Verb
         foreach (var topic in topics) await client.Admin.DescribeTopicAsync(topic, run.Token);
         var printer = new RecordPrinter(run, run.Get(_format), run.Get(_grep), run.Get(_count) ?? long.MaxValue);
         run.Output.Begin("RecordList");
-        if (group is not null && !run.IsDryRun) await ReadInGroupAsync(run, client, group, topics, from.Position!, printer); // as was checked
+        if (group is not null && !run.IsDryRun) await ReadInGroupAsync(run, client, group, topics, from.Position!, printer); // checked above
         else await ReadAloneAsync(run, client, topics, printer);
     }
 
@@ -67,7 +67,7 @@ internal sealed class Consume : Verb
     {
         try
         {
-            // No record can make it take long.
+            // NonBacktracking guarantees linear matching time for any record.
             return new Regex(text, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
@@ -76,7 +76,7 @@ internal sealed class Consume : Verb
         }
     }
 
-    /// <summary>A record is acknowledged once it has left this process, so none is lost when the output breaks.</summary>
+    /// <summary>Acknowledges records only after flushing them, so none is lost if the output fails.</summary>
     private async Task ReadInGroupAsync(Invocation run, RaftLogClient client, string group, string[] topics, Position start, RecordPrinter printer)
     {
         await using var consumer = client.CreateConsumer(
@@ -132,7 +132,7 @@ internal sealed class Consume : Verb
             }
             catch (Exception e)
             {
-                // The printer throws it, after the records that came before.
+                // The printing loop rethrows the exception after printing the earlier records.
                 records.Writer.TryComplete(e);
             }
         }
@@ -142,7 +142,7 @@ internal sealed class Consume : Verb
     {
         var from = await (run.Get(_from) ?? Place.Start).ToPositionAsync(admin, topic, run.Get(_partitions), ct);
 
-        // A dry run shows what the group would get, and does not disturb its members. Behind retention, that is what is left.
+        // A dry run shows what the group would read without joining it. If retention has passed a committed offset, start at the log start offset.
         if (run.Get(_group) is { } group)
         {
             var starts = await Place.Start.FindAsync(admin, topic, ct);
@@ -153,7 +153,10 @@ internal sealed class Consume : Verb
         return (from, run.Get(_until) is { } until ? await until.ToPositionAsync(admin, topic, [], ct) : null);
     }
 
-    /// <summary>A reader of committed records takes an end or a time to be before any open transaction. For an offset it waits.</summary>
+    /// <summary>
+    /// Finds an open transaction that cuts the output short. A read_committed reader caps an end or time position at the last stable offset, but
+    /// waits for an explicit offset.
+    /// </summary>
     private async Task<HeldBack?> FindHeldBackAsync(Invocation run, RaftLogClient client, string topic, CancellationToken ct) =>
         run.Get(_until) is { Position: not null } until && run.Get(_isolation) == Isolation.ReadCommitted
             ? await HeldBack.FindAsync(client, topic, await until.FindAsync(client.Admin, topic, run.Get(_partitions), ct), ct)

@@ -5,20 +5,20 @@ using System.Text;
 
 namespace RaftLog.Cli.Traffic;
 
-/// <summary>Cuts input into records. Bytes stay as they are, unless a byte order mark says that they are text in another form than UTF-8.</summary>
+/// <summary>Splits input into records. Bytes pass through unchanged, unless a byte order mark indicates an encoding other than UTF-8.</summary>
 internal static class InputLines
 {
-    /// <summary>More than brokers take, and little enough to hold.</summary>
+    /// <summary>Larger than brokers accept, but small enough to buffer.</summary>
     private const int RecordBytesMax = 64 << 20;
 
     private static readonly StreamPipeReaderOptions Reading = new(bufferSize: 64 << 10, leaveOpen: true);
 
-    /// <summary>The longer mark first: that of UTF-16 is its beginning.</summary>
+    /// <summary>UTF-32 comes before UTF-16, because its little-endian byte order mark starts with UTF-16's.</summary>
     private static readonly Encoding[] Marked =
         [Encoding.UTF8, new UTF32Encoding(false, true, true), new UTF32Encoding(true, true, true), new UnicodeEncoding(false, true, true), new UnicodeEncoding(true, true, true)];
 
-    /// <summary>The lines without their ends (LF or CRLF), each as soon as it is whole. Empty ones are left out, and counted.</summary>
-    /// <exception cref="CliException">A line has no end, or the text is not what its mark says.</exception>
+    /// <summary>Yields each line as soon as it is complete, without LF or CRLF. Empty lines are skipped but still advance the line number.</summary>
+    /// <exception cref="CliException">A line is too long, or the text does not match its byte order mark.</exception>
     internal static async IAsyncEnumerable<(long Number, byte[] Line)> ReadAsync(Stream input, [EnumeratorCancellation] CancellationToken ct)
     {
         var reader = await WithoutMarkAsync(PipeReader.Create(input, Reading), ct);
@@ -45,7 +45,7 @@ internal static class InputLines
         }
     }
 
-    /// <summary>All of the input, byte for byte.</summary>
+    /// <summary>Reads the entire input unchanged.</summary>
     internal static async Task<byte[]> ReadAllAsync(Stream input, CancellationToken ct)
     {
         var reader = PipeReader.Create(input, Reading);
@@ -77,7 +77,7 @@ internal static class InputLines
         }
     }
 
-    /// <summary>A read from a terminal or a pipe cannot be cancelled, only left alone.</summary>
+    /// <summary>A read from a terminal or pipe cannot be cancelled, so cancellation abandons it.</summary>
     private static async Task<ReadResult> NextAsync(PipeReader reader, CancellationToken ct)
     {
         try

@@ -2,21 +2,21 @@ using System.Globalization;
 
 namespace RaftLog.Cli.Traffic;
 
-/// <summary>Reads a record from a line that follows a template. A field ends at the first place where the text behind it stands.</summary>
+/// <summary>Parses a line into a record using a template. A field ends at the first occurrence of the literal text that follows it.</summary>
 internal sealed class LineFormat
 {
     private readonly List<(char Field, byte[] Text)> _parts;
 
-    /// <exception cref="FormatException">Lines cannot be cut by it.</exception>
+    /// <exception cref="FormatException">The template cannot be used to split lines.</exception>
     internal LineFormat(string template)
     {
-        // The line has lost its end by now.
+        // Lines arrive without their line terminator.
         _parts = [.. RecordTemplate.Parse(template.EndsWith(@"\n", StringComparison.Ordinal) ? template[..^2] : template.TrimEnd('\n'), "kvp").Parts];
         if (_parts.Exists(static part => part.Text.Contains((byte)'\n'))) throw new FormatException("a template of one line");
         if (_parts.Zip(_parts.Skip(1)).Any(static pair => pair.First.Field != '\0' && pair.Second.Field != '\0')) throw new FormatException("a template with text between its fields");
     }
 
-    /// <summary>Without <c>%v</c> the record is a tombstone. An empty key is none.</summary>
+    /// <summary>Without <c>%v</c> the record is a tombstone. An empty key becomes null.</summary>
     /// <exception cref="FormatException">The line does not follow the template.</exception>
     internal OutgoingRecord Read(byte[] line)
     {

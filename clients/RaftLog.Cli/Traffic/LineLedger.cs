@@ -3,14 +3,17 @@ using System.Globalization;
 namespace RaftLog.Cli.Traffic;
 
 /// <summary>
-/// Which lines of the input the cluster has confirmed. Records behind one that is refused may be written all the same, so a count does not say where to go on.
+/// Tracks which input lines the cluster has acknowledged. Records after a rejected one may still be written, so a count alone does not show where to
+/// resume.
 /// </summary>
 internal sealed class LineLedger
 {
     private readonly List<(long First, long Last)> _unconfirmed = [];
     private long? _last;
 
-    /// <summary>Where to go on; null before the first line. It names all, however many: there is no asking again.</summary>
+    /// <summary>
+    /// Describes where to resume; null before the first line. Lists every unacknowledged line, because the user cannot get this information later.
+    /// </summary>
     internal string? Sentence => _unconfirmed switch
     {
         [] => _last is null ? null : $"All lines up to line {_last} are written.",
@@ -21,7 +24,7 @@ internal sealed class LineLedger
     private IEnumerable<string> Ranges =>
         _unconfirmed.Select(static range => string.Create(CultureInfo.InvariantCulture, $"{range.First}{(range.First == range.Last ? "" : $"-{range.Last}")}"));
 
-    /// <summary>To be told of each line in its order.</summary>
+    /// <summary>Must be called for each line, in input order.</summary>
     internal void Note(long line, bool isConfirmed)
     {
         if (!isConfirmed && _unconfirmed is [.., var (first, last)] && last == _last) _unconfirmed[^1] = (first, line);

@@ -3,11 +3,11 @@ using RaftLog.Records;
 namespace RaftLog.Cli.Traffic;
 
 /// <summary>A record to be written.</summary>
-/// <param name="Key">Null for none.</param>
+/// <param name="Key">Null if the record has no key.</param>
 /// <param name="Value">Null for a tombstone.</param>
 internal readonly record struct OutgoingRecord(byte[]? Key, byte[]? Value)
 {
-    /// <summary>Its line of the input, from 1 on; null when it is none.</summary>
+    /// <summary>The 1-based input line number, or null if the record did not come from a line.</summary>
     internal long? Line { get; init; }
 
     internal int? Partition { get; init; }

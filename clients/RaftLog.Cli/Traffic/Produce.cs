@@ -53,7 +53,7 @@ internal sealed class Produce : Verb
         await RecordSink.WriteAsync(run, client, topic, run.Get(_compression), records);
     }
 
-    /// <returns>How many records there are.</returns>
+    /// <returns>The number of records.</returns>
     private static async Task<long> CheckAsync(RaftLogClient client, string topic, IAsyncEnumerable<OutgoingRecord> records, CancellationToken ct)
     {
         var (count, highest) = (0L, -1);
@@ -64,7 +64,7 @@ internal sealed class Produce : Verb
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnknownTopicOrPartition)
         {
-            // The real run may create it, with as many partitions as the brokers like.
+            // A real run may auto-create the topic, with the brokers' default partition count.
         }
 
         return count;
@@ -108,7 +108,7 @@ internal sealed class Produce : Verb
             own with { Key = own.Key ?? key, Partition = partition ?? own.Partition, Headers = own.Headers is null ? headers : [.. own.Headers, .. headers] };
     }
 
-    /// <param name="ReadLine">Makes a record of a line; null when all input is one value.</param>
+    /// <param name="ReadLine">Parses a line into a record. Null if the entire input is one value.</param>
     private sealed record InputFormat(Func<byte[], OutgoingRecord>? ReadLine)
     {
         internal static InputFormat Lines { get; } = new(static line => new OutgoingRecord(null, line));

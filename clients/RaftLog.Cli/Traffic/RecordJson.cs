@@ -8,8 +8,8 @@ using RaftLog.Records;
 namespace RaftLog.Cli.Traffic;
 
 /// <summary>
-/// A record for scripts, in both directions: <c>produce --format json</c> reads what <c>consume -o jsonl</c> writes, and no byte changes on the way. Bytes
-/// that are UTF-8 are text in <c>key</c> or <c>value</c>; others are in <c>keyBase64</c> or <c>valueBase64</c> instead.
+/// The JSON form of a record. It round-trips losslessly: <c>produce --format json</c> reads what <c>consume -o jsonl</c> writes. Valid UTF-8 goes in
+/// <c>key</c> or <c>value</c> as text; other bytes go in <c>keyBase64</c> or <c>valueBase64</c>.
 /// </summary>
 internal static class RecordJson
 {
@@ -26,8 +26,11 @@ internal static class RecordJson
         return row;
     }
 
-    /// <summary>A key or a value that is JSON, and no string, is taken as it is written. Topic and offset say where a record was, and are passed over.</summary>
-    /// <exception cref="FormatException">The line is no such record.</exception>
+    /// <summary>
+    /// Parses a record. A key or value that is non-string JSON is used verbatim. The topic and offset fields describe the record's origin and are
+    /// ignored.
+    /// </summary>
+    /// <exception cref="FormatException">The line is not a valid record.</exception>
     internal static OutgoingRecord Read(byte[] line)
     {
         try
@@ -94,7 +97,7 @@ internal static class RecordJson
         _ => throw new FormatException("Its timestamp must be milliseconds since 1970, or a time with its zone such as 2026-01-31T10:00:00Z."),
     };
 
-    /// <summary>A list keeps headers of the same name; an object is what people write.</summary>
+    /// <summary>Accepts an array, which allows duplicate header names, or an object, which is easier to write by hand.</summary>
     private static RecordHeader[] HeadersOf(JsonElement headers) => headers.ValueKind switch
     {
         JsonValueKind.Object => [.. headers.EnumerateObject().Select(static header => new RecordHeader(header.Name, BytesOf(header.Value)))],

@@ -4,11 +4,11 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.Cli.Traffic;
 
-/// <summary>Prints the records that are wanted. A pipe or a file gets their bytes as they are; a terminal gets text that cannot give it orders.</summary>
-/// <param name="run">Where to print.</param>
-/// <param name="template">How people see a record; null for its value, or with <c>--output wide</c> for one line with all of it.</param>
-/// <param name="pattern">What key or value must match; null for all records.</param>
-/// <param name="limit">How many are wanted.</param>
+/// <summary>Prints matching records. Pipes and files receive the raw bytes; terminals receive text with control characters escaped.</summary>
+/// <param name="run">Provides the output.</param>
+/// <param name="template">The output template. Null prints the value, or all fields on one line with <c>--output wide</c>.</param>
+/// <param name="pattern">The pattern that the key or value must match, or null for all records.</param>
+/// <param name="limit">The maximum number of records to print.</param>
 internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Regex? pattern, long limit)
 {
     internal const string Fields = "tpokvhdT";

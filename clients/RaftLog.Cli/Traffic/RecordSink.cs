@@ -3,10 +3,13 @@ using RaftLog.Records;
 
 namespace RaftLog.Cli.Traffic;
 
-/// <summary>Writes records to a topic, many at a time and in order, and prints where they went: also when it ends early, so that people know what not to repeat.</summary>
+/// <summary>
+/// Produces records to a topic, pipelined and in order, and prints their partitions and offsets. It also prints them after a failure, so the user
+/// knows what not to resend.
+/// </summary>
 internal sealed class RecordSink
 {
-    /// <summary>For what is under way at Ctrl-C.</summary>
+    /// <summary>The grace period for in-flight records after Ctrl-C.</summary>
     private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(5);
 
     private readonly Queue<(Delivery Delivery, long? Line)> _underWay = new();
@@ -20,7 +23,10 @@ internal sealed class RecordSink
     /// <summary>The result of <c>--dry-run</c>.</summary>
     internal static Row Planned(string topic, long records) => new() { { "topic", topic }, { "records", records }, { "partitions", Cell.Table([]) }, { "status", "planned" } };
 
-    /// <summary>Takes no more records once one has failed. That failure is told before one of a later line, which was only found sooner.</summary>
+    /// <summary>
+    /// Stops reading records after the first delivery failure. That failure takes precedence over an input error on a later line, even one detected
+    /// earlier.
+    /// </summary>
     internal static async Task WriteAsync(Invocation run, RaftLogClient client, string topic, CompressionCodec compression, IAsyncEnumerable<OutgoingRecord> records)
     {
         var partitions = (await client.Metadata.GetTopicAsync(topic, mayCreate: true, run.Token)).Partitions.Length;
@@ -29,7 +35,7 @@ internal sealed class RecordSink
         var sending = sink.SendAsync(run, producer, topic, partitions, records);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // What came before a bad line has all its time.
+        // Records before an invalid line still get their full delivery timeout.
         await producer.FlushAsync(run.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await producer.DisposeAsync();
         sink.TakeAnswers();
@@ -51,10 +57,10 @@ internal sealed class RecordSink
         {
             if (record.Partition is { } partition) Partitions.Check(topic, partition, partitions);
 
-            // A time before 1970 is Kafka's word for none.
+            // In Kafka, a negative timestamp means that there is none.
             var timestamp = record.Timestamp >= DateTimeOffset.UnixEpoch ? record.Timestamp : null;
             var options = new RecordOptions { Partition = record.Partition, Timestamp = timestamp, Headers = record.Headers };
-            _underWay.Enqueue((await producer.EnqueueAsync(topic, record.Key!, record.Value!, options, run.Token), record.Line)); // null is no key, and a tombstone
+            _underWay.Enqueue((await producer.EnqueueAsync(topic, record.Key!, record.Value!, options, run.Token), record.Line)); // null keys and values are valid
             TakeAnswers();
             if (_failure is not null) return;
             run.Terminal.Progress(progress);

@@ -2,17 +2,17 @@ using System.Text;
 
 namespace RaftLog.Cli.Traffic;
 
-/// <summary>A text with places for the parts of a record: <c>%k\t%v\n</c>.</summary>
+/// <summary>A format string with placeholders for record fields: <c>%k\t%v\n</c>.</summary>
 internal sealed class RecordTemplate
 {
     private RecordTemplate(List<(char Field, byte[] Text)> parts) => Parts = parts;
 
-    /// <summary>In order: the letter of a field, or <c>'\0'</c> and text in UTF-8.</summary>
+    /// <summary>The template's parts in order. Each is a field letter, or <c>'\0'</c> with literal UTF-8 text.</summary>
     internal IReadOnlyList<(char Field, byte[] Text)> Parts { get; }
 
-    /// <param name="template">With the escapes <c>\n \t \r \0 \\ %%</c>.</param>
+    /// <param name="template">The format string. It may contain the escapes <c>\n \t \r \0 \\ %%</c>.</param>
     /// <param name="fields">The letters that may follow a percent sign.</param>
-    /// <exception cref="FormatException">It has another one, or none.</exception>
+    /// <exception cref="FormatException">The template has an unknown field or escape, or has no field.</exception>
     internal static RecordTemplate Parse(string template, string fields)
     {
         var (parts, text) = (new List<(char, byte[])>(), new StringBuilder());

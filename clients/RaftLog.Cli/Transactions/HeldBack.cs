@@ -3,12 +3,12 @@ using Phrases = RaftLog.Server.AdminApi.Explaining.Phrases;
 
 namespace RaftLog.Cli.Transactions;
 
-/// <summary>The partitions in which an open transaction keeps a reader of committed records from the end of its range.</summary>
-/// <param name="Topic">Whose partitions.</param>
-/// <param name="From">The last stable offset of each.</param>
+/// <summary>The partitions where an open transaction blocks a read_committed reader before the end of its range.</summary>
+/// <param name="Topic">The topic.</param>
+/// <param name="From">The last stable offset of each blocked partition.</param>
 internal sealed record HeldBack(string Topic, IReadOnlyList<KeyValuePair<int, long>> From)
 {
-    /// <summary>A topic that is written in transactions has one open at almost any moment, and most of them end at once.</summary>
+    /// <summary>The time to wait for open transactions. A transactional topic nearly always has one open, and most complete quickly.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
@@ -18,7 +18,10 @@ internal sealed record HeldBack(string Topic, IReadOnlyList<KeyValuePair<int, lo
 
     internal string Command => $"raftlog txn list --topic {Topic}";
 
-    /// <summary>Null when all before the <paramref name="ends"/> is decided. That stays so: a later transaction begins behind them.</summary>
+    /// <summary>
+    /// Returns null if no transaction is open below <paramref name="ends"/>. That result stays valid, because new transactions start at higher
+    /// offsets.
+    /// </summary>
     internal static async Task<HeldBack?> FindAsync(RaftLogClient client, string topic, IReadOnlyDictionary<int, long> ends, CancellationToken ct)
     {
         if (ends.Count == 0) return null;
@@ -27,7 +30,7 @@ internal sealed record HeldBack(string Topic, IReadOnlyList<KeyValuePair<int, lo
         return held.Count == 0 ? null : new HeldBack(topic, held);
     }
 
-    /// <summary>As <see cref="FindAsync"/>, of the transactions that do not end soon.</summary>
+    /// <summary>Like <see cref="FindAsync"/>, but first waits briefly for open transactions to complete.</summary>
     internal static async Task<HeldBack?> FindLastingAsync(RaftLogClient client, string topic, IReadOnlyDictionary<int, long> ends, CancellationToken ct)
     {
         var began = TimeProvider.System.GetTimestamp();

@@ -1,10 +1,10 @@
 namespace RaftLog.Cli.Transactions;
 
-/// <summary>A transaction that is open in a partition, so that readers of committed records wait there.</summary>
-/// <param name="Partition">Where.</param>
-/// <param name="Producer">Whose.</param>
-/// <param name="Known">What the producer's coordinator says; null when none admits to it.</param>
-/// <param name="Hangs">True when nobody is going to end it.</param>
+/// <summary>An open transaction in one partition. It blocks read_committed consumers there.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Producer">The producer that opened the transaction.</param>
+/// <param name="Known">The coordinator's description of the transaction, or null if no coordinator lists it.</param>
+/// <param name="Hangs">True if the transaction is hanging: no coordinator will complete it.</param>
 internal sealed record OpenTransaction(TopicPartition Partition, ProducerDescription Producer, TransactionDescription? Known = null, bool Hangs = false)
 {
     /// <summary>The default of <c>transaction.max.timeout.ms</c>.</summary>
@@ -13,7 +13,10 @@ internal sealed record OpenTransaction(TopicPartition Partition, ProducerDescrip
     internal static Option<TimeSpan?> SilenceOption() =>
         Values.Duration("--silent-for", "How long a producer that no coordinator knows must not have written for its transaction to hang; 15m by default.");
 
-    /// <summary>Coordinators say nothing of ids that the user may not see, so one that they do not know hangs only after a long <paramref name="silence"/>.</summary>
+    /// <summary>
+    /// Finds a topic's open transactions. Coordinators omit ids that the user may not describe, so an unlisted transaction counts as hanging only
+    /// after its producer has been idle for <paramref name="silence"/>.
+    /// </summary>
     internal static async Task<List<OpenTransaction>> FindAsync(AdminClient admin, string topic, TimeSpan? silence, CancellationToken ct)
     {
         await admin.DescribeTopicAsync(topic, ct);
@@ -23,7 +26,7 @@ internal sealed record OpenTransaction(TopicPartition Partition, ProducerDescrip
         await foreach (var listing in admin.ListTransactionsAsync(ct).Where(listing => producers.Contains(listing.ProducerId)))
             known[listing.ProducerId] = await admin.DescribeTransactionAsync(listing.TransactionalId, ct);
 
-        // One that has ended meanwhile would seem to hang.
+        // List the producers again: a transaction that completed in the meantime would appear to be hanging.
         var before = open.Select(KeyOf).ToHashSet();
         return [.. (await OpenInAsync(admin, topic, ct)).Where(one => before.Contains(KeyOf(one))).Select(Judge)];
 

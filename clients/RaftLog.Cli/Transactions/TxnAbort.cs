@@ -63,7 +63,10 @@ internal sealed class TxnAbort : Verb
         }
     }
 
-    /// <summary>The ids of a coordinator that is missing are left out of every list without a word, and its live transactions would pass for lost ones.</summary>
+    /// <summary>
+    /// Checks that all transaction coordinators are available. Listings silently omit an unavailable coordinator's ids, so its live transactions
+    /// would appear to be hanging.
+    /// </summary>
     private static async Task RequireCoordinatorsAsync(AdminClient admin, CancellationToken ct)
     {
         if (!await admin.DescribeTopicsAsync(ct).AnyAsync(static topic => topic.Name == StateTopic && topic.Partitions.Any(static p => p.Leader < 0), ct)) return;

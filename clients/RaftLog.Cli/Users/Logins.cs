@@ -1,9 +1,9 @@
 namespace RaftLog.Cli.Users;
 
-/// <summary>What the verbs of <c>user</c> have in common.</summary>
+/// <summary>Code shared by the <c>user</c> commands.</summary>
 internal static class Logins
 {
-    /// <summary>A password is never an argument: those are in the shell's history, and in everybody's list of processes.</summary>
+    /// <summary>Passwords are never passed as arguments, which are visible in the shell history and the process list.</summary>
     internal static Option<string?> PasswordFile() => Values.Text("--password-file", "FILE", "A file with the new password. Without it the password is asked for, or is a line of stdin.");
 
     internal static Cell MechanismsOf(IEnumerable<SaslMechanism> mechanisms) =>
@@ -16,14 +16,14 @@ internal static class Logins
     internal static async Task<UserListing> GetAsync(AdminClient admin, string name, CancellationToken ct) => await FindAsync(admin, name, ct)
         ?? throw new CliException(ExitCode.NotFound, $"There is no user {name}.", "The cluster keeps no password under that name.", "raftlog user list");
 
-    /// <exception cref="CliException">There is none, it was mistyped, or nobody could log in with it.</exception>
+    /// <exception cref="CliException">The password is empty, contains unusable characters, or differs from its confirmation.</exception>
     internal static async Task<string> ReadPasswordAsync(Invocation run, Option<string?> file, string user)
     {
         var path = run.Get(file);
         var password = path is null ? await run.Terminal.AskSecretAsync($"New password of {user}", run.Token) : UserFile.ReadSecret(file.Name, run.Surroundings.FullPath(path));
         if (password.Length == 0) throw Refused("It is empty.");
 
-        // Files with passwords are read without the white space around them.
+        // Password files are trimmed when read, so a password with surrounding whitespace would be unusable.
         if (password.Any(static c => char.IsControl(c) || c == '\uFFFD') || password.Trim() != password)
             throw Refused("It has several lines, control characters or white space at an end, or is not UTF-8.");
         var isTyped = path is null && run.Surroundings.IsInTerminal;

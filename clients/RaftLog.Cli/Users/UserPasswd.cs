@@ -23,7 +23,7 @@ internal sealed class UserPasswd : Verb
         {
             var password = await Logins.ReadPasswordAsync(run, _passwordFile, user.Name);
 
-            // Who changes the own password cannot log in at another broker once it has changed for the own mechanism.
+            // Change this connection's mechanism last. After that, users who change their own password can no longer authenticate to another broker.
             foreach (var (mechanism, iterations) in user.Iterations.OrderBy(pair => pair.Key == own))
                 await admin.SetUserPasswordAsync(user.Name, password, mechanism, iterations, run.Token);
         }));
