@@ -2,7 +2,7 @@ using System.Net;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The <c>admin</c> section: the HTTP endpoint of metrics, health, the API and the console.</summary>
+/// <summary>The <c>admin</c> section: the HTTP endpoint for metrics, health checks, the admin API and the console.</summary>
 public sealed class AdminOptions
 {
     /// <summary>The IP address to listen on, or <c>localhost</c> for both 127.0.0.1 and ::1.</summary>
@@ -11,22 +11,26 @@ public sealed class AdminOptions
     /// <summary>The port, 0 to 65535; 0 picks a free one.</summary>
     public int Port { get; set; } = 9644;
 
-    /// <summary>Lets everybody read metrics and health who reaches the endpoint, also at an address other than loopback.</summary>
+    /// <summary>Allows unauthenticated access to metrics and health checks, even on a non-loopback address.</summary>
     public bool Insecure { get; set; }
 
-    /// <summary>Lets everybody use the API and the console as <c>User:ANONYMOUS</c> who reaches an endpoint that asks for no login.</summary>
+    /// <summary>
+    /// Allows unauthenticated clients to use the admin API and the console as <c>User:ANONYMOUS</c>, if the endpoint does not require authentication.
+    /// </summary>
     public bool Anonymous { get; set; }
 
-    /// <summary>Whether browsers get the web console.</summary>
+    /// <summary>Whether the web console is served.</summary>
     public bool Console { get; set; } = true;
 
-    /// <summary>The certificate of the endpoint; plain HTTP without one.</summary>
+    /// <summary>The endpoint's TLS settings. Without a certificate it serves plain HTTP.</summary>
     public ListenerTlsOptions Tls { get; set; } = new();
 
-    /// <summary>A file with a token that lets programs read the endpoint; null for none. With it nobody gets in without a login.</summary>
+    /// <summary>
+    /// A file with a bearer token for reading metrics and health checks; null for none. Setting it makes the endpoint require authentication.
+    /// </summary>
     public string? TokenFile { get; set; }
 
-    /// <summary>The end point to bind; of <c>localhost</c> that with 127.0.0.1.</summary>
-    /// <exception cref="FormatException">The address was not checked and is none.</exception>
+    /// <summary>Returns the endpoint to bind. For <c>localhost</c>, its address is 127.0.0.1.</summary>
+    /// <exception cref="FormatException">The address is invalid.</exception>
     public IPEndPoint ToEndPoint() => new(HostAddress.ParseIp(Address), Port);
 }

@@ -2,33 +2,33 @@ namespace RaftLog.Server.Configuration;
 
 /// <summary>Everything that can be configured about a broker: the typed form of <c>broker.yaml</c>.</summary>
 /// <remarks>
-/// A plain object: a host that embeds a broker makes one and sets what it needs. What a property starts with is the
-/// default of <c>broker.yaml</c>. A broker does not start when something is wrong, and says what.
+/// A host that embeds a broker creates an instance and sets the properties it needs. Their initial values are the defaults of <c>broker.yaml</c>.
+/// With invalid options the broker reports the errors and does not start.
 /// </remarks>
 public sealed class BrokerOptions
 {
-    /// <summary>Who this broker is and where it keeps its data.</summary>
+    /// <summary>The broker's identity and data directory.</summary>
     public NodeOptions Node { get; set; } = new();
 
-    /// <summary>The cluster it belongs to and the timing of its Raft groups.</summary>
+    /// <summary>Cluster membership and Raft timing.</summary>
     public ClusterOptions Cluster { get; set; } = new();
 
-    /// <summary>Where Kafka clients connect; at least one.</summary>
+    /// <summary>The listeners for Kafka clients. At least one is required.</summary>
     public List<ListenerOptions> Listeners { get; set; } = [new()];
 
-    /// <summary>Who can log in.</summary>
+    /// <summary>Authentication, authorization and audit settings.</summary>
     public SecurityOptions Security { get; set; } = new();
 
-    /// <summary>The HTTP endpoint of metrics and health.</summary>
+    /// <summary>The HTTP endpoint for metrics and health checks.</summary>
     public AdminOptions Admin { get; set; } = new();
 
-    /// <summary>Kafka's topic configs, by Kafka's own names, for topics that do not set them. Only what differs from the built-in default is here.</summary>
+    /// <summary>Default topic configs, keyed by their Kafka names. Contains only overrides of the built-in defaults.</summary>
     public Dictionary<string, string> TopicDefaults { get; set; } = new(StringComparer.Ordinal);
 
-    /// <summary>Kafka's broker configs of group coordinators, by Kafka's own names. Only what differs from the built-in default is here.</summary>
+    /// <summary>Group coordinator configs, keyed by their Kafka names. Contains only overrides of the built-in defaults.</summary>
     public Dictionary<string, string> Groups { get; set; } = new(StringComparer.Ordinal);
 
-    /// <summary>Kafka's broker configs of transaction coordinators, by Kafka's own names. Only what differs from the built-in default is here.</summary>
+    /// <summary>Transaction coordinator configs, keyed by their Kafka names. Contains only overrides of the built-in defaults.</summary>
     public Dictionary<string, string> Transactions { get; set; } = new(StringComparer.Ordinal);
 
     /// <summary>Whether a topic is created when a client first asks for it.</summary>
@@ -40,15 +40,15 @@ public sealed class BrokerOptions
     /// <summary>The budget for resident memory in bytes, at least 128 MiB. Null uses the container's limit, if there is one.</summary>
     public long? Memory { get; set; }
 
-    /// <summary>How the disk is used.</summary>
+    /// <summary>Disk usage settings.</summary>
     public StorageOptions Storage { get; set; } = new();
 
-    /// <summary>Limits on what clients may take of this broker.</summary>
+    /// <summary>Limits on client connections and requests.</summary>
     public NetworkOptions Network { get; set; } = new();
 
-    /// <summary>What is logged and how it looks.</summary>
+    /// <summary>The log level and format.</summary>
     public LoggingOptions Logging { get; set; } = new();
 
-    /// <summary>What <c>/metrics</c> shows.</summary>
+    /// <summary>The series exposed at <c>/metrics</c>.</summary>
     public MetricsOptions Metrics { get; set; } = new();
 }

@@ -1,22 +1,22 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>How clients of a listener log in, when its <see cref="ListenerOptions.Security"/> asks for it.</summary>
+/// <summary>A listener's SASL settings. Used only if <see cref="ListenerOptions.Security"/> enables SASL.</summary>
 public sealed class ListenerSaslOptions
 {
-    /// <summary>What the listener offers; at least one.</summary>
+    /// <summary>The enabled mechanisms. At least one is required.</summary>
     public List<ListenerSaslMechanism> Mechanisms { get; set; } = [ListenerSaslMechanism.ScramSha256, ListenerSaslMechanism.ScramSha512];
 
-    /// <summary>How long a login lasts, a second at least; null for as long as the connection.</summary>
+    /// <summary>The lifetime of a SASL session, at least one second. If null, the session lasts as long as the connection.</summary>
     public TimeSpan? SessionLifetime { get; set; }
 
-    /// <summary>Which tokens are accepted; without effect unless <see cref="Mechanisms"/> has <see cref="ListenerSaslMechanism.OAuthBearer"/>.</summary>
+    /// <summary>Token validation settings. Used only if <see cref="Mechanisms"/> contains <see cref="ListenerSaslMechanism.OAuthBearer"/>.</summary>
     public ListenerOAuthOptions OAuth { get; set; } = new();
 }
 
-/// <summary>A way to prove who one is.</summary>
+/// <summary>A SASL authentication mechanism.</summary>
 public enum ListenerSaslMechanism
 {
-    /// <summary>PLAIN: the password itself crosses the network.</summary>
+    /// <summary>PLAIN: the client sends the password itself.</summary>
     Plain,
 
     /// <summary>SCRAM-SHA-256</summary>
@@ -25,6 +25,6 @@ public enum ListenerSaslMechanism
     /// <summary>SCRAM-SHA-512</summary>
     ScramSha512,
 
-    /// <summary>OAUTHBEARER: a signed token of an issuer that the broker trusts.</summary>
+    /// <summary>OAUTHBEARER: a signed token from a trusted issuer.</summary>
     OAuthBearer,
 }

@@ -1,11 +1,9 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The <c>tls</c> section of a listener. Renewed files are taken up while the broker runs.</summary>
+/// <summary>The <c>tls</c> section of a listener. Changed files are reloaded without a restart.</summary>
 public sealed class ListenerTlsOptions
 {
-    /// <summary>
-    /// A file with the certificate that clients see. PEM: followed by the intermediate ones that lead to its authority. Or PKCS#12, with its key.
-    /// </summary>
+    /// <summary>The server certificate file: either PEM, followed by any intermediate certificates, or PKCS#12 including the private key.</summary>
     public string? Certificate { get; set; }
 
     /// <summary>A PEM file with the certificate's private key; null when it is in the same file as the certificate.</summary>
@@ -17,21 +15,21 @@ public sealed class ListenerTlsOptions
     /// <summary>The oldest TLS version that clients may use.</summary>
     public TlsVersion MinVersion { get; set; }
 
-    /// <summary>Whether clients are asked for a certificate, which says who they are.</summary>
+    /// <summary>Whether clients authenticate with a certificate (mutual TLS).</summary>
     public TlsClientAuth ClientAuth { get; set; }
 
-    /// <summary>A PEM file with the authorities whose certificates are believed; required when clients are asked for one.</summary>
+    /// <summary>A PEM file with the CAs trusted for client certificates. Required when client certificates are requested.</summary>
     public string? Ca { get; set; }
 
     /// <summary>
-    /// A PEM file with certificates, or revocation lists, that are not believed although an authority in <see cref="Ca"/> has issued them; it may be empty.
-    /// Connections that came in with one of them are closed within seconds. Null for none.
+    /// A PEM file with revoked certificates or CRLs for the CAs in <see cref="Ca"/>; it may be empty. Connections that used a revoked certificate are
+    /// closed within seconds. Null for none.
     /// </summary>
     public string? Withdrawn { get; set; }
 
     /// <summary>
-    /// Kafka's <c>ssl.principal.mapping.rules</c>, which make a client's name from its certificate's subject: <c>RULE:CN=(.*?),.*/$1/L,DEFAULT</c>.
-    /// Null takes the whole subject.
+    /// Kafka's <c>ssl.principal.mapping.rules</c>, which map a client certificate's subject to a principal name:
+    /// <c>RULE:CN=(.*?),.*/$1/L,DEFAULT</c>. Null uses the whole subject.
     /// </summary>
     public string? PrincipalRules { get; set; }
 

@@ -6,7 +6,7 @@ public sealed class NodeOptions
     /// <summary>The value of <see cref="DataDir"/> that keeps every log in memory: nothing touches a disk and nothing survives the process.</summary>
     public const string InMemoryDataDir = ":memory:";
 
-    /// <summary>The stable number of this broker, at least 0.</summary>
+    /// <summary>The broker's stable id, 0 or greater.</summary>
     public int Id { get; set; } = 1;
 
     /// <summary>The folder of logs and Raft state, relative to the working directory, or <see cref="InMemoryDataDir"/>.</summary>
@@ -15,6 +15,6 @@ public sealed class NodeOptions
     /// <summary>The rack or zone of this broker. The replicas of a new partition are spread across racks. Null for none.</summary>
     public string? Rack { get; set; }
 
-    /// <summary>True when <see cref="DataDir"/> asks for logs in memory.</summary>
+    /// <summary>True if <see cref="DataDir"/> selects in-memory storage.</summary>
     public bool IsInMemory => DataDir == InMemoryDataDir;
 }

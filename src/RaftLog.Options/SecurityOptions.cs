@@ -1,46 +1,46 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Who can log in, and who may do what, for all listeners.</summary>
+/// <summary>Authentication and authorization settings shared by all listeners.</summary>
 public sealed class SecurityOptions
 {
-    /// <summary>Who can log in before there are users.</summary>
+    /// <summary>The bootstrap administrator, who can authenticate before any users exist.</summary>
     public AdministratorOptions Administrator { get; set; } = new();
 
-    /// <summary>Whether clients need permissions.</summary>
+    /// <summary>The authorization mode.</summary>
     public AuthorizerKind Authorizer { get; set; }
 
-    /// <summary>Who needs none, by name; the <see cref="Administrator"/> is one of them.</summary>
+    /// <summary>The names of users who bypass ACLs. The <see cref="Administrator"/> is also a super user.</summary>
     public List<string> SuperUsers { get; set; } = [];
 
     /// <summary>Whether a resource without any ACL is open to all clients: Kafka's <c>allow.everyone.if.no.acl.found</c>.</summary>
     public bool AllowEveryoneIfNoAcl { get; set; }
 
-    /// <summary>Where else than in the log it is kept who did what.</summary>
+    /// <summary>Destinations for audit events besides the broker log.</summary>
     public AuditOptions Audit { get; set; } = new();
 }
 
-/// <summary>What becomes of requests without a permission.</summary>
+/// <summary>The handling of requests that the ACLs do not allow.</summary>
 public enum AuthorizerKind
 {
-    /// <summary>There are no permissions: everybody may do everything.</summary>
+    /// <summary>Authorization is disabled: all requests are allowed.</summary>
     None,
 
-    /// <summary>They are carried out, and the log tells of them.</summary>
+    /// <summary>Unauthorized requests are logged but still allowed.</summary>
     Observe,
 
-    /// <summary>They are refused.</summary>
+    /// <summary>Unauthorized requests are denied.</summary>
     Acl,
 }
 
-/// <summary>The first administrator. Once the cluster has a user of that name, only the cluster's credentials count.</summary>
+/// <summary>The bootstrap administrator. Once the cluster has a user with this name, only that user's stored credentials are accepted.</summary>
 public sealed class AdministratorOptions
 {
-    /// <summary>The name to log in with; null for no such administrator.</summary>
+    /// <summary>The user name, or null for no bootstrap administrator.</summary>
     public string? Name { get; set; }
 
     /// <summary>The password; null when it is in <see cref="PasswordFile"/>.</summary>
     public string? Password { get; set; }
 
-    /// <summary>A file that holds the password, apart from white space around it; null when it is in <see cref="Password"/>.</summary>
+    /// <summary>A file with the password; surrounding whitespace is ignored. Null if <see cref="Password"/> is used.</summary>
     public string? PasswordFile { get; set; }
 }

@@ -3,9 +3,14 @@ namespace RaftLog.Server.Configuration;
 /// <summary>The <c>storage</c> section.</summary>
 public sealed class StorageOptions
 {
-    /// <summary>Free bytes below which produces are refused with a retriable error; never more than 5 % of the filesystem, so that small ones work.</summary>
+    /// <summary>
+    /// The free disk space in bytes below which produces are rejected with a retriable error. It is capped at 5 % of the filesystem, so that small
+    /// disks work.
+    /// </summary>
     public long MinFreeDisk { get; set; } = 1L << 30;
 
-    /// <summary>Whether partitions with a backlog give way at the disk to those that write little, which costs them throughput meanwhile.</summary>
+    /// <summary>
+    /// Whether fsync scheduling favors low-traffic partitions over partitions with a backlog, at the cost of the backlogged partitions' throughput.
+    /// </summary>
     public bool FairSyncs { get; set; } = true;
 }

@@ -3,12 +3,12 @@ namespace RaftLog.Server.Configuration;
 /// <summary>Whether a listener asks clients for a certificate.</summary>
 public enum TlsClientAuth
 {
-    /// <summary>It does not.</summary>
+    /// <summary>No client certificate is requested.</summary>
     None,
 
-    /// <summary>It does, and takes clients that have none. One that is not believed is refused.</summary>
+    /// <summary>A client certificate is optional. An untrusted certificate is rejected.</summary>
     Request,
 
-    /// <summary>It does, and takes nobody without.</summary>
+    /// <summary>A trusted client certificate is required.</summary>
     Require,
 }
