@@ -11,22 +11,22 @@ using RaftLog.Server.Security;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>
-/// Serves <c>/api/v1</c>: lets a request in, finds its route, and writes the answer or the problem. It stands before the web server's routing, whose
-/// table is built at every start and cannot tell a slash in a group's name from an encoded one.
+/// Serves <c>/api/v1</c>: authenticates and routes each request, and writes the response or error. It runs ahead of ASP.NET Core routing, which
+/// builds its table at every startup and cannot distinguish a slash in a group id from an encoded slash.
 /// </summary>
-/// <param name="gate">Decides who gets in.</param>
-/// <param name="logger">Is told of defects.</param>
+/// <param name="gate">Authenticates and authorizes requests.</param>
+/// <param name="logger">Logs unexpected exceptions.</param>
 internal sealed class ApiEndpoint(ApiGate gate, ILogger logger)
 {
-    /// <summary>Where the OpenAPI document is served.</summary>
+    /// <summary>The path of the OpenAPI document.</summary>
     internal const string DocumentPath = "/openapi/v1.json";
 
     private volatile ApiServices? _services;
 
-    /// <summary>Requests are answered from now on.</summary>
+    /// <summary>Starts serving requests.</summary>
     internal void Open(ApiServices services) => _services = services;
 
-    /// <summary>Answers what is for the API, away from the socket's thread, and passes on the rest.</summary>
+    /// <summary>Handles API requests on the thread pool, off the socket thread. Passes other requests to the next middleware.</summary>
     internal Task InvokeAsync(HttpContext context, RequestDelegate next) =>
         context.Request.Path.StartsWithSegments("/api", StringComparison.Ordinal) ? Task.Run(() => ServeAsync(context)) : next(context);
 
@@ -44,11 +44,11 @@ internal sealed class ApiEndpoint(ApiGate gate, ILogger logger)
         }
         catch (Exception) when (context.RequestAborted.IsCancellationRequested)
         {
-            // Nobody waits for the answer.
+            // The client has disconnected.
         }
         catch (Exception e) when (!context.Response.HasStarted)
         {
-            // The request's one seam.
+            // The request's only catch-all for unexpected exceptions.
             Log.RequestFailed(logger, context.Request.Method, context.Request.Path.ToUriComponent(), e);
             await RefuseAsync(context, ApiException.Of(ErrorCode.UnknownServerError, "The request failed", "this is a defect of RaftLog, and the broker's log says more."));
         }

@@ -3,10 +3,10 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>A request to the API is refused, or cannot be answered now. Blast radius: the request, which gets it as problem+json.</summary>
+/// <summary>An admin API request was rejected or cannot be served now. Blast radius: that request, which gets a problem+json response.</summary>
 /// <param name="status">The HTTP status.</param>
-/// <param name="code">Kafka's error that means the same.</param>
-/// <param name="detail">What is wrong and what to do, in whole sentences.</param>
+/// <param name="code">The equivalent Kafka error code.</param>
+/// <param name="detail">The problem and its fix, in complete sentences.</param>
 internal sealed class ApiException(int status, ErrorCode code, string detail) : Exception(detail)
 {
     internal int Status => status;
@@ -17,10 +17,10 @@ internal sealed class ApiException(int status, ErrorCode code, string detail) : 
 
     internal static ApiException NotFound(ErrorCode code, string detail) => new(StatusCodes.Status404NotFound, code, detail);
 
-    /// <summary>What a handler of Kafka's protocol answered.</summary>
-    /// <param name="code">Its error.</param>
-    /// <param name="what">What came to nothing: "orders/3 cannot be read".</param>
-    /// <param name="message">The handler's own words, if it has any.</param>
+    /// <summary>Creates the exception for an error returned by a Kafka request handler.</summary>
+    /// <param name="code">The handler's error code.</param>
+    /// <param name="what">The failed operation, such as "orders/3 cannot be read".</param>
+    /// <param name="message">The handler's error message, if any.</param>
     internal static ApiException Of(ErrorCode code, string what, string? message = null) =>
         new(StatusOf(code), code, $"{what}: {(string.IsNullOrEmpty(message) ? code.DefaultMessage() : message)}");
 

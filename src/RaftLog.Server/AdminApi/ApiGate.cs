@@ -6,11 +6,11 @@ using RaftLog.Server.Security;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>
-/// Decides who gets into the API. It shows records and changes the cluster, so what opens the endpoint for metrics does not open it: not the scraper's
-/// token, not <c>admin.insecure</c>, and not loopback while a listener asks who its clients are (ADR 0025).
+/// Controls access to the admin API. The API exposes records and changes the cluster, so access to metrics is not enough. Neither the scraper's token
+/// nor <c>admin.insecure</c> grants API access, and neither does loopback if any listener authenticates its clients (ADR 0025).
 /// </summary>
 /// <param name="options">The broker's options.</param>
-/// <param name="access">Says who is asking.</param>
+/// <param name="access">Authenticates the caller.</param>
 internal sealed class ApiGate(BrokerOptions options, AdminAccess access)
 {
     private bool IsOnLoopback => BrokerOptionsChecks.IsLoopback(options.Admin.Address);
@@ -19,13 +19,16 @@ internal sealed class ApiGate(BrokerOptions options, AdminAccess access)
 
     private bool TakesGuests => options.Admin.Anonymous || (IsOnLoopback && !AdminChecks.RequiresAuthentication(options));
 
-    /// <summary>An authority that is believed for metrics alone vouches for no client of Kafka's.</summary>
+    /// <summary>
+    /// True if a Kafka listener validates client certificates with the same settings. A CA trusted only for metrics must not authenticate Kafka
+    /// principals.
+    /// </summary>
     private bool TakesCertificates => options.Listeners.Exists(listener =>
         listener is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None } tls }
         && (tls.Ca, tls.Withdrawn, tls.PrincipalRules) == (options.Admin.Tls.Ca, options.Admin.Tls.Withdrawn, options.Admin.Tls.PrincipalRules)
         && tls.PrincipalFrom == options.Admin.Tls.PrincipalFrom);
 
-    /// <exception cref="ApiException">The request stays out.</exception>
+    /// <exception cref="ApiException">Access is denied.</exception>
     internal async Task<Caller> AdmitAsync(HttpContext context, ApiServices services)
     {
         if (IsFromAnotherSite(context.Request)) throw Forbidden("Pages of other sites may not use this API.");
@@ -59,7 +62,10 @@ internal sealed class ApiGate(BrokerOptions options, AdminAccess access)
         }
     }
 
-    /// <summary>Browsers say where a request comes from, the older ones by <c>Origin</c> only. Programs say nothing. A link may lead here.</summary>
+    /// <summary>
+    /// Detects cross-site requests by <c>Sec-Fetch-Site</c>, or by <c>Origin</c> for older browsers. Non-browser clients send neither. Following a
+    /// link is allowed.
+    /// </summary>
     private static bool IsFromAnotherSite(HttpRequest request)
     {
         if (HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Dest"] == "document") return false;

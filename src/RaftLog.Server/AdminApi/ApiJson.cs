@@ -4,7 +4,7 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>The code that reads and writes the API's JSON, and that between brokers.</summary>
+/// <summary>Source-generated JSON serialization for the admin API and its inter-broker calls.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     GenerationMode = JsonSourceGenerationMode.Metadata,

@@ -3,18 +3,18 @@ using System.Text.Json;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>A parameter of a query. Requests are checked against it, and the OpenAPI document is made from it.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Description">What it does.</param>
+/// <summary>Defines a query parameter, for request validation and the OpenAPI document.</summary>
+/// <param name="Name">The parameter name.</param>
+/// <param name="Description">The description in the OpenAPI document.</param>
 internal sealed record ApiParameter(string Name, string Description)
 {
-    /// <summary>What counts when it is not given; null for nothing.</summary>
+    /// <summary>The default value, or null if there is none.</summary>
     internal string? Default { get; init; }
 
     /// <summary>The bounds of an integer, both inclusive; null for text.</summary>
     internal (long Min, long Max)? Range { get; init; }
 
-    /// <summary>The words it takes; null for any.</summary>
+    /// <summary>The allowed values, or null to allow any.</summary>
     internal IReadOnlyList<string>? Words { get; init; }
 
     internal static ApiParameter Integer(string name, string description, long min, long max, long? byDefault = null) =>
@@ -25,7 +25,7 @@ internal sealed record ApiParameter(string Name, string Description)
     internal static ApiParameter OneOf<TEnum>(string name, string description)
         where TEnum : struct, Enum => new(name, description) { Words = [.. Enum.GetNames<TEnum>().Select(JsonNamingPolicy.CamelCase.ConvertName)] };
 
-    /// <exception cref="ApiException">It does not take this value.</exception>
+    /// <exception cref="ApiException">The value is invalid.</exception>
     internal void Check(string value)
     {
         if (Words is { } words && !words.Contains(value)) throw ApiException.Invalid($"The parameter {Name} is '{value}'. It takes {string.Join(", ", words)}.");

@@ -9,37 +9,37 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>A request that was let in and has found its route.</summary>
+/// <summary>An admin API request that has passed the access check and been routed.</summary>
 /// <param name="http">The request.</param>
-/// <param name="route">Its route.</param>
-/// <param name="names">The names in its path.</param>
-/// <param name="caller">Who asks.</param>
-/// <param name="services">What it is answered from.</param>
+/// <param name="route">The matched route.</param>
+/// <param name="names">The values of the path parameters.</param>
+/// <param name="caller">The caller.</param>
+/// <param name="services">The services used to handle the request.</param>
 internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList<string> names, Caller caller, ApiServices services)
 {
-    /// <summary>The topic, group or broker that the path names.</summary>
+    /// <summary>The topic, group or broker in the path.</summary>
     internal string Name => names[0];
 
-    /// <summary>The partition that the path names behind its topic.</summary>
-    /// <exception cref="ApiException">It is no number.</exception>
+    /// <summary>The partition number that follows the topic in the path.</summary>
+    /// <exception cref="ApiException">The path segment is not a non-negative integer.</exception>
     internal int Partition => int.TryParse(names[1], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
         ? partition
         : throw ApiException.Invalid($"The partition is '{names[1]}'. It takes a whole number from 0 on.");
 
-    /// <summary>The name or address by which the caller knows this machine.</summary>
+    /// <summary>The host name or address from the Host header.</summary>
     internal string Host => http.Request.Host.Host.Trim('[', ']');
 
     internal Caller Caller => caller;
 
     internal ApiServices Services => services;
 
-    /// <summary>The metadata as they were when the request came.</summary>
+    /// <summary>The metadata image at the time the request arrived.</summary>
     internal MetadataImage Image { get; } = services.Image;
 
-    /// <summary>Cancelled when the client has left.</summary>
+    /// <summary>Cancelled when the client disconnects.</summary>
     internal CancellationToken Aborted => http.RequestAborted;
 
-    /// <summary>Refuses what the route does not know, since a filter that is misspelt would otherwise filter nothing.</summary>
+    /// <summary>Validates the query. Unknown parameters are rejected, since a misspelled filter would otherwise be silently ignored.</summary>
     /// <exception cref="ApiException">A parameter is unknown, repeated or out of bounds.</exception>
     internal void CheckQuery()
     {
@@ -52,7 +52,7 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         }
     }
 
-    /// <summary>A parameter's value, or its default. An empty value is none, as forms send them.</summary>
+    /// <summary>Returns a parameter's value or its default. An empty value, as HTML forms send, counts as absent.</summary>
     internal string? Text(ApiParameter parameter) => http.Request.Query[parameter.Name].ToString() is { Length: > 0 } given ? given : parameter.Default;
 
     internal long? Integer(ApiParameter parameter) => Text(parameter) is { } text ? long.Parse(text, CultureInfo.InvariantCulture) : null;
@@ -62,8 +62,8 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
     internal TEnum? Word<TEnum>(ApiParameter parameter)
         where TEnum : struct, Enum => Text(parameter) is { } text ? Enum.Parse<TEnum>(text, ignoreCase: true) : null;
 
-    /// <summary>Finds a topic. The permission comes first, so that nobody learns whether a topic exists that is not theirs.</summary>
-    /// <exception cref="ApiException">The caller may not, or there is none.</exception>
+    /// <summary>Finds a topic. Authorization is checked first, so unauthorized callers cannot learn whether the topic exists.</summary>
+    /// <exception cref="ApiException">The caller is not authorized, or the topic does not exist.</exception>
     internal TopicImage Topic(string topicName, ApiKey api, AclOperation operation)
     {
         caller.Require(api, operation, AclResource.Topic, topicName);
@@ -75,13 +75,13 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         ? partition
         : throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' has no partition {partition}. Its last is {topic.Partitions.Length - 1}.");
 
-    /// <summary>Has the answer say that something exists now, at a path below the API's prefix.</summary>
+    /// <summary>Sets status 201 and the Location header. The path is relative to the API prefix.</summary>
     internal void Created(string path) => (http.Response.StatusCode, http.Response.Headers.Location) = (StatusCodes.Status201Created, ApiRoutes.Prefix + path);
 
-    /// <exception cref="ApiException">The body is not JSON, or not of this shape.</exception>
+    /// <exception cref="ApiException">The body is not JSON of the expected type.</exception>
     internal async Task<TBody> ReadBodyAsync<TBody>(JsonTypeInfo<TBody> shape)
     {
-        // A page of another site cannot send this type without asking first, and is never told that it may.
+        // This prevents CSRF: a cross-site request with this content type needs a CORS preflight, which is never granted.
         if (!http.Request.HasJsonContentType())
             throw new ApiException(StatusCodes.Status415UnsupportedMediaType, ErrorCode.InvalidRequest, "The body has to be JSON, with Content-Type: application/json.");
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = Services.Bulk.BodyBytesMax;
@@ -89,7 +89,7 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         {
             using var buffer = new MemoryStream();
             await http.Request.Body.CopyToAsync(buffer, Aborted);
-            await Task.Yield(); // the last bytes may have come on a socket's thread
+            await Task.Yield(); // the read may have completed on a socket thread
             return Parse(buffer.GetBuffer().AsSpan(0, (int)buffer.Length), shape, Services.Bulk.BodyValuesMax);
         }
         catch (JsonException e)

@@ -4,22 +4,22 @@ using Microsoft.AspNetCore.Http;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>One row of <see cref="ApiRoutes"/>.</summary>
-/// <param name="Path">Below <c>/api/v1/</c>. Segments may be names: <c>topics/{topic}</c>.</param>
-/// <param name="Operation">Its name in the OpenAPI document.</param>
-/// <param name="Summary">What it does.</param>
-/// <param name="Answer">The shape of its answer.</param>
-/// <param name="AnswerAsync">Makes the answer.</param>
+/// <param name="Path">The path relative to <c>/api/v1/</c>. Segments may be parameters: <c>topics/{topic}</c>.</param>
+/// <param name="Operation">The OpenAPI operation id.</param>
+/// <param name="Summary">The OpenAPI summary.</param>
+/// <param name="Answer">The JSON type of the response.</param>
+/// <param name="AnswerAsync">The request handler.</param>
 internal sealed record ApiRoute(string Path, string Operation, string Summary, JsonTypeInfo Answer, Func<ApiRequest, Task<object>> AnswerAsync)
 {
-    /// <summary>The shape of the request's body; null for a route that reads.</summary>
+    /// <summary>The JSON type of the request body, or null for a GET route.</summary>
     internal JsonTypeInfo? Body { get; private init; }
 
     internal IReadOnlyList<ApiParameter> Parameters { get; private init; } = [];
 
-    /// <summary>True when it answers 201 unless it is a dry run.</summary>
+    /// <summary>True if the route returns 201, except for a dry run.</summary>
     internal bool Creates { get; init; }
 
-    /// <summary>True when the answer has an ETag.</summary>
+    /// <summary>True if the response has an ETag.</summary>
     internal bool IsTagged { get; init; }
 
     /// <summary>True when <see cref="BulkLimits"/> apply.</summary>
@@ -35,7 +35,7 @@ internal sealed record ApiRoute(string Path, string Operation, string Summary, J
         string path, string operation, string summary, JsonTypeInfo<TBody> body, JsonTypeInfo<TAnswer> shape, Func<ApiRequest, TBody, Task<TAnswer>> answer)
         where TAnswer : class => new(path, operation, summary, shape, async request => await answer(request, await request.ReadBodyAsync(body))) { Body = body, IsBulk = true };
 
-    /// <summary>Whether a path is this route's, and the names in it.</summary>
+    /// <summary>Matches a path against this route and extracts the path parameters.</summary>
     internal bool Matches(IReadOnlyList<string> segments, out List<string> names)
     {
         names = [];

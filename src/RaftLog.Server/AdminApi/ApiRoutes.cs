@@ -2,7 +2,7 @@ using RaftLog.Server.AdminApi.Resources;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>What the API serves. It feeds dispatch, the checks of parameters and the OpenAPI document, and is built at the first request.</summary>
+/// <summary>The route table, used for dispatch, parameter validation and the OpenAPI document. It is built on the first request.</summary>
 internal static class ApiRoutes
 {
     internal const string Prefix = "/api/v1/";

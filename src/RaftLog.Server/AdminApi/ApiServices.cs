@@ -5,15 +5,15 @@ using RaftLog.Server.Handlers;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>What the API answers from.</summary>
-/// <param name="Handlers">What the handlers of Kafka's protocol have.</param>
-/// <param name="Calls">Has a broker handle a Kafka request in the caller's name.</param>
-/// <param name="Reports">Asks all brokers for what Kafka's protocol has no words for.</param>
+/// <summary>The dependencies of the admin API's handlers.</summary>
+/// <param name="Handlers">The services shared with the Kafka request handlers.</param>
+/// <param name="Calls">Sends Kafka requests to brokers on behalf of the caller.</param>
+/// <param name="Reports">Collects data from all brokers that the Kafka protocol does not expose.</param>
 /// <param name="Corruption">Lists and discards corrupt ranges on a leader.</param>
-/// <param name="Ends">Finds the ends of partitions.</param>
+/// <param name="Ends">Looks up partition end offsets.</param>
 /// <param name="Bulk">Bounds large requests.</param>
 internal sealed record ApiServices(HandlerServices Handlers, ClientCalls Calls, BrokerReports Reports, CorruptionCalls Corruption, PartitionEnds Ends, BulkLimits Bulk)
 {
-    /// <summary>The metadata now; take it once for each request.</summary>
+    /// <summary>The current metadata image. Read it once per request.</summary>
     internal MetadataImage Image => Handlers.Cluster.Image;
 }

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>Bounds the memory of the admin requests that have a body or return records.</summary>
-/// <param name="bytesMax">The most that one of them reads, from its body or from a topic.</param>
-/// <param name="concurrency">The number that run at once. Others wait.</param>
+/// <param name="bytesMax">The maximum bytes that one request reads from its body or from a topic.</param>
+/// <param name="concurrency">The maximum number of concurrent requests. Others wait.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle to dispose.")]
 internal sealed class BulkLimits(int bytesMax, int concurrency)
 {
@@ -14,7 +14,7 @@ internal sealed class BulkLimits(int bytesMax, int concurrency)
 
     internal int BodyBytesMax => Math.Min(bytesMax, 8 << 20);
 
-    /// <summary>JSON values of a body. Each becomes an object that is many times larger than its text.</summary>
+    /// <summary>The maximum number of JSON values in a body. Each becomes an object many times larger than its text.</summary>
     internal int BodyValuesMax => Math.Min(bytesMax / 64, 250_000);
 
     internal async Task RunAsync(Func<Task> request, CancellationToken cancellationToken)

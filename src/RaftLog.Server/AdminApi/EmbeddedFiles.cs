@@ -4,38 +4,40 @@ using Microsoft.AspNetCore.Http;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>Serves the files that are built into the broker: the console's, and the OpenAPI document. They are read at the first request for one.</summary>
-/// <param name="hasConsole">What <c>admin.console</c> says.</param>
-/// <param name="read">Reads the files, by their paths.</param>
+/// <summary>Serves the embedded console files and OpenAPI document. They are loaded when the first file is requested.</summary>
+/// <param name="hasConsole">The value of <c>admin.console</c>.</param>
+/// <param name="read">Loads the files with their paths.</param>
 internal sealed class EmbeddedFiles(bool hasConsole, Func<IEnumerable<(string Path, byte[] Bytes)>> read)
 {
-    /// <summary>The page loads its own files and asks its own broker. Nothing inline runs, whatever a record holds.</summary>
+    /// <summary>
+    /// The Content Security Policy. It allows only same-origin resources and requests, and no inline scripts, so record content can never execute.
+    /// </summary>
     internal const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; font-src 'self'; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     private const string Index = "/index.html";
 
-    /// <summary>Names in it have a hash of their content.</summary>
+    /// <summary>File names under this path contain a content hash.</summary>
     private const string Assets = "/assets/";
 
     private readonly Lazy<FrozenDictionary<string, (byte[] Bytes, byte[] Hash)>> _files =
         new(() => read().ToFrozenDictionary(static file => file.Path, static file => (file.Bytes, SHA256.HashData(file.Bytes)), StringComparer.Ordinal));
 
-    /// <summary>The resources that the project file names <c>web/...</c>.</summary>
+    /// <summary>Loads the embedded resources named <c>web/...</c> in the project file.</summary>
     internal static IEnumerable<(string Path, byte[] Bytes)> OfAssembly()
     {
         const string Root = "web";
         var assembly = typeof(EmbeddedFiles).Assembly;
         foreach (var name in assembly.GetManifestResourceNames().Where(static name => name.StartsWith(Root + "/", StringComparison.Ordinal)))
         {
-            using var stream = assembly.GetManifestResourceStream(name)!; // it was listed
+            using var stream = assembly.GetManifestResourceStream(name)!; // the name came from the manifest
             var bytes = new byte[stream.Length];
             stream.ReadExactly(bytes);
             yield return (name[Root.Length..].Replace('\\', '/'), bytes);
         }
     }
 
-    /// <summary>Answers a request for a file, and passes on the rest.</summary>
+    /// <summary>Serves file requests, and passes other requests to the next middleware.</summary>
     internal Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         var (request, headers) = (context.Request, context.Response.Headers);

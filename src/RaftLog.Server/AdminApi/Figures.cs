@@ -1,12 +1,12 @@
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>Arithmetic on figures that may be unknown.</summary>
+/// <summary>Arithmetic on values that may be unknown (null).</summary>
 internal static class Figures
 {
-    /// <summary>How far a position is behind an end. The two are read at different moments, so it may seem to be ahead.</summary>
+    /// <summary>Returns the distance from a position to an end offset. It is clamped to zero, because the two are read at different times.</summary>
     internal static long? Lag(long? position, long? end) => end - position is { } lag ? Math.Max(0, lag) : null;
 
-    /// <summary>Unknown when a part is, and when there are no parts: a sum of some would pass for that of all.</summary>
+    /// <summary>Returns null if there are no parts or any part is unknown, since a partial sum would be mistaken for the total.</summary>
     internal static long? Sum(IEnumerable<long?> parts)
     {
         long? sum = null;

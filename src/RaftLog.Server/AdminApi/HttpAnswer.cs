@@ -3,10 +3,10 @@ using Microsoft.Net.Http.Headers;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>Writes an answer that is in memory as a whole.</summary>
+/// <summary>Writes fully buffered HTTP responses.</summary>
 internal static class HttpAnswer
 {
-    /// <summary>Gives the answer an ETag. True, with the status 304, when the client has that body already.</summary>
+    /// <summary>Sets the ETag. If it matches If-None-Match, sets status 304 and returns true.</summary>
     internal static bool IsUnchanged(HttpContext context, ReadOnlySpan<byte> hashOfBody)
     {
         var tag = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(hashOfBody[..12])}\"");

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>What the API logs. Event ids from 5300.</summary>
+/// <summary>The admin API's log messages. Event ids start at 5300.</summary>
 internal static partial class Log
 {
     [LoggerMessage(5300, LogLevel.Error, "{Method} {Path} failed at the admin endpoint. This is a defect of RaftLog: please report it")]

@@ -6,12 +6,12 @@ using RaftLog.Server.AdminApi.Shapes;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>
-/// Which page of a list is wanted. A token names the last item of a page and not a count, so items that come and go do not shift the next page, and
-/// each broker can cut its own share of a list before it travels.
+/// Keyset pagination. A token identifies the last item of a page rather than a count, so added or removed items do not shift the next page, and each
+/// broker can select its candidates before sending them.
 /// </summary>
-/// <param name="Sort">What the list is sorted by, with <c>-</c> before it for descending.</param>
-/// <param name="Limit">The most items of a page.</param>
-/// <param name="After">Where the page before ended; null for the first.</param>
+/// <param name="Sort">The sort key, prefixed with <c>-</c> for descending order.</param>
+/// <param name="Limit">The maximum page size.</param>
+/// <param name="After">The last position of the previous page, or null for the first page.</param>
 internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
 {
     internal const string ByName = "name";
@@ -20,7 +20,7 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
     internal static readonly ApiParameter Size = ApiParameter.Integer("limit", "The most items of a page.", 1, 1000, byDefault: 50);
     internal static readonly ApiParameter Token = new("pageToken", "The nextPageToken of the page before, which had the same other parameters.");
 
-    /// <summary>What the list is sorted by, in either direction.</summary>
+    /// <summary>The sort key without its direction.</summary>
     internal string Key { get; } = Sort.TrimStart('-');
 
     internal static ApiParameter SortBy(params string[] keys) => new("sort", "What to sort by; descending with - before it.")
@@ -31,7 +31,7 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
 
     internal static bool Finds(string? search, string name) => search is null || name.Contains(search, StringComparison.OrdinalIgnoreCase);
 
-    /// <exception cref="ApiException">The token is not one of this list.</exception>
+    /// <exception cref="ApiException">The page token is invalid for this list.</exception>
     internal static Paging Of(ApiRequest request, string sort)
     {
         var limit = (int)request.Integer(Size).GetValueOrDefault();
@@ -41,11 +41,11 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
             : throw ForeignToken();
     }
 
-    /// <summary>A token that only a list in this <paramref name="order"/> takes back.</summary>
+    /// <summary>Creates a token that is valid only for this sort <paramref name="order"/>.</summary>
     internal static string WriteToken(string order, string content) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes($"{order} {content}"));
 
-    /// <summary>The content of the request's token; null when it has none.</summary>
-    /// <exception cref="ApiException">The token is not one of this order.</exception>
+    /// <summary>Returns the content of the request's page token, or null if there is none.</summary>
+    /// <exception cref="ApiException">The token is malformed or belongs to another sort order.</exception>
     internal static string? ReadToken(ApiRequest request, string order)
     {
         if (request.Text(Token) is not { } token) return null;
@@ -56,7 +56,10 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
 
     internal static ApiException ForeignToken() => ApiException.Invalid("The pageToken is not from this list in this order. Begin again without it.");
 
-    /// <summary>The items of the page in their order, and one more if there is one. No others are held meanwhile, so a long list may be made as it is read.</summary>
+    /// <summary>
+    /// Returns the page's items in order, plus the next item if there is one. Only these are kept in memory, so the input may be a long lazy
+    /// sequence.
+    /// </summary>
     internal List<T> Cut<T>(IEnumerable<T> items, Func<T, Place> placeOf)
     {
         var lastFirst = new PriorityQueue<T, Place>(Comparer<Place>.Create((a, b) => Compare(b, a)));
@@ -89,8 +92,8 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
         return (Sort == "-" + ByName ? -1 : 1) * string.CompareOrdinal(a.Name, b.Name);
     }
 
-    /// <summary>Where an item stands.</summary>
-    /// <param name="Rank">The figure that is sorted by: -1 when it is unknown, 0 when names are.</param>
-    /// <param name="Name">Tells it from all others.</param>
+    /// <summary>An item's position in the sort order.</summary>
+    /// <param name="Rank">The numeric sort value: -1 if unknown, 0 when sorting by name.</param>
+    /// <param name="Name">The item's unique name, which breaks ties.</param>
     internal sealed record Place(long Rank, string Name);
 }

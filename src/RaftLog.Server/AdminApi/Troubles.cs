@@ -2,7 +2,9 @@ using RaftLog.Server.AdminApi.Explaining;
 
 namespace RaftLog.Server.AdminApi;
 
-/// <summary>What the overview, <c>explain</c> and <c>raftlog cluster health</c> say alike. Each finds a trouble by evidence of its own.</summary>
+/// <summary>
+/// Diagnostic messages shared by the overview, <c>explain</c> and <c>raftlog cluster health</c>, which each detect problems independently.
+/// </summary>
 internal static class Troubles
 {
     internal const string ForSilence = "It may be starting, frozen, or out of processor time or memory. Look at its machine, and ask its /readyz?verbose.";
@@ -20,6 +22,6 @@ internal static class Troubles
 
     internal static string FullDisk(int broker) => $"The disk of broker {broker} is full, and it refuses produces.";
 
-    /// <summary>The command that finds out what a partition lacks.</summary>
+    /// <summary>Returns the command that diagnoses a partition.</summary>
     internal static string Explain(string topic, int partition) => $"raftlog explain partition {Phrases.Word(topic)}/{partition}";
 }

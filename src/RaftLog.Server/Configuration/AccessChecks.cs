@@ -2,14 +2,14 @@ using RaftLog.Server.Connections;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>What must hold between the options of permissions.</summary>
+/// <summary>Validates the authorization options.</summary>
 internal static class AccessChecks
 {
     private const string Authorizer = "security.authorizer";
     private const string SuperUsers = "security.superUsers";
     private const string AllowEveryone = "security.allowEveryoneIfNoAcl";
 
-    /// <summary>Who may do everything, as principals: who is named, and the first administrator.</summary>
+    /// <summary>Returns the principals of the configured super users and the bootstrap administrator.</summary>
     internal static IEnumerable<string> SuperUsersOf(SecurityOptions security)
     {
         IEnumerable<string> names = security.Administrator.Name is { } first ? [.. security.SuperUsers, first] : security.SuperUsers;
@@ -47,7 +47,7 @@ internal static class AccessChecks
             warnings.Add($"listener '{listener.Name}' asks clients for no name: they are all {ClientIdentity.Anonymous}, and have the permissions of that name");
     }
 
-    /// <summary>Whether a client of the listener can be anybody but <see cref="ClientIdentity.Anonymous"/>.</summary>
+    /// <summary>True if the listener's clients can authenticate as a principal other than <see cref="ClientIdentity.Anonymous"/>.</summary>
     private static bool Identifies(ListenerOptions listener) =>
         listener.Security.WantsLogins() || (listener.Security.IsEncrypted() && listener.Tls.ClientAuth != TlsClientAuth.None);
 }

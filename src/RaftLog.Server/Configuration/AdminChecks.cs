@@ -1,12 +1,14 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Who gets into the admin endpoint, and what must hold for that.</summary>
+/// <summary>Determines and validates the admin endpoint's authentication requirements.</summary>
 internal static class AdminChecks
 {
-    /// <summary>The section with the certificate.</summary>
+    /// <summary>The path of the TLS section.</summary>
     internal const string Tls = "admin.tls";
 
-    /// <summary>True when the endpoint asks who reads it: wherever others can reach it, unless it is meant for all, and where there is a token.</summary>
+    /// <summary>
+    /// True if the endpoint requires authentication: it has a token file or a non-loopback address, and <c>admin.insecure</c> is not set.
+    /// </summary>
     internal static bool WantsLogins(AdminOptions admin) => !admin.Insecure && (admin.TokenFile is not null || !BrokerOptionsChecks.IsLoopback(admin.Address));
 
     /// <summary>True if this endpoint or a listener admits authenticated clients only. The admin API then does the same.</summary>

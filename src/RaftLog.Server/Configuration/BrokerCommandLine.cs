@@ -1,13 +1,13 @@
 namespace RaftLog.Server.Configuration;
 
 /// <summary>The arguments of the broker executable: <c>[--config FILE] [--set key=value]... [--help] [--version]</c>.</summary>
-/// <param name="Verb">What is asked for.</param>
+/// <param name="Verb">The requested action.</param>
 /// <param name="ConfigFile">The file named by <c>--config</c>; null when there is none.</param>
-/// <param name="Settings">The <c>key=value</c> texts of <c>--set</c>, in order.</param>
-/// <param name="Problem">What is wrong with the arguments; null when nothing is.</param>
+/// <param name="Settings">The <c>key=value</c> arguments of <c>--set</c>, in order.</param>
+/// <param name="Problem">The usage error, or null if the arguments are valid.</param>
 public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IReadOnlyList<string> Settings, string? Problem)
 {
-    /// <summary>What <c>--help</c> prints.</summary>
+    /// <summary>The output of <c>--help</c>.</summary>
     public const string Usage = """
         RaftLog broker: a Kafka-compatible log broker.
 
@@ -26,7 +26,7 @@ public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IRea
 
     private static readonly string[] Names = ["--config", "--set", "--help", "--version"];
 
-    /// <summary>Reads arguments; never throws.</summary>
+    /// <summary>Parses the arguments. Usage errors are returned, not thrown.</summary>
     public static BrokerCommandLine Parse(IReadOnlyList<string> arguments)
     {
         ArgumentNullException.ThrowIfNull(arguments);
@@ -68,7 +68,7 @@ public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IRea
     private static BrokerCommandLine Wrong(string problem) => new(BrokerVerb.Run, null, [], problem);
 }
 
-/// <summary>What the arguments ask for.</summary>
+/// <summary>The action requested on the command line.</summary>
 public enum BrokerVerb
 {
     /// <summary>Run the broker.</summary>

@@ -3,33 +3,35 @@ using RaftLog.Server.Configuration.DropIn;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The result of reading all sources: the options, or everything that is wrong with them.</summary>
-/// <param name="Options">The options; whatever is wrong has its default, so do not start them when there are errors.</param>
+/// <summary>The result of loading all configuration sources: the options and any errors.</summary>
+/// <param name="Options">The options. Invalid keys keep their defaults, so do not start a broker if there are errors.</param>
 /// <param name="Errors">All errors in reading order: the file by position, then the environment, then the command line.</param>
 public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<ConfigError> Errors)
 {
     /// <summary>The file that is read from the working directory when none is named.</summary>
     public const string DefaultFileName = "broker.yaml";
 
-    /// <summary>True when the options can be started.</summary>
+    /// <summary>True if there are no errors.</summary>
     public bool IsValid => Errors.Count == 0;
 
-    /// <summary>Knows where each key was written; null for options that were not read.</summary>
+    /// <summary>Tracks the source location of each key. Null if the options were not loaded from configuration sources.</summary>
     internal ConfigErrors? Origins { get; private init; }
 
-    /// <summary>What was written and is not taken at its word, one sentence each, for the log.</summary>
+    /// <summary>One-sentence log warnings about settings that were ignored or reinterpreted.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     private bool HasKafkaVariables { get; init; }
 
-    /// <summary>Reads the file, the environment and the settings, each over the one before.</summary>
+    /// <summary>Loads the file, the environment and the command-line settings. Later sources override earlier ones.</summary>
     /// <param name="configFile">The file to read; null for <see cref="DefaultFileName"/> when it exists in the working directory.</param>
-    /// <param name="environment">Variables; those that start with <c>RAFTLOG__</c> count, and Kafka's with <c>RAFTLOG_KAFKA_VARIABLES=true</c>.</param>
+    /// <param name="environment">
+    /// The environment variables. Those starting with <c>RAFTLOG__</c> apply, and so do Kafka's if <c>RAFTLOG_KAFKA_VARIABLES=true</c>.
+    /// </param>
     /// <param name="settings"><c>key=value</c> from the command line.</param>
-    /// <param name="rules">Judges <c>topicDefaults</c>; null accepts all names and values.</param>
+    /// <param name="rules">Validates <c>topicDefaults</c>; null accepts all names and values.</param>
     /// <remarks>
-    /// Reads that one file, and the certificates that it names for clients. With Kafka's variables it also looks for Kafka's volumes. It changes nothing.
-    /// A file that cannot be read is an error in the result.
+    /// Reads the configuration file and the client-facing certificates that it names. With Kafka's variables enabled, it also checks for Kafka's
+    /// volumes. It writes nothing. An unreadable file is reported as an error in the result.
     /// </remarks>
     public static BrokerConfiguration Load(
         string? configFile,
@@ -61,12 +63,12 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         BrokerConfiguration Read(string name, string yaml) =>
             Parse(name, yaml, environment, settings, rules) is var read && read.HasKafkaVariables ? new KafkaVolumes().Judge(read) : read;
 
-        // Read the environment and the command line all the same, so that all mistakes are reported at once.
+        // Still read the environment and the command line, so that all errors are reported at once.
         BrokerConfiguration Unread(ConfigError error) => new(new BrokerOptions(), [error, .. Parse(fileName, "", environment, settings, rules).Errors]);
     }
 
-    /// <summary>As <see cref="Load"/>, with the file's text at hand.</summary>
-    /// <param name="fileName">How errors call the file.</param>
+    /// <summary>Like <see cref="Load"/>, but takes the file's text.</summary>
+    /// <param name="fileName">The file name to show in errors.</param>
     /// <param name="yaml">The file's text.</param>
     /// <param name="environment">As for <see cref="Load"/>.</param>
     /// <param name="settings">As for <see cref="Load"/>.</param>
@@ -90,9 +92,9 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         return Bind(keys, tree, errors, kafka);
     }
 
-    /// <summary>Reads a section of an application's configuration instead of a file: the same keys, without regard to case.</summary>
-    /// <param name="section">Where it is, for errors.</param>
-    /// <param name="values">The values by their keys below the section, with colons between the names. An empty one is null.</param>
+    /// <summary>Loads a section of an application's configuration instead of a file. The keys are the same, but case-insensitive.</summary>
+    /// <param name="section">The section's path, for error messages.</param>
+    /// <param name="values">The values, keyed by colon-separated paths relative to the section. An empty value means null.</param>
     /// <param name="rules">As for <see cref="Load"/>.</param>
     public static BrokerConfiguration OfSection(string section, IEnumerable<KeyValuePair<string, string>> values, IKafkaConfigRules? rules = null)
     {

@@ -2,10 +2,10 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The table of all keys. A new option is a property and a line here; the rest follows from the table.</summary>
+/// <summary>The table of all configuration keys. A new option needs only a property and an entry here.</summary>
 internal static class BrokerKeys
 {
-    /// <summary>The words of <c>listeners.N.security</c>.</summary>
+    /// <summary>The allowed values of <c>listeners.N.security</c>.</summary>
     internal static readonly OneOf<ListenerSecurity> Security = new(
         ("plaintext", ListenerSecurity.Plaintext), ("tls", ListenerSecurity.Tls), ("saslPlaintext", ListenerSecurity.SaslPlaintext), ("saslTls", ListenerSecurity.SaslTls));
 
@@ -13,7 +13,7 @@ internal static class BrokerKeys
     private static readonly Text BindAddress = new("an IP address or localhost", text => HostAddress.TryParseIp(text, out _));
     private static readonly Text HostAndPort = new("host:port with a port from 1 to 65535", text => HostAddress.TrySplit(text, out _, out _));
 
-    /// <summary>The keys of the root, Kafka's configs judged by <paramref name="rules"/> (null accepts all).</summary>
+    /// <summary>Returns the top-level keys. <paramref name="rules"/> validates Kafka configs; null accepts all.</summary>
     public static ConfigKey<BrokerOptions>[] Root(IKafkaConfigRules? rules) =>
     [
         Node(),
@@ -51,7 +51,7 @@ internal static class BrokerKeys
         new NotSupportedKey<BrokerOptions>("telemetry", "OTLP export is not supported by this version; see /metrics"),
     ];
 
-    /// <summary>Calls <paramref name="visit"/> for every key that works, sections included, in the order of the table.</summary>
+    /// <summary>Calls <paramref name="visit"/> for every supported key, including sections, in table order.</summary>
     public static void Describe(Action<KeyDescription> visit)
     {
         var defaults = new BrokerOptions();

@@ -2,13 +2,13 @@ using System.Net;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>What must hold between options, whoever made them.</summary>
+/// <summary>Validates constraints between options, whether they were loaded or built in code.</summary>
 public static class BrokerOptionsChecks
 {
-    /// <summary>Checks options made by hand: every bound and everything that must hold between them.</summary>
+    /// <summary>Validates options built in code: all bounds and all constraints between options.</summary>
     /// <param name="options">The options; they are not changed.</param>
-    /// <param name="rules">Judges the sections that hold Kafka's configs; null accepts all of them.</param>
-    /// <returns>All errors; empty when the options can be started.</returns>
+    /// <param name="rules">Validates the sections with Kafka configs; null accepts all.</param>
+    /// <returns>All errors; empty if the options are valid.</returns>
     public static IReadOnlyList<ConfigError> Of(BrokerOptions options, IKafkaConfigRules? rules = null)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -18,7 +18,9 @@ public static class BrokerOptionsChecks
         return errors.InReadingOrder();
     }
 
-    /// <summary>Warnings about options that are valid but dangerous, one sentence each: listeners that anybody can reach.</summary>
+    /// <summary>
+    /// Returns one-sentence warnings about valid but dangerous options, such as unauthenticated listeners that accept remote connections.
+    /// </summary>
     public static IReadOnlyList<string> WarningsOf(BrokerOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -120,7 +122,7 @@ public static class BrokerOptionsChecks
         }
     }
 
-    /// <summary>The listeners and the admin endpoint share one machine: the same port twice cannot be bound.</summary>
+    /// <summary>Detects port conflicts among the listeners and the admin endpoint.</summary>
     private static void CheckPorts(BrokerOptions options, ConfigErrors errors)
     {
         var taken = new List<(string Owner, IPAddress Address, int Port)>();
@@ -174,7 +176,7 @@ public static class BrokerOptionsChecks
         }
     }
 
-    /// <summary>With only a part of the settings, connections that should be protected would go unencrypted.</summary>
+    /// <summary>Rejects partial TLS settings, which would leave inter-broker connections unencrypted.</summary>
     private static void CheckPeerTls(PeerTlsOptions tls, ConfigErrors errors)
     {
         (string Name, string? File)[] files = [("certificate", tls.Certificate), ("key", tls.Key), ("ca", tls.Ca)];
@@ -189,7 +191,7 @@ public static class BrokerOptionsChecks
         }
     }
 
-    /// <summary>True when the broker has peers, and the settings that say so were read without errors.</summary>
+    /// <summary>True if the broker has peers and the related settings have no errors.</summary>
     private static bool HasSoundPeers(BrokerOptions options, ConfigErrors errors)
     {
         if (!errors.IsSound("cluster.seeds") || !errors.IsSound("node.id")) return false;
@@ -197,7 +199,7 @@ public static class BrokerOptionsChecks
         return !PeerListener.IsAlone(options) && BothSound("cluster.listener.address", "cluster.listener.port", errors);
     }
 
-    /// <summary>Reports about <paramref name="path"/>, at the place where it was written, or else where the other key was.</summary>
+    /// <summary>Reports an error for <paramref name="path"/> at that key's source location, or at the other key's if it was not set.</summary>
     private static void AddAtWritten(ConfigErrors errors, string path, string otherPath, string problem) =>
         errors.Add(errors.ExactOriginOf(path) ?? errors.ExactOriginOf(otherPath), path, problem);
 

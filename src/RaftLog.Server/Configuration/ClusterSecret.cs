@@ -2,14 +2,14 @@ using System.Text;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The secret brokers of a cluster share, as <c>cluster.secretFile</c> holds it.</summary>
+/// <summary>Reads the brokers' shared secret from <c>cluster.secretFile</c>.</summary>
 internal static class ClusterSecret
 {
-    /// <summary>Shorter ones can be guessed by whoever answers a broker's dial.</summary>
+    /// <summary>A shorter secret could be brute-forced by any host that accepts a broker's outbound connection.</summary>
     internal const int BytesMin = 16;
 
-    /// <summary>The file's content without the white space around it; null without a file.</summary>
-    /// <exception cref="BrokerStartException">The file cannot be read, or what it holds is no secret.</exception>
+    /// <summary>Returns the file's trimmed content, or null if no file is configured.</summary>
+    /// <exception cref="BrokerStartException">The file cannot be read, or the secret is too short or too large.</exception>
     internal static byte[]? Read(string? path)
     {
         if (path is null) return null;

@@ -1,6 +1,6 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Collects every error, and where each key was written, so that all are told at once and in reading order.</summary>
+/// <summary>Collects errors and each key's source location, so that all errors are reported together in reading order.</summary>
 internal sealed class ConfigErrors
 {
     private readonly List<(ConfigOrigin? Origin, ConfigError Error)> _errors = [];
@@ -8,7 +8,7 @@ internal sealed class ConfigErrors
 
     public void Remember(string path, ConfigOrigin origin) => _origins[path] = origin;
 
-    /// <summary>Where <paramref name="path"/> was written, or its nearest parent that was; null when none was.</summary>
+    /// <summary>Returns the source location of <paramref name="path"/> or of its nearest configured ancestor, or null if there is none.</summary>
     public ConfigOrigin? OriginOf(string path)
     {
         while (true)
@@ -28,7 +28,7 @@ internal sealed class ConfigErrors
     public void Add(ConfigOrigin? origin, string path, string problem) =>
         _errors.Add((origin, new ConfigError(origin?.Text, path, problem)));
 
-    /// <summary>False when an error about this key was reported already; what compares keys should then leave it out.</summary>
+    /// <summary>False if this key already has an error. Cross-key checks should then skip it.</summary>
     public bool IsSound(string path) => !_errors.Any(e => e.Error.Path == path);
 
     public IReadOnlyList<ConfigError> InReadingOrder() =>

@@ -14,13 +14,13 @@ internal abstract class ConfigKey(string name, string doc)
     public virtual IReadOnlyList<ConfigKey> Children => [];
 }
 
-/// <summary>What can be below a key.</summary>
+/// <summary>The structure of a key's value.</summary>
 internal enum KeyShape
 {
     /// <summary>One value.</summary>
     Value,
 
-    /// <summary>Several values, numbered or in one text.</summary>
+    /// <summary>Several values, as indexed items or one delimited string.</summary>
     Words,
 
     /// <summary>A fixed set of keys.</summary>
@@ -32,7 +32,7 @@ internal enum KeyShape
     /// <summary>Kafka's config names, which contain dots, each with a value.</summary>
     KafkaConfigs,
 
-    /// <summary>A name that is known and means something this version cannot do.</summary>
+    /// <summary>A recognized key for a feature that this version does not support.</summary>
     NotSupported,
 }
 
@@ -41,19 +41,19 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
 {
     public bool IsRequired { get; init; }
 
-    /// <summary>Sets the key's value from what was written; reports what is wrong and then leaves the default.</summary>
+    /// <summary>Binds the configured value. If it is invalid, reports an error and keeps the default.</summary>
     public abstract void Bind(TOwner owner, RawNode node, string path, ConfigErrors errors);
 
-    /// <summary>Reports values out of bounds in an object that was made by hand.</summary>
+    /// <summary>Reports out-of-bounds values in an object built in code.</summary>
     public abstract void Check(TOwner owner, string path, ConfigErrors errors);
 
-    /// <summary>Hands the key, and all below it, to <paramref name="visit"/>, with the defaults in <paramref name="owner"/>.</summary>
+    /// <summary>Calls <paramref name="visit"/> for this key and its descendants, taking the defaults from <paramref name="owner"/>.</summary>
     public abstract void Describe(TOwner owner, string path, Action<KeyDescription> visit);
 
-    /// <summary>Hands the path and the value of the key, or of all below it, to <paramref name="visit"/>, as they are in <paramref name="owner"/>.</summary>
+    /// <summary>Calls <paramref name="visit"/> with the path and the value in <paramref name="owner"/> of this key or its descendants.</summary>
     public virtual void List(TOwner owner, string path, Action<string, string> visit) => Describe(owner, path, key => visit(key.Path, key.Default ?? ""));
 
-    /// <summary>Binds a mapping's children to <paramref name="keys"/> of one owner and reports those that are none of them.</summary>
+    /// <summary>Binds a mapping's children to the owner's <paramref name="keys"/>, and reports unknown and missing keys.</summary>
     public static void BindAll(IReadOnlyList<ConfigKey<TOwner>> keys, TOwner owner, RawNode mapping, string path, ConfigErrors errors)
     {
         foreach (var (name, child) in mapping.Children)
@@ -84,12 +84,12 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
 }
 
 /// <summary>A key as the reference shows it.</summary>
-/// <param name="Path">The full path, <c>N</c> standing for an index: <c>listeners.N.port</c>.</param>
-/// <param name="Shape">What can be below it.</param>
-/// <param name="Default">The default as it would be written; null for a required key.</param>
-/// <param name="Bounds">What is allowed, in words; empty when that is said by the description.</param>
-/// <param name="Doc">One or two sentences about it.</param>
-/// <param name="JsonSchema">The JSON schema of its value; of a list, that of its form as one text, when it has one.</param>
+/// <param name="Path">The full path, with <c>N</c> for an index: <c>listeners.N.port</c>.</param>
+/// <param name="Shape">The structure of the value.</param>
+/// <param name="Default">The default in configuration syntax; null for a required key.</param>
+/// <param name="Bounds">A description of the allowed values; empty if the key's description covers them.</param>
+/// <param name="Doc">The key's description, in one or two sentences.</param>
+/// <param name="JsonSchema">The JSON schema of the value. For a list, the schema of its single-string form, if any.</param>
 internal sealed record KeyDescription(string Path, KeyShape Shape, string? Default, string Bounds, string Doc, string JsonSchema);
 
 /// <summary>A key with one value.</summary>
@@ -181,10 +181,10 @@ internal sealed class ListKey<TOwner, TItem>(
 
     public int ItemsMin { get; init; }
 
-    /// <summary>Items the default has. An override may name the item behind them without spelling them out.</summary>
+    /// <summary>The number of items in the default list. An override may set the next index without defining these items.</summary>
     public int ItemsByDefault { get; init; }
 
-    /// <summary>Reads the whole list from one text; null when there is no such form.</summary>
+    /// <summary>Parses the whole list from one string; null if the list has no such form.</summary>
     public Func<string, (List<TItem>? Items, string Problem)>? ReadText { get; init; }
 
     public override void Bind(TOwner owner, RawNode node, string path, ConfigErrors errors)
@@ -266,7 +266,7 @@ internal sealed class ListKey<TOwner, TItem>(
     }
 }
 
-/// <summary>A name people may write that this version cannot honour; refused with the reason and left out of the reference.</summary>
+/// <summary>A recognized but unsupported key. It is rejected with a reason and omitted from the reference.</summary>
 internal sealed class NotSupportedKey<TOwner>(string name, string reason) : ConfigKey<TOwner>(name, reason)
 {
     public override KeyShape Shape => KeyShape.NotSupported;
@@ -281,6 +281,6 @@ internal sealed class NotSupportedKey<TOwner>(string name, string reason) : Conf
 
     public override void Describe(TOwner owner, string path, Action<KeyDescription> visit)
     {
-        // The reference lists what works.
+        // The reference lists only supported keys.
     }
 }

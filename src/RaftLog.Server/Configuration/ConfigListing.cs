@@ -1,11 +1,11 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>What a configuration amounts to: each key with its value, and where that was written.</summary>
+/// <summary>Lists the effective configuration: each key with its value and source.</summary>
 internal static class ConfigListing
 {
     private const string Hidden = "(hidden)";
 
-    /// <summary>In the order of the reference. The source is null for a default, and no value is a secret.</summary>
+    /// <summary>Lists the keys in reference order, with passwords redacted. The source is null for a default.</summary>
     public static List<(string Key, string Value, string? Source)> Of(BrokerConfiguration configuration)
     {
         var entries = new List<(string, string, string?)>();
@@ -14,7 +14,7 @@ internal static class ConfigListing
 
         void Add(string path, string value)
         {
-            // Seeds may be written as one text, and have no keys of their own then.
+            // Seeds given as one string have no per-item origins, so fall back to the parent key's.
             var origin = path.StartsWith("cluster.seeds.", StringComparison.Ordinal) ? configuration.Origins?.OriginOf(path) : configuration.Origins?.ExactOriginOf(path);
             var isSecret = origin is not null && path.EndsWith(".password", StringComparison.Ordinal);
             entries.Add((path, isSecret ? Hidden : value, origin?.Source == ConfigSource.CommandLine ? "--set" : origin?.Text));

@@ -1,10 +1,10 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Where a piece of configuration was written, in a form a person (or an editor) can jump to.</summary>
+/// <summary>The source location of a configuration value, in a form that a user or an editor can navigate to.</summary>
 /// <param name="Source">The source's rank; a higher one wins.</param>
 /// <param name="Line">1-based line in a file; for the other sources the position among their settings.</param>
 /// <param name="Column">1-based column in a file, 0 elsewhere.</param>
-/// <param name="Text">What errors start with: <c>broker.yaml:6:5</c>, <c>RAFTLOG__NODE__ID</c>, <c>--set node.id=3</c>.</param>
+/// <param name="Text">The prefix of error messages: <c>broker.yaml:6:5</c>, <c>RAFTLOG__NODE__ID</c>, <c>--set node.id=3</c>.</param>
 internal sealed record ConfigOrigin(ConfigSource Source, int Line, int Column, string Text) : IComparable<ConfigOrigin>
 {
     public int CompareTo(ConfigOrigin? other)
@@ -17,7 +17,7 @@ internal sealed record ConfigOrigin(ConfigSource Source, int Line, int Column, s
     }
 }
 
-/// <summary>The sources of configuration, the weakest first.</summary>
+/// <summary>The configuration sources, lowest precedence first.</summary>
 internal enum ConfigSource
 {
     File,

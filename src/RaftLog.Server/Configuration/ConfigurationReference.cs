@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>What people and editors read about the keys, made from the table that binds them.</summary>
+/// <summary>Generates the reference documentation and JSON schema from the key table.</summary>
 internal static class ConfigurationReference
 {
     /// <summary>The table of <c>docs/reference/configuration.md</c>: every key with its default, its bounds and what it does.</summary>
@@ -42,7 +42,7 @@ internal static class ConfigurationReference
             if (key.Shape == KeyShape.List) containers.Add(key.Path + ".N", PropertiesOf(node["items"]!.AsObject()));
         });
 
-        // Written for an editor on this machine, never into a page: '<' may stay as it is.
+        // The schema is read by editors and never embedded in HTML, so '<' needs no escaping.
         var options = new JsonSerializerOptions { WriteIndented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
         return root.ToJsonString(options) + "\n";
     }

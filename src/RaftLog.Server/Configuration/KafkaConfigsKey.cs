@@ -3,13 +3,13 @@ using System.Globalization;
 namespace RaftLog.Server.Configuration;
 
 /// <summary>A section of Kafka's config names with their values, such as <c>topicDefaults</c>.</summary>
-/// <remarks>Names and values are judged by <see cref="IKafkaConfigRules"/>; here units are turned into the plain numbers Kafka has.</remarks>
-/// <param name="name">The section.</param>
-/// <param name="kind">What its configs are called in messages: <c>topic config</c>.</param>
-/// <param name="get">Where its values go.</param>
-/// <param name="namesOf">Which names may stand in it.</param>
-/// <param name="rules">Judges names and values; null accepts all.</param>
-/// <param name="doc">For the reference.</param>
+/// <remarks><see cref="IKafkaConfigRules"/> validates names and values. This class converts values with units to Kafka's plain numbers.</remarks>
+/// <param name="name">The section name.</param>
+/// <param name="kind">The term for the section's configs in messages, such as <c>topic config</c>.</param>
+/// <param name="get">Returns the dictionary that receives the values.</param>
+/// <param name="namesOf">Returns the allowed config names.</param>
+/// <param name="rules">Validates names and values; null accepts all.</param>
+/// <param name="doc">The description in the reference.</param>
 internal sealed class KafkaConfigsKey(
     string name,
     string kind,
@@ -18,7 +18,7 @@ internal sealed class KafkaConfigsKey(
     IKafkaConfigRules? rules,
     string doc) : ConfigKey<BrokerOptions>(name, doc)
 {
-    /// <summary>Which names may stand in it; none when nobody judges them.</summary>
+    /// <summary>The allowed config names; empty if validation is disabled.</summary>
     internal IReadOnlyCollection<string> ConfigNames => rules is null ? [] : namesOf(rules);
 
     public override KeyShape Shape => KeyShape.KafkaConfigs;
@@ -82,14 +82,14 @@ internal sealed class KafkaConfigsKey(
         return $"unknown {kind}" + (Suggestion.For(config, namesOf(rules)) is { } near ? $"; did you mean '{near}'?" : "");
     }
 
-    /// <summary>People take one section for another; names are sent to their own.</summary>
+    /// <summary>Returns the section that a config belongs in, for the error about a misplaced config.</summary>
     private static string? SectionOf(string config, IKafkaConfigRules rules) =>
         rules.TopicNames.Contains(config) ? "topicDefaults"
         : rules.GroupNames.Contains(config) ? "groups"
         : rules.TransactionNames.Contains(config) ? "transactions"
         : null;
 
-    /// <summary>Kafka knows plain numbers only; a size or duration with a unit becomes one. Anything else stays as written.</summary>
+    /// <summary>Converts a size or duration with a unit to the plain number that Kafka expects. Other values are returned unchanged.</summary>
     internal static string WithoutUnit(string config, string text)
     {
         if (config.EndsWith(".ms", StringComparison.Ordinal) && Units.TryParseMilliseconds(text, out var milliseconds))

@@ -3,7 +3,7 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>What must hold for the <c>tls</c> section of each listener, its files included: they are the broker's configuration, too.</summary>
+/// <summary>Validates each listener's <c>tls</c> section, including the files that it names.</summary>
 internal static class ListenerTlsChecks
 {
     internal static void Add(BrokerOptions options, ConfigErrors errors)
@@ -37,7 +37,7 @@ internal static class ListenerTlsChecks
             errors.Add(problem.Key, problem.Problem);
     }
 
-    /// <summary>Checks what is about the certificates of clients.</summary>
+    /// <summary>Validates the client certificate settings.</summary>
     private static bool HasSoundClients(ListenerTlsOptions tls, string section, ConfigErrors errors)
     {
         var isAsked = tls.ClientAuth != TlsClientAuth.None;

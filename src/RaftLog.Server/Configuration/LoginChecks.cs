@@ -2,12 +2,12 @@ using RaftLog.Server.Security.Logins;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>What must hold between the options of logins.</summary>
+/// <summary>Validates the authentication options.</summary>
 internal static class LoginChecks
 {
     private const string Administrator = "security.administrator";
 
-    /// <summary>The administrator with the password; null when there is none, or nobody has to log in.</summary>
+    /// <summary>Returns the bootstrap administrator's name and password, or null if none is configured or nothing requires authentication.</summary>
     /// <exception cref="BrokerStartException">The file with the password cannot be read, or is empty.</exception>
     internal static (string Name, string Password)? ReadAdministrator(BrokerOptions options)
     {
@@ -21,7 +21,7 @@ internal static class LoginChecks
         var defaults = new ListenerSaslOptions();
         for (var i = 0; i < options.Listeners.Count; i++)
         {
-            // Who sets how clients log in believes that they have to.
+            // An operator who sets SASL options expects authentication to be enforced.
             var (listener, isSound) = (options.Listeners[i], errors.IsSound($"listeners.{i}.security") && errors.IsSound($"listeners.{i}.sasl.mechanisms"));
             var isSet = listener.Sasl.SessionLifetime is not null || !listener.Sasl.Mechanisms.SequenceEqual(defaults.Mechanisms);
             if (isSet && isSound && !listener.Security.WantsLogins())
@@ -39,7 +39,9 @@ internal static class LoginChecks
     /// <summary>The admin API also asks for a password when the authorizer denies anonymous clients.</summary>
     private static bool AcceptsPasswords(BrokerOptions options) => AdminChecks.RequiresAuthentication(options) || options.Security.Authorizer == AuthorizerKind.Acl;
 
-    /// <summary>A token that any issuer made, or made for another service, proves nothing.</summary>
+    /// <summary>
+    /// Validates the OAuth settings. Issuer and audience are required, or tokens from any issuer or for another service would be accepted.
+    /// </summary>
     private static void AddTokenErrors(ListenerOptions listener, string path, ConfigErrors errors)
     {
         var isOffered = listener.Sasl.Mechanisms.Contains(ListenerSaslMechanism.OAuthBearer);
@@ -70,7 +72,7 @@ internal static class LoginChecks
         var hasAdministrator = options.Security.Administrator.Name is not null;
         if (!options.Listeners.Exists(static l => l.Security.WantsLogins()))
         {
-            // No error: logins are switched on listener by listener, and the administrator may be there first.
+            // Only a warning: SASL is enabled one listener at a time, and the administrator may be configured first.
             if (hasAdministrator && !AcceptsPasswords(options)) warnings.Add($"{Administrator} has no effect, because no listener asks clients to log in; set the security of one to saslTls or saslPlaintext");
             return;
         }

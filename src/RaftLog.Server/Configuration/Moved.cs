@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using RaftLog.Server.Configuration;
 
-// Programs that were compiled when these types were here still find them.
+// Keeps binary compatibility with programs compiled against these types in this assembly.
 [assembly: TypeForwardedTo(typeof(AdminOptions))]
 [assembly: TypeForwardedTo(typeof(BrokerOptions))]
 [assembly: TypeForwardedTo(typeof(ClusterOptions))]

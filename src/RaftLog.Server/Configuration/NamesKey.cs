@@ -1,6 +1,6 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>A key whose value is a list of names; also written as one text with semicolons, because names may have commas.</summary>
+/// <summary>A key whose value is a list of names. Its single-string form uses semicolons, because names may contain commas.</summary>
 internal sealed class NamesKey<TOwner>(string name, Func<TOwner, List<string>> get, string doc) : ConfigKey<TOwner>(name, doc)
 {
     public override KeyShape Shape => KeyShape.Words;

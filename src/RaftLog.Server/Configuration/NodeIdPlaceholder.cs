@@ -1,8 +1,8 @@
 namespace RaftLog.Server.Configuration;
 
 /// <summary>
-/// Lets one file serve several nodes: <c>{node.id}</c> in a value stands for the node's number, wherever that was set:
-/// <c>port: 909{node.id}</c>, <c>dataDir: data/{node.id}</c>.
+/// Lets several nodes share one file by replacing <c>{node.id}</c> in values with the node id, from whichever source set it: <c>port:
+/// 909{node.id}</c>, <c>dataDir: data/{node.id}</c>.
 /// </summary>
 internal static class NodeIdPlaceholder
 {

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Lays settings from the environment and the command line over what the file says.</summary>
+/// <summary>Applies environment and command-line overrides on top of the file's values.</summary>
 internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, ConfigErrors errors)
 {
     private const string Prefix = VariableNames.Product + VariableNames.Separator;
@@ -10,7 +10,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     private readonly HashSet<string> _applied = new(StringComparer.Ordinal);
     private readonly List<(RawNode Value, string Meant)> _misspelt = [];
 
-    /// <summary>Applies every variable that starts with <c>RAFTLOG__</c>; names are read without regard to case.</summary>
+    /// <summary>Applies every variable that starts with <c>RAFTLOG__</c>. Names are case-insensitive.</summary>
     public void ApplyEnvironment(IEnumerable<KeyValuePair<string, string>> variables)
     {
         var order = 0;
@@ -31,7 +31,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         }
     }
 
-    /// <summary>Applies <c>key=value</c> settings in the order given; the last one of a key wins.</summary>
+    /// <summary>Applies <c>key=value</c> settings in order; the last value for a key wins.</summary>
     public void ApplySettings(IEnumerable<string> settings)
     {
         var order = 0;
@@ -44,10 +44,10 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         }
     }
 
-    /// <summary>Applies one value that was written in other words at <paramref name="origin"/>.</summary>
+    /// <summary>Applies one value that was translated from another setting at <paramref name="origin"/>.</summary>
     public void Apply(string key, string value, ConfigOrigin origin) => Apply(key.Split('.'), RawNode.Scalar(origin, value), isEnvironment: false);
 
-    /// <summary>Applies what a section of an application's configuration says, with colons between the names; they are read without regard to case.</summary>
+    /// <summary>Applies a section of an application's configuration. Its keys are colon-separated and case-insensitive.</summary>
     public void ApplySection(string section, IEnumerable<KeyValuePair<string, string>> keys)
     {
         var order = 0;
@@ -59,8 +59,8 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     }
 
     /// <summary>
-    /// Reports variables that name a key with the wrong separators and would have changed something. Comes last: a script may have such a variable for
-    /// itself and pass its value on in the right way, or write it into the file.
+    /// Reports variables that name a key with the wrong separators and would have changed its value. Call this last: a script may use such a variable
+    /// itself and pass the value on through a valid override or the file.
     /// </summary>
     public void ReportMisspeltVariables()
     {
@@ -72,7 +72,9 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         }
     }
 
-    /// <summary>A setting as errors show it, which are logged: without its value when that may be a password, also under a misspelt name.</summary>
+    /// <summary>
+    /// Formats a setting for error messages, which are logged. Omits a value that may be a password, even if its key is misspelled.
+    /// </summary>
     private static string WithoutSecret(string setting)
     {
         var end = setting.AsSpan().IndexOfAny('=', ':', ' ');
@@ -81,7 +83,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         return SecretKeys.Contains(key) ? key : setting;
     }
 
-    /// <summary>What the file says about the key of a variable.</summary>
+    /// <summary>Finds the configured node for a variable's key.</summary>
     private RawNode? Find(string key)
     {
         var node = tree;
@@ -97,7 +99,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         return node;
     }
 
-    /// <summary>Walks the table and the tree together, one segment a step, and puts the value at the end.</summary>
+    /// <summary>Walks the key table and the tree one path segment at a time, and stores the value at the last segment.</summary>
     private void Apply(string[] segments, RawNode value, bool isEnvironment)
     {
         _applied.Add(VariableNames.Fold(string.Concat(segments)));
@@ -123,7 +125,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
 
             if (key.Shape == KeyShape.Words)
             {
-                // Applications write lists, whose items arrive one by one.
+                // Application configuration delivers a list one indexed item at a time.
                 var wordPath = Rest(path, segments, i, isEnvironment);
                 if (i == segments.Length - 2 && int.TryParse(segments[i + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var at))
                     Enter(parent, key.Name, RawKind.List, path, value.Origin).Items[at] = value;
@@ -145,7 +147,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
                 continue;
             }
 
-            // A list: the next segment is the number of an item.
+            // A list: the next segment is the item's index.
             i++;
             var itemPath = Join(path, segments[i]);
             if (!TryReadIndex(segments, i, itemPath, keys, value.Origin, out var index)) return;
@@ -170,7 +172,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         else parent.Children[key.Name] = value;
     }
 
-    /// <summary>The child section or list, made when it is missing; something else there is reported and replaced.</summary>
+    /// <summary>Returns the child section or list, creating it if missing. A node of the wrong kind is reported and replaced.</summary>
     private RawNode Enter(RawNode parent, string name, RawKind kind, string path, ConfigOrigin origin)
     {
         parent.Children.TryGetValue(name, out var child);
@@ -201,7 +203,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     private static ConfigKey? Find(IReadOnlyList<ConfigKey> keys, string segment, bool isEnvironment) =>
         keys.FirstOrDefault(k => string.Equals(k.Name, segment, isEnvironment ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal));
 
-    /// <summary>Kafka's names have dots, which a shell variable cannot have: there they are underscores.</summary>
+    /// <summary>Shell variable names cannot contain dots, so they spell Kafka config names with underscores.</summary>
     private static string KafkaConfigName(string[] segments, bool isEnvironment) =>
         isEnvironment
             ? string.Join('.', segments).ToLowerInvariant().Replace('_', '.')

@@ -1,16 +1,19 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Brokers pass on requests with the name of who sent them: whoever poses as a broker can act as any user.</summary>
+/// <summary>
+/// Validates inter-broker authentication. Brokers forward requests with the client's principal, so an attacker who impersonates a broker can act as
+/// any user.
+/// </summary>
 internal static class PeerChecks
 {
     private const string Secret = "cluster.secretFile";
     private const string Authorizer = "security.authorizer";
 
-    /// <summary>A broker that wants to know its clients has to know its peers.</summary>
+    /// <summary>Requires inter-broker authentication if clients use SASL or ACLs.</summary>
     internal static void AddErrors(BrokerOptions options, ConfigErrors errors)
     {
         var tls = options.Cluster.Listener.Tls;
-        var hasTls = tls is not { Certificate: null, Key: null, Ca: null }; // with a part of them, there is another error
+        var hasTls = tls is not { Certificate: null, Key: null, Ca: null }; // partial settings are reported separately
         var isProtected = options.Cluster.SecretFile is not null || (hasTls && tls.Required);
         if (isProtected || !PeerListener.IsOpen(options) || !errors.IsSound(Secret) || ReasonIn(options) is not var (key, reason)) return;
         errors.Add(

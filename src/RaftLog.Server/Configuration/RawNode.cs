@@ -1,6 +1,6 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>A node of the configuration before it means anything: text, a mapping or a list, and where it was written.</summary>
+/// <summary>An untyped configuration node (scalar, mapping or list) with its source location.</summary>
 internal sealed class RawNode
 {
     private RawNode(RawKind kind, ConfigOrigin origin, string text)
@@ -12,7 +12,7 @@ internal sealed class RawNode
 
     public RawKind Kind { get; }
 
-    /// <summary>The position of the key this is the value of, or of the list item itself.</summary>
+    /// <summary>The location of this value's key, or of the list item itself.</summary>
     public ConfigOrigin Origin { get; }
 
     public string Text { get; }
@@ -23,7 +23,7 @@ internal sealed class RawNode
     /// <summary>The items of a list by index; overrides may leave gaps, which the binder reports.</summary>
     public SortedDictionary<int, RawNode> Items { get; } = [];
 
-    /// <summary>Another node of the same kind and text, with nothing below it.</summary>
+    /// <summary>Returns a copy with the same kind and text, but no children.</summary>
     public RawNode WithoutContent(ConfigOrigin origin) => new(Kind, origin, Text);
 
     public static RawNode Null(ConfigOrigin origin) => new(RawKind.Null, origin, "");
@@ -34,7 +34,7 @@ internal sealed class RawNode
 
     public static RawNode List(ConfigOrigin origin) => new(RawKind.List, origin, "");
 
-    /// <summary>A value from the environment or the command line, where nothing and <c>null</c> both mean null.</summary>
+    /// <summary>Creates a node for an environment or command-line value. An empty string and <c>null</c> both mean null.</summary>
     public static RawNode Override(ConfigOrigin origin, string text) =>
         text.Length == 0 || text == "null" ? Null(origin) : Scalar(origin, text);
 }
@@ -48,7 +48,7 @@ internal enum RawKind
     List,
 }
 
-/// <summary>The shapes in words.</summary>
+/// <summary>Describes node kinds for error messages.</summary>
 internal static class RawKindNames
 {
     public static string InWords(this RawKind kind) => kind switch

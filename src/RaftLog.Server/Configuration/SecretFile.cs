@@ -2,13 +2,13 @@ using System.Security;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>A secret in a file of its own, as containers and service managers hand it over.</summary>
+/// <summary>Reads a secret from a dedicated file, as containers and service managers provide it.</summary>
 internal static class SecretFile
 {
     private const int BytesMax = 64 << 10;
 
-    /// <summary>The file's content without the white space around it.</summary>
-    /// <param name="key">The configuration's key that names the file.</param>
+    /// <summary>Returns the file's content without surrounding whitespace.</summary>
+    /// <param name="key">The configuration key that names the file.</param>
     /// <param name="path">The file.</param>
     /// <exception cref="BrokerStartException">The file cannot be read, or is too large for a secret.</exception>
     internal static string Read(string key, string path)

@@ -1,6 +1,6 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The keys whose values may be secrets, also under a misspelt name. Errors are logged, so they must not repeat such a value.</summary>
+/// <summary>Recognizes keys whose values may be secrets, even if misspelled. Errors are logged, so they must not include such values.</summary>
 internal static class SecretKeys
 {
     private static readonly string[] Words = ["password", "secret"];

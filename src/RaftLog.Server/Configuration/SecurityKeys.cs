@@ -1,6 +1,6 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The keys of logins and permissions.</summary>
+/// <summary>The configuration keys for authentication and authorization.</summary>
 internal static class SecurityKeys
 {
     internal static SectionKey<BrokerOptions, SecurityOptions> Root() => new("security", o => o.Security, "Who can log in, and who may do what.",

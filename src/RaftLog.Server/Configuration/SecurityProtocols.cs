@@ -1,15 +1,15 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>What a listener's security means.</summary>
+/// <summary>Properties of a listener's security protocol.</summary>
 internal static class SecurityProtocols
 {
-    /// <summary>True when clients speak TLS there.</summary>
+    /// <summary>True if the listener uses TLS.</summary>
     internal static bool IsEncrypted(this ListenerSecurity security) => security is ListenerSecurity.Tls or ListenerSecurity.SaslTls;
 
-    /// <summary>True when clients have to log in.</summary>
+    /// <summary>True if the listener requires SASL authentication.</summary>
     internal static bool WantsLogins(this ListenerSecurity security) => security is ListenerSecurity.SaslPlaintext or ListenerSecurity.SaslTls;
 
-    /// <summary>Kafka's name for it, which clients have in <c>security.protocol</c>.</summary>
+    /// <summary>Returns the Kafka name that clients use in <c>security.protocol</c>.</summary>
     internal static string KafkaName(this ListenerSecurity security) => security switch
     {
         ListenerSecurity.Tls => "SSL",

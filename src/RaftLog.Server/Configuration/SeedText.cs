@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary><c>cluster.seeds</c> as one text: <c>1@host:9093,2@host:9093</c>.</summary>
+/// <summary>Parses the single-string form of <c>cluster.seeds</c>: <c>1@host:9093,2@host:9093</c>.</summary>
 internal static class SeedText
 {
     public static (List<SeedOptions>? Items, string Problem) Read(string text)

@@ -4,17 +4,17 @@ using YamlDotNet.Core.Events;
 namespace RaftLog.Server.Configuration;
 
 /// <summary>
-/// Single bytes that are not UTF-8 in a text that otherwise is. Each is half of a surrogate pair that stands alone, which no text has: so it is found
-/// again, and a comment with such a byte does no harm.
+/// Represents invalid bytes in UTF-8 text as lone surrogates. Valid text never contains those, so the bytes can be located later and tolerated in
+/// comments.
 /// </summary>
 internal static class StrayBytes
 {
     private const int First = 0xdc00;
 
-    /// <summary>The character that stands for a byte.</summary>
+    /// <summary>Returns the lone surrogate that represents an invalid byte.</summary>
     internal static char ToChar(byte stray) => (char)(First + stray);
 
-    /// <summary>The place of the first one from <paramref name="start"/> on; -1 when there is none.</summary>
+    /// <summary>Returns the index of the first invalid byte at or after <paramref name="start"/>, or -1 if there is none.</summary>
     internal static int IndexIn(string text, int start)
     {
         for (var i = start; i < text.Length; i++)
@@ -25,8 +25,8 @@ internal static class StrayBytes
         return -1;
     }
 
-    /// <summary>Finds keys and values that are not what their author wrote.</summary>
-    /// <exception cref="UnreadableTextException">There is one; it says where and what to do.</exception>
+    /// <summary>Rejects invalid bytes in YAML keys and values.</summary>
+    /// <exception cref="UnreadableTextException">A key or value has an invalid byte. The exception gives the position and the fix.</exception>
     internal static void RefuseOutsideComments(string yaml)
     {
         if (IndexIn(yaml, 0) < 0) return;
@@ -40,17 +40,17 @@ internal static class StrayBytes
         }
         catch (Exception e) when (e is YamlException or InvalidOperationException or ArgumentException or IndexOutOfRangeException or OverflowException)
         {
-            // Not YAML from here on, which is told where the file is read.
+            // Invalid YAML is reported later, when the file is parsed.
         }
     }
 
-    /// <summary>What to tell about the one at <paramref name="index"/>.</summary>
+    /// <summary>Creates the error for the invalid byte at <paramref name="index"/>.</summary>
     internal static UnreadableTextException ErrorAt(string text, int index)
     {
         var before = text.AsSpan(0, index);
         var stray = text[index] - First;
 
-        // Latin-1 and Windows-1252 are what most such files are in, and agree on letters.
+        // Most such files are Latin-1 or Windows-1252, which agree in this range.
         var meant = stray >= 0xa0 ? $" (in Windows-1252 it is '{(char)stray}')" : "";
         return new UnreadableTextException(
             before.Count('\n') + 1, index - before.LastIndexOf('\n'), $"the byte 0x{stray:X2} is not UTF-8{meant}; save the file as UTF-8");

@@ -2,13 +2,13 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Says which name somebody probably meant.</summary>
+/// <summary>Suggests corrections for misspelled names.</summary>
 internal static class Suggestion
 {
     /// <summary>The candidate nearest to <paramref name="typed"/>, or null when none is near.</summary>
     public static string? For(string typed, IEnumerable<string> candidates) => Spelling.Closest(typed, candidates);
 
-    /// <summary>The rest of an "unknown key" message: the nearest name, else all of them when they are few.</summary>
+    /// <summary>Returns the suffix of an "unknown key" message: the closest name, or else all candidates if there are few.</summary>
     public static string Hint(string typed, IReadOnlyCollection<string> candidates)
     {
         var nearest = For(typed, candidates);

@@ -5,12 +5,12 @@ using System.Text.Unicode;
 namespace RaftLog.Server.Configuration;
 
 /// <summary>
-/// Turns the bytes of a file that people write into text: UTF-8, or what a byte order mark says. Bytes that are neither are an error. Replacing them
-/// would change names without a word, and a changed name may belong to something else.
+/// Decodes user-written files as UTF-8, or as the encoding of their byte order mark. Invalid bytes are an error: replacing them would silently change
+/// a name, which might then refer to something else.
 /// </summary>
 internal static class TextDecoder
 {
-    /// <summary>The longer mark first: that of UTF-16 is its beginning.</summary>
+    /// <summary>UTF-32 comes before UTF-16, because its little-endian byte order mark starts with UTF-16's.</summary>
     private static readonly Encoding[] Marked =
     [
         new UTF32Encoding(bigEndian: false, byteOrderMark: true, throwOnInvalidCharacters: true),
@@ -19,8 +19,8 @@ internal static class TextDecoder
         new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
     ];
 
-    /// <summary>The text of <paramref name="bytes"/>, without a mark.</summary>
-    /// <exception cref="UnreadableTextException">They are no text; it says where and what to do.</exception>
+    /// <summary>Decodes <paramref name="bytes"/> and strips any byte order mark.</summary>
+    /// <exception cref="UnreadableTextException">The bytes are not valid text. The exception gives the position and the fix.</exception>
     internal static string Decode(ReadOnlySpan<byte> bytes)
     {
         var text = DecodeWithStrays(bytes);
@@ -28,8 +28,10 @@ internal static class TextDecoder
         return stray < 0 ? text : throw StrayBytes.ErrorAt(text, stray);
     }
 
-    /// <summary>As <see cref="Decode"/>, for files in which some of the text does not matter: single bytes that are not UTF-8 are in it as <see cref="StrayBytes"/>.</summary>
-    /// <exception cref="UnreadableTextException">The bytes as a whole are no text.</exception>
+    /// <summary>
+    /// Like <see cref="Decode"/>, but keeps invalid UTF-8 bytes as <see cref="StrayBytes"/>, for files with ignorable parts such as comments.
+    /// </summary>
+    /// <exception cref="UnreadableTextException">The file as a whole cannot be decoded.</exception>
     internal static string DecodeWithStrays(ReadOnlySpan<byte> bytes)
     {
         foreach (var encoding in Marked)
@@ -67,14 +69,14 @@ internal static class TextDecoder
         }
     }
 
-    /// <summary>Plain letters in UTF-16 are valid UTF-8 as well, each with a zero beside it.</summary>
+    /// <summary>Detects UTF-16 by its alternating zero bytes, since ASCII text in UTF-16 is also valid UTF-8.</summary>
     private static bool LooksWide(ReadOnlySpan<byte> bytes) => bytes.Length >= 4 && (bytes[0] == 0) != (bytes[1] == 0) && (bytes[2] == 0) != (bytes[3] == 0);
 }
 
-/// <summary>The bytes of a file are not the text that they should be.</summary>
+/// <summary>A file's bytes are not valid in its text encoding.</summary>
 /// <param name="line">1-based.</param>
 /// <param name="column">1-based.</param>
-/// <param name="problem">What is wrong there, and what to do.</param>
+/// <param name="problem">The error and its fix.</param>
 internal sealed class UnreadableTextException(int line, int column, string problem) : Exception(problem)
 {
     internal int Line => line;

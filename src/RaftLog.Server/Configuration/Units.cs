@@ -17,16 +17,16 @@ internal static class Units
     /// <summary>The units of durations, for messages.</summary>
     public const string OfDurations = "ms, s, m, h, d";
 
-    /// <summary>Reads bytes: a plain number, or one with B, KiB, MiB, GiB or TiB.</summary>
+    /// <summary>Parses a size in bytes: a plain number, or a number with B, KiB, MiB, GiB or TiB.</summary>
     public static bool TryParseSize(string text, out long bytes) => TryParse(text, Sizes, out bytes);
 
-    /// <summary>Reads milliseconds: a plain number, or one with ms, s, m, h or d.</summary>
+    /// <summary>Parses a duration in milliseconds: a plain number, or a number with ms, s, m, h or d.</summary>
     public static bool TryParseMilliseconds(string text, out long milliseconds) => TryParse(text, Durations, out milliseconds);
 
     /// <summary>The shortest exact form: 1073741824 is <c>1GiB</c>, 1500 is <c>1500B</c>.</summary>
     public static string FormatSize(long bytes) => Format(bytes, Sizes);
 
-    /// <summary>The shortest exact form: 600,000 ms are <c>10m</c>.</summary>
+    /// <summary>The shortest exact form: 600,000 ms is <c>10m</c>.</summary>
     public static string FormatMilliseconds(long milliseconds) => Format(milliseconds, Durations);
 
     private static bool TryParse(string text, (string Name, long Factor)[] units, out long value)

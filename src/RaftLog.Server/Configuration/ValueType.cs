@@ -3,13 +3,13 @@ using System.Numerics;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>How one kind of value is written, read, bounded and explained.</summary>
+/// <summary>Parses, validates, formats and documents one type of configuration value.</summary>
 internal abstract class ValueType<T>
 {
-    /// <summary>What the value is, after "is not": "a whole number".</summary>
+    /// <summary>The type's description, worded to follow "is not": "a whole number".</summary>
     public abstract string Label { get; }
 
-    /// <summary>The bounds in words for the reference; null when there are none worth saying.</summary>
+    /// <summary>A description of the bounds for the reference, or null if there are none to document.</summary>
     public virtual string? Bounds => null;
 
     /// <summary>The JSON schema of the value, without its description and default.</summary>
@@ -17,10 +17,10 @@ internal abstract class ValueType<T>
 
     public virtual bool AllowsNull => false;
 
-    /// <summary>Reads text; on failure <paramref name="problem"/> says what is wrong with it.</summary>
+    /// <summary>Parses text. On failure, <paramref name="problem"/> describes the error.</summary>
     public abstract bool TryParse(string text, out T value, out string problem);
 
-    /// <summary>What is wrong with a value that did not come from text; null when it is fine.</summary>
+    /// <summary>Validates a value set in code. Returns the error, or null if it is valid.</summary>
     public virtual string? ProblemWith(T value) => null;
 
     public abstract string Format(T value);
@@ -37,7 +37,7 @@ internal sealed class WholeNumber(int min, int max = int.MaxValue) : ValueType<i
 
     public override string JsonSchema => SchemaOf(allowsNull: false);
 
-    /// <summary>True when a file that serves several nodes is likely to make it from the node's number: editors then take text as well.</summary>
+    /// <summary>True if the value often contains the <c>{node.id}</c> placeholder. The JSON schema then also accepts a string.</summary>
     public bool TakesNodeId { get; init; }
 
     public override bool TryParse(string text, out int value, out string problem)
@@ -113,7 +113,7 @@ internal sealed class Duration(TimeSpan min, TimeSpan max) : ValueType<TimeSpan>
         problem = Refusal(text, Label);
         if (!Units.TryParseMilliseconds(text, out var milliseconds)) return false;
 
-        // A span counts ticks of 100 ns in 64 bits; whatever does not fit is out of range as well.
+        // Saturate values that overflow a TimeSpan, so that they are reported as out of range.
         value = milliseconds > (long)TimeSpan.MaxValue.TotalMilliseconds ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds(milliseconds);
         problem = ProblemWith(value) ?? "";
         return problem.Length == 0;
@@ -141,7 +141,7 @@ internal sealed class TrueOrFalse : ValueType<bool>
     public override string Format(bool value) => value ? "true" : "false";
 }
 
-/// <summary>One of a few words.</summary>
+/// <summary>An enum value from a fixed set of keywords.</summary>
 internal sealed class OneOf<T>(params (string Word, T Value)[] choices) : ValueType<T>
     where T : struct, Enum
 {
@@ -151,7 +151,7 @@ internal sealed class OneOf<T>(params (string Word, T Value)[] choices) : ValueT
 
     public override string JsonSchema => $$"""{ "enum": [{{string.Join(", ", choices.Select(c => $"\"{c.Word}\""))}}] }""";
 
-    /// <summary>Words that name something this version cannot do: refused with that reason.</summary>
+    /// <summary>Keywords that are recognized but rejected as unsupported in this version.</summary>
     public IReadOnlyList<string> NotSupported { get; init; } = [];
 
     public override bool TryParse(string text, out T value, out string problem)
@@ -180,7 +180,7 @@ internal sealed class OneOf<T>(params (string Word, T Value)[] choices) : ValueT
 }
 
 /// <summary>Text that must not be empty and may have to pass a check.</summary>
-/// <param name="label">What the text is: "a name", "an IP address or localhost".</param>
+/// <param name="label">The description in errors: "a name", "an IP address or localhost".</param>
 /// <param name="isValid">The check; null accepts all text.</param>
 internal sealed class Text(string label, Func<string, bool>? isValid = null) : ValueType<string>
 {

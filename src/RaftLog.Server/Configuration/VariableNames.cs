@@ -2,18 +2,18 @@ using System.Globalization;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Knows a key in an environment variable whose separators are wrong: <c>RAFTLOG_NODE_ID</c> is <c>RAFTLOG__NODE__ID</c>.</summary>
+/// <summary>Recognizes environment variables with wrong separators, such as <c>RAFTLOG_NODE_ID</c> for <c>RAFTLOG__NODE__ID</c>.</summary>
 internal static class VariableNames
 {
-    /// <summary>What all names of ours begin with; many that are none of ours do as well.</summary>
+    /// <summary>The prefix of all RaftLog variables. Many unrelated variables share it.</summary>
     internal const string Product = "RAFTLOG";
 
     internal const string Separator = "__";
 
-    /// <summary>The letters and digits of a name in lower case: what is left of a key when nobody agrees on separators.</summary>
+    /// <summary>Reduces a name to lowercase letters and digits, for comparisons that ignore separators.</summary>
     internal static string Fold(string name) => string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
 
-    /// <summary>The variable that sets the key which <paramref name="name"/> spells; null when it spells none.</summary>
+    /// <summary>Returns the correct variable for the key that <paramref name="name"/> matches, or null if it matches none.</summary>
     internal static string? Meant(IReadOnlyList<ConfigKey> root, string name) =>
         name.StartsWith(Product, StringComparison.OrdinalIgnoreCase) && Find(root, Fold(name[Product.Length..])) is { } key ? Product + key : null;
 
@@ -31,7 +31,7 @@ internal static class VariableNames
         return null;
     }
 
-    /// <summary>What follows the name of <paramref name="key"/> in the variable; null when nothing below the key is spelled like that.</summary>
+    /// <summary>Returns the part of the correct variable name after <paramref name="key"/>, or null if no descendant key matches.</summary>
     private static string? Below(ConfigKey key, string folded)
     {
         switch (key)

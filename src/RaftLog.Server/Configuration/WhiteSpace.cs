@@ -2,13 +2,13 @@ using YamlDotNet.Core;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>White space that people do not see and YAML does not take: tabs before a line's text, and the no-break spaces of web pages.</summary>
+/// <summary>Handles invisible whitespace that YAML rejects: tab indentation, and no-break spaces copied from web pages.</summary>
 internal static class WhiteSpace
 {
     private const char NoBreakSpace = '\u00a0';
 
     /// <summary>
-    /// Puts a space in place of each tab before a comment, and on lines with nothing else: YAML allows both, YamlDotNet neither. All positions stay.
+    /// Replaces leading tabs with spaces on comment lines and blank lines. YAML allows tabs there, but YamlDotNet does not. Positions are preserved.
     /// </summary>
     internal static string WithoutHarmless(string yaml)
     {
@@ -22,11 +22,11 @@ internal static class WhiteSpace
         return new string(text);
     }
 
-    /// <summary>The white space that a syntax error comes from. YamlDotNet gives such an error the place of what it read before, or of what came after.</summary>
+    /// <summary>Finds the whitespace that caused a syntax error. YamlDotNet reports such errors at the preceding or following token.</summary>
     /// <param name="yaml">The file's text.</param>
     /// <param name="error">The error.</param>
-    /// <param name="lineRead">The last line from which something was read.</param>
-    /// <returns>Its place and what to do; null when the error comes from something else.</returns>
+    /// <param name="lineRead">The line of the last successfully parsed event.</param>
+    /// <returns>The position and the fix, or null if whitespace did not cause the error.</returns>
     internal static (int Line, int Column, string Problem)? CauseOf(string yaml, YamlException error, long lineRead)
     {
         var isAboutIndentation = error.Message.Contains("indentation", StringComparison.Ordinal);
@@ -52,7 +52,7 @@ internal static class WhiteSpace
         return null;
     }
 
-    /// <summary>The white space that each line begins with.</summary>
+    /// <summary>Returns the range of each line's leading whitespace.</summary>
     private static IEnumerable<(int Start, int End)> Indentations(string yaml)
     {
         for (var start = 0; start < yaml.Length;)

@@ -1,6 +1,6 @@
 namespace RaftLog.Server.Configuration;
 
-/// <summary>A key whose value is a list of words, each from a fixed set and each once; also written as one text with commas.</summary>
+/// <summary>A key whose value is a list of distinct keywords from a fixed set. It also accepts one comma-separated string.</summary>
 internal sealed class WordsKey<TOwner, T>(string name, OneOf<T> word, Func<TOwner, List<T>> get, string doc) : ConfigKey<TOwner>(name, doc)
     where T : struct, Enum
 {

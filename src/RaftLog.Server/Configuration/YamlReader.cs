@@ -5,14 +5,14 @@ namespace RaftLog.Server.Configuration;
 
 /// <summary>Reads YAML into <see cref="RawNode"/>s from YamlDotNet's events.</summary>
 /// <remarks>
-/// The library's own document model throws at the first duplicate key; reading events keeps going, so that a duplicate is
-/// one error among the others. A syntax error ends the file: what came before it is kept and checked.
+/// The library's document model throws on the first duplicate key. Reading events allows duplicates to be reported along with other errors. A syntax
+/// error stops parsing, but the content before it is still validated.
 /// </remarks>
 internal sealed class YamlReader
 {
     private const int DepthMax = 32;
 
-    /// <summary>An alias is a copy, so a few lines of aliases to aliases would fill any memory.</summary>
+    /// <summary>Limits alias expansion. Each alias is copied, so a few lines of nested aliases could otherwise exhaust memory.</summary>
     private const int CopiesMax = 10_000;
 
     private const string MergeKey = "<<";
@@ -32,10 +32,10 @@ internal sealed class YamlReader
         _parser = new Parser(new StringReader(_text));
     }
 
-    /// <summary>The root mapping of <paramref name="text"/>; an empty one when the file says nothing.</summary>
-    /// <param name="fileName">How errors call the file.</param>
+    /// <summary>Returns the root mapping of <paramref name="text"/>, which is empty for an empty file.</summary>
+    /// <param name="fileName">The file name to show in errors.</param>
     /// <param name="text">The file's text.</param>
-    /// <param name="errors">Takes syntax errors and duplicate keys.</param>
+    /// <param name="errors">Receives syntax errors and duplicate key errors.</param>
     public static RawNode Read(string fileName, string text, ConfigErrors errors)
     {
         var reader = new YamlReader(fileName, text, errors);
@@ -50,7 +50,7 @@ internal sealed class YamlReader
         }
         catch (Exception e) when (e is InvalidOperationException or ArgumentException or IndexOutOfRangeException or OverflowException)
         {
-            // The scanner gives up on some malformed text (a key inside an unclosed '[') by an exception without a position.
+            // For some malformed text, such as a key inside an unclosed '[', the scanner throws an exception without a position.
             errors.Add(reader.At(reader._parser.Current?.End ?? Mark.Empty), "", "not valid YAML after this place; is a bracket or quote not closed?");
         }
 
@@ -117,7 +117,7 @@ internal sealed class YamlReader
         return Anchored(sequence.Anchor, list);
     }
 
-    /// <summary>What an alias stands for, as if it were written there: a stronger source may then change one of the two.</summary>
+    /// <summary>Expands an alias as a deep copy, so that an override can change the original and the copy independently.</summary>
     private RawNode Copy(RawNode node, ConfigOrigin origin, AnchorAlias alias, int depth)
     {
         if (depth > DepthMax || ++_copies > CopiesMax) throw new YamlException(alias.Start, alias.End, $"alias '{alias.Value}' stands for too much");
@@ -158,7 +158,9 @@ internal sealed class YamlReader
         if (merged is not null) Merge(mapping, merged, Join(path, MergeKey));
     }
 
-    /// <summary>Adds the keys of <paramref name="merged"/>, one section or a list of them, that the mapping does not have. The first one wins.</summary>
+    /// <summary>
+    /// Adds the keys of <paramref name="merged"/>, a section or a list of sections, that the mapping lacks. The first occurrence of a key wins.
+    /// </summary>
     private void Merge(RawNode mapping, RawNode merged, string path)
     {
         foreach (var section in merged.Kind == RawKind.List ? merged.Items.Values : (IEnumerable<RawNode>)[merged])
@@ -186,7 +188,7 @@ internal sealed class YamlReader
 
     private static string Join(string path, string key) => path.Length == 0 ? key : $"{path}.{key}";
 
-    /// <summary>The library's message as the rest of a sentence: its position is in front already.</summary>
+    /// <summary>Formats the library's message to follow the position prefix.</summary>
     private static string Sentence(YamlException e)
     {
         var message = e.Message.Trim().TrimEnd('.');

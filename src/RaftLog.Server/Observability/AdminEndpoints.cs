@@ -26,10 +26,10 @@ public static class AdminEndpoints
 
     private static readonly object Hidden = new();
 
-    /// <summary>Maps the paths onto one broker. They answer GET and HEAD, from memory.</summary>
-    /// <param name="endpoints">Where to map them.</param>
-    /// <param name="metrics">What <c>/metrics</c> exports.</param>
-    /// <param name="health">What the health paths ask.</param>
+    /// <summary>Maps the paths for one broker. They serve GET and HEAD from in-memory state.</summary>
+    /// <param name="endpoints">The route builder.</param>
+    /// <param name="metrics">The metrics exported at <c>/metrics</c>.</param>
+    /// <param name="health">The source for the health checks.</param>
     /// <returns><paramref name="endpoints"/>.</returns>
     public static IEndpointRouteBuilder MapAdminEndpoints(this IEndpointRouteBuilder endpoints, BrokerMetrics metrics, IBrokerHealth health)
     {
@@ -43,11 +43,11 @@ public static class AdminEndpoints
         return endpoints;
     }
 
-    /// <summary>True for what probes ask, which cannot log in: a status and a word, and nothing that names a topic.</summary>
+    /// <summary>True for health probe requests. Probes cannot authenticate, so their responses contain only a status and never topic names.</summary>
     internal static bool IsProbe(HttpRequest request) =>
         request.Path.Value is "/healthz" or "/startupz" or "/readyz" or "/restartz" && !request.Query.ContainsKey(Verbose);
 
-    /// <summary>The answer goes to a stranger.</summary>
+    /// <summary>Omits details from the response, for an unauthenticated client.</summary>
     internal static void HideDetails(HttpContext context) => context.Items[Hidden] = Hidden;
 
     private static Task AnswerStarted(HttpContext context, IBrokerHealth health) =>

@@ -2,7 +2,7 @@ using Prometheus;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>What is kept of who did what.</summary>
+/// <summary>Audit log metrics.</summary>
 public sealed class AuditMetrics
 {
     private readonly Counter _dropped;
@@ -11,6 +11,6 @@ public sealed class AuditMetrics
         _dropped = factory.CreateCounter("raftlog_audit_events_dropped_total",
             "Audit events that were logged but not written to security.audit.topic, because that topic was unavailable for too long.");
 
-    /// <summary>An event is not in the topic.</summary>
+    /// <summary>Counts an event that could not be written to the audit topic.</summary>
     public void Drop() => _dropped.Inc();
 }

@@ -1,22 +1,21 @@
 namespace RaftLog.Server.Observability;
 
-/// <summary>What the health endpoints ask the broker. Answers come from memory: no I/O, no waiting.</summary>
+/// <summary>The broker state for the health endpoints. Implementations read from memory, without I/O or blocking.</summary>
 public interface IBrokerHealth
 {
-    /// <summary>Where the broker is in its life.</summary>
+    /// <summary>The broker's lifecycle state.</summary>
     BrokerState State { get; }
 
-    /// <summary>What has to hold before clients can be served, and what else should, each with its outcome. Any thread may ask at any time.</summary>
+    /// <summary>Returns the results of the required readiness checks and the advisory checks. Thread-safe.</summary>
     IReadOnlyList<HealthCheck> Checks();
 
     /// <summary>
-    /// Why the next broker should not be restarted now, as far as this one knows: a clause each for a person. Empty when it may be. Any thread may ask at any
-    /// time.
+    /// Returns this broker's reasons against restarting the next broker now, as human-readable clauses. Empty if a restart is safe. Thread-safe.
     /// </summary>
     IReadOnlyList<string> ReasonsAgainstRestart() => ["it is not known here"];
 }
 
-/// <summary>The life of a broker.</summary>
+/// <summary>A broker's lifecycle state.</summary>
 public enum BrokerState
 {
     /// <summary>Recovering logs, electing leaders, opening listeners.</summary>
@@ -25,13 +24,13 @@ public enum BrokerState
     /// <summary>Serving clients.</summary>
     Ready,
 
-    /// <summary>Finishing what was begun; new work goes elsewhere.</summary>
+    /// <summary>Finishing in-flight requests; new work goes to other brokers.</summary>
     Draining,
 }
 
-/// <summary>One condition, of readiness or of mere well-being.</summary>
+/// <summary>The result of one required or advisory health check.</summary>
 /// <param name="Name">A short stable name: <c>storage</c>, <c>metadata</c>, <c>listeners</c>.</param>
-/// <param name="IsPassed">Whether it holds.</param>
-/// <param name="Detail">One clause for a person: what it waits for or what it found.</param>
-/// <param name="IsRequired">False for what somebody should look after while clients are served all the same.</param>
+/// <param name="IsPassed">Whether the check passed.</param>
+/// <param name="Detail">A human-readable clause describing the result or the pending condition.</param>
+/// <param name="IsRequired">False for an advisory check, whose failure needs attention but does not affect readiness.</param>
 public readonly record struct HealthCheck(string Name, bool IsPassed, string Detail, bool IsRequired = true);

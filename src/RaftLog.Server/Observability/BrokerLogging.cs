@@ -6,16 +6,16 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>Makes the logger factory of the broker executable. A host that embeds a broker brings its own.</summary>
+/// <summary>Creates the broker executable's logger factory. A host that embeds a broker supplies its own factory.</summary>
 public static class BrokerLogging
 {
     private const string FormatterName = "raftlog";
 
-    /// <summary>A factory that writes to stderr from a thread of its own, in the format the options ask for.</summary>
+    /// <summary>Creates a factory that writes to stderr from a dedicated thread, in the configured format.</summary>
     /// <param name="options">The <c>logging</c> section.</param>
     /// <param name="nodeId">The broker's <c>node.id</c>, which every line carries.</param>
-    /// <param name="time">The clock of the lines.</param>
-    /// <returns>The factory. Disposing it writes what is still queued.</returns>
+    /// <param name="time">The clock for log timestamps.</param>
+    /// <returns>The factory. Disposing it flushes queued lines.</returns>
     public static ILoggerFactory CreateFactory(LoggingOptions options, int nodeId, TimeProvider time)
     {
         var consoleOptions = new ConsoleLoggerOptions
@@ -23,18 +23,18 @@ public static class BrokerLogging
             FormatterName = FormatterName,
             LogToStandardErrorThreshold = LogLevel.Trace,
 
-            // A pipe that nobody reads must not stop the threads that log into it.
+            // A full stderr pipe must not block the threads that log.
             QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite,
         };
         var provider = new ConsoleLoggerProvider(new Fixed<ConsoleLoggerOptions>(consoleOptions), [CreateFormatter(options.Format, nodeId, time)]);
         var filter = new LoggerFilterOptions { MinLevel = options.Level };
 
-        // ASP.NET Core tells every request at info; below a warning that is only wanted when looking for something.
+        // ASP.NET Core logs every request at info level, which is useful only for debugging.
         if (options.Level is LogLevel.Information) filter.Rules.Add(new LoggerFilterRule(null, "Microsoft.*", LogLevel.Warning, null));
         return new LoggerFactory([provider], filter);
     }
 
-    /// <summary>What <see cref="LogFormat.Auto"/> stands for in this process; any other format is itself.</summary>
+    /// <summary>Resolves <see cref="LogFormat.Auto"/> for this process. Other formats are returned unchanged.</summary>
     public static LogFormat Resolve(LogFormat format)
     {
         if (format != LogFormat.Auto) return format;

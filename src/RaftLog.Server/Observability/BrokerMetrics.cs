@@ -4,22 +4,21 @@ using RaftLog.Server.Observability.KafkaNames;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>All series of one broker, in a registry of its own: several brokers live in one process without sharing any.</summary>
+/// <summary>All metrics of one broker. Each broker has a separate registry, so several can run in one process.</summary>
 /// <remarks>
-/// One class per area, reached by a property. Their recording methods may be called from any thread, do not block, and do not
-/// allocate once a label value has been seen. Gauges about partitions and disks are read from <see cref="IBrokerMetricsSource"/>
-/// when somebody scrapes.
+/// Each property exposes one area's metrics. Their recording methods are thread-safe, do not block, and do not allocate once a label value has been
+/// seen. Partition and disk gauges are read from <see cref="IBrokerMetricsSource"/> at scrape time.
 /// </remarks>
 public sealed class BrokerMetrics
 {
-    /// <summary>0.1 ms to 10 s in 16 steps: a memory append and a stalled disk are both inside.</summary>
+    /// <summary>16 buckets from 0.1 ms to 10 s, covering both an in-memory append and a stalled disk.</summary>
     internal static readonly double[] DurationBuckets =
         [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-    /// <summary>Makes the registry and every series that needs no label value yet.</summary>
+    /// <summary>Creates the registry and all series that do not depend on runtime label values.</summary>
     /// <param name="options">The <c>metrics</c> section.</param>
-    /// <param name="names">How APIs and errors are called in labels.</param>
-    /// <param name="time">The clock of <c>raftlog_uptime_seconds</c>; null for the system's.</param>
+    /// <param name="names">The label values for APIs and error codes.</param>
+    /// <param name="time">The clock for <c>raftlog_uptime_seconds</c>; null for the system clock.</param>
     public BrokerMetrics(MetricsOptions options, MetricNames names, TimeProvider? time = null)
     {
         Registry = Metrics.NewCustomRegistry();
@@ -45,35 +44,35 @@ public sealed class BrokerMetrics
         Transactions = new TransactionMetrics(factory, Registry);
         State = new StateMetrics(factory, Registry, Topics, options.PerPartition, KafkaNames);
 
-        // The process: CPU, memory, handles, threads, collections.
+        // Process metrics: CPU, memory, handles, threads, garbage collections.
         DotNetStats.Register(Registry);
         ProcessMetrics.Register(factory, Registry);
         var allocated = factory.CreateCounter("dotnet_gc_heap_total_allocated_bytes_total", "Bytes allocated on the managed heap since the start.");
         Registry.AddBeforeCollectCallback(() => allocated.IncTo(GC.GetTotalAllocatedBytes()));
     }
 
-    /// <summary>What <c>/metrics</c> exports.</summary>
+    /// <summary>The registry exported at <c>/metrics</c>.</summary>
     public CollectorRegistry Registry { get; }
 
-    /// <summary>Which build this is and which broker of which cluster.</summary>
+    /// <summary>The build, broker and cluster identity.</summary>
     public IdentityMetrics Identity { get; }
 
-    /// <summary>What happened lately, for the admin API. It is no series.</summary>
+    /// <summary>Recent events for the admin API. They are not exported as metrics.</summary>
     internal RecentHistory History { get; }
 
-    /// <summary>Kafka requests: how many, how they ended, how long they took and where.</summary>
+    /// <summary>Kafka request counts, errors and latency by phase.</summary>
     public RequestMetrics Requests { get; }
 
     /// <summary>Client connections.</summary>
     public ConnectionMetrics Connections { get; }
 
-    /// <summary>The certificates that this broker shows.</summary>
+    /// <summary>The expiry of this broker's certificates.</summary>
     public CertificateMetrics Certificates { get; }
 
-    /// <summary>Missing permissions.</summary>
+    /// <summary>Unauthorized operations in observe mode.</summary>
     public AccessMetrics Access { get; }
 
-    /// <summary>What is kept of who did what.</summary>
+    /// <summary>The audit log.</summary>
     public AuditMetrics Audit { get; }
 
     /// <summary>Traffic by topic.</summary>
@@ -82,7 +81,7 @@ public sealed class BrokerMetrics
     /// <summary>Appends and flushes.</summary>
     public StorageMetrics Storage { get; }
 
-    /// <summary>The cleaner's work.</summary>
+    /// <summary>Log compaction.</summary>
     public CompactionMetrics Compaction { get; }
 
     /// <summary>Elections and commits.</summary>
@@ -97,9 +96,9 @@ public sealed class BrokerMetrics
     /// <summary>Transactions.</summary>
     internal TransactionMetrics Transactions { get; }
 
-    /// <summary>What is read at each scrape: partitions, health, disks.</summary>
+    /// <summary>Gauges read at each scrape: partitions, health, disks.</summary>
     public StateMetrics State { get; }
 
-    /// <summary>The same numbers under the names of Kafka's exporters; null unless <c>metrics.kafkaNames</c> asks for them.</summary>
+    /// <summary>The same values under the names of Kafka's exporters; null unless <c>metrics.kafkaNames</c> is enabled.</summary>
     internal KafkaNamedMetrics? KafkaNames { get; }
 }

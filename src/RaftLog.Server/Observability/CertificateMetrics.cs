@@ -2,7 +2,7 @@ using Prometheus;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>The certificates that this broker shows.</summary>
+/// <summary>The expiry of the certificates that this broker presents.</summary>
 public sealed class CertificateMetrics
 {
     private readonly Gauge _expiry;
@@ -12,10 +12,10 @@ public sealed class CertificateMetrics
             "Earliest expiry in this broker's certificate chain, as Unix time. Renew the certificate 30 days earlier.",
             "section");
 
-    /// <summary>When those of each section expire.</summary>
+    /// <summary>The certificate expiry time for each configuration section.</summary>
     internal IEnumerable<(string Section, DateTimeOffset At)> Ends =>
         _expiry.GetAllLabelValues().Select(labels => (labels[0], DateTimeOffset.FromUnixTimeSeconds((long)_expiry.WithLabels(labels).Value)));
 
-    /// <summary>Says when the certificates of a section of the configuration expire.</summary>
+    /// <summary>Sets the certificate expiry time for a configuration section.</summary>
     public void Expire(string section, DateTimeOffset at) => _expiry.WithLabels(section).Set(at.ToUnixTimeSeconds());
 }

@@ -3,7 +3,7 @@ using Prometheus;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>The cluster as this broker sees it: every broker tells its own view, so that a scrape shows who disagrees.</summary>
+/// <summary>Gauges for this broker's view of the cluster. Every broker exports them, so disagreements are visible.</summary>
 internal sealed class ClusterGauges(MetricFactory factory)
 {
     private readonly Gauge _controller = factory.CreateGauge("raftlog_cluster_controller_id", "Node id of the controller known to this broker, or -1. Should be the same on all brokers.");

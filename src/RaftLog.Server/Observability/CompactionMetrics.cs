@@ -3,7 +3,7 @@ using RaftLog.Replication.Compaction;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>What the cleaner has done, and what it has still to do.</summary>
+/// <summary>The log cleaner's completed and pending work.</summary>
 public sealed class CompactionMetrics
 {
     private readonly Counter _runs;
@@ -30,7 +30,7 @@ public sealed class CompactionMetrics
         registry.AddBeforeCollectCallback(() => pending.Set(_cleaner?.PendingCount ?? 0));
     }
 
-    /// <summary>Says whom to ask at each scrape.</summary>
+    /// <summary>Sets the cleaner to read at each scrape.</summary>
     internal void Watch(Cleaner cleaner) => _cleaner = cleaner;
 
     internal void Completed(in CompactionReport report)
@@ -39,7 +39,7 @@ public sealed class CompactionMetrics
         _read.Inc(report.BytesRead);
         _written.Inc(report.BytesWritten);
 
-        // A batch that is compressed again may grow.
+        // Recompressing a batch may make it larger.
         _reclaimed.Inc(Math.Max(0, report.BytesRemoved));
         _removed.Inc(report.RecordsRemoved);
         _keyMap.Set(report.KeyMapBytes);

@@ -5,7 +5,7 @@ namespace RaftLog.Server.Observability;
 /// <summary>Client connections.</summary>
 public sealed class ConnectionMetrics
 {
-    /// <summary>Clients choose these names: beyond this many pairs they are counted together.</summary>
+    /// <summary>Limits label cardinality, since clients choose their software name and version. Further pairs are counted as "other".</summary>
     private const int SoftwarePairsMax = 64;
 
     private readonly Gauge _open;
@@ -32,7 +32,9 @@ public sealed class ConnectionMetrics
             "Open connections by the client library that they report (KIP-511). Libraries beyond the first 64 count as 'other'.", "name", "version");
     }
 
-    /// <summary>A listener is about to accept connections. Alerts on what it refuses and aborts need series that begin at 0.</summary>
+    /// <summary>
+    /// Initializes a listener's series to 0 before it accepts connections, so that alerts catch the first rejected or aborted connection.
+    /// </summary>
     public void Listening(string listener)
     {
         _open.WithLabels(listener);
@@ -48,10 +50,10 @@ public sealed class ConnectionMetrics
         _open.WithLabels(listener).Inc();
     }
 
-    /// <summary>A connection that was <see cref="Opened"/> is gone.</summary>
+    /// <summary>A connection reported to <see cref="Opened"/> was closed.</summary>
     public void Closed(string listener) => _open.WithLabels(listener).Dec();
 
-    /// <summary>A connection was turned away; it is not counted as opened.</summary>
+    /// <summary>A connection was rejected. It is not counted as opened.</summary>
     /// <param name="listener">The listener's name.</param>
     /// <param name="limit">The option that set the limit: <c>connectionsMax</c> or <c>connectionsPerIpMax</c>.</param>
     public void Refused(string listener, string limit) => _refused.WithLabels(listener, limit).Inc();
@@ -61,22 +63,22 @@ public sealed class ConnectionMetrics
     /// <param name="cause"><c>protocol</c>, <c>idle</c>, <c>request_failed</c>, <c>login</c>, <c>stale_metadata</c>, <c>stalled_reader</c> or <c>internal</c>.</param>
     public void Aborted(string listener, string cause) => _aborted.WithLabels(listener, cause).Inc();
 
-    /// <summary>A connection told its client library. Call <see cref="SoftwareGone"/> with the same words when it closes.</summary>
+    /// <summary>A connection reported its client library. Call <see cref="SoftwareGone"/> with the same arguments when it closes.</summary>
     /// <param name="name">The library's name, checked against KIP-511's pattern by the caller.</param>
-    /// <param name="version">Its version, checked likewise.</param>
+    /// <param name="version">The library's version, also checked by the caller.</param>
     public void SoftwareSeen(string name, string version) => CountSoftware((name, version), 1);
 
-    /// <summary>A connection for which <see cref="SoftwareSeen"/> was called is gone.</summary>
+    /// <summary>A connection reported to <see cref="SoftwareSeen"/> was closed.</summary>
     public void SoftwareGone(string name, string version) => CountSoftware((name, version), -1);
 
-    /// <summary>How many connections each listener has now.</summary>
+    /// <summary>Returns the number of open connections per listener.</summary>
     internal IEnumerable<(string Listener, double Open)> Sample() => _open.GetAllLabelValues().Select(labels => (labels[0], _open.WithLabels(labels).Value));
 
     private void CountSoftware((string Name, string Version) pair, int change)
     {
         lock (_softwareGuard)
         {
-            // A pair keeps its place, at 0 too: otherwise one counted as 'other' could be taken off a place of its own.
+            // Entries are never removed, even at 0. Otherwise a connection counted as 'other' could later be subtracted from a different series.
             if (!_softwareCounts.ContainsKey(pair) && _softwareCounts.Count >= SoftwarePairsMax) pair = ("other", "other");
             var count = _softwareCounts.GetValueOrDefault(pair) + change;
             _softwareCounts[pair] = count;

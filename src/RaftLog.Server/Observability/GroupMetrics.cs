@@ -6,17 +6,17 @@ using RaftLog.Server.Observability.KafkaNames;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>Consumer groups: what is counted as it happens, and what is read at each scrape.</summary>
+/// <summary>Consumer group metrics: event counters, and gauges read at each scrape.</summary>
 /// <remarks>
-/// Group ids come from clients, so the series that carry one are bounded: the <see cref="GroupsShownMax"/> groups furthest behind, and
-/// <see cref="LagsShownMax"/> lags. How many were left out is a series of its own.
+/// Clients choose group ids, so cardinality is limited to the <see cref="GroupsShownMax"/> groups with the most lag and <see cref="LagsShownMax"/>
+/// per-partition lag series. A separate gauge counts the omitted groups.
 /// </remarks>
 public sealed class GroupMetrics : IGroupObserver
 {
-    /// <summary>Groups with series of their own.</summary>
+    /// <summary>The maximum number of groups with per-group series.</summary>
     internal const int GroupsShownMax = 1000;
 
-    /// <summary>Partitions of groups with a lag of their own.</summary>
+    /// <summary>The maximum number of per-partition lag series.</summary>
     internal const int LagsShownMax = 10_000;
 
     private const string Others = "(others)";
@@ -56,7 +56,7 @@ public sealed class GroupMetrics : IGroupObserver
         registry.AddBeforeCollectCallback(CollectAsync);
     }
 
-    /// <summary>Says whom to ask at each scrape; null when the broker stops.</summary>
+    /// <summary>Sets the source to read at each scrape; null when the broker stops.</summary>
     public void ReadFrom(IGroupMetricsSource? source) => Volatile.Write(ref _source, source);
 
     /// <inheritdoc/>
@@ -97,7 +97,7 @@ public sealed class GroupMetrics : IGroupObserver
 
     private async Task CollectAsync(CancellationToken cancellationToken)
     {
-        // Two scrapes at once show the same figures; each would clear what the other just set.
+        // Concurrent scrapes share one collection; otherwise each would clear the other's values.
         if (Volatile.Read(ref _source) is not { } source || Interlocked.Exchange(ref _isCollecting, 1) != 0) return;
         try
         {
@@ -110,7 +110,7 @@ public sealed class GroupMetrics : IGroupObserver
         }
         catch (OperationCanceledException)
         {
-            // A scrape without fresh figures of groups is better than none.
+            // A scrape with stale group values is better than a failed scrape.
         }
         finally
         {
@@ -118,7 +118,7 @@ public sealed class GroupMetrics : IGroupObserver
         }
     }
 
-    /// <summary>A leader that does not answer in time costs the lags of its partitions in this scrape, and nothing else of it.</summary>
+    /// <summary>Fetches end offsets. If a leader times out, only its partitions' lags are missing from this scrape.</summary>
     private static async Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(
         IGroupMetricsSource source, IReadOnlyList<GroupSample> groups, CancellationToken cancellationToken)
     {
@@ -129,11 +129,11 @@ public sealed class GroupMetrics : IGroupObserver
         return await source.EndsAsync(partitions, patience.Token);
     }
 
-    /// <summary>A coarse rank, so that the groups that have series are not others at each scrape.</summary>
+    /// <summary>Ranks lag by order of magnitude, so that the set of exported groups stays stable between scrapes.</summary>
     private static int DigitsOfLag(GroupSample group, IReadOnlyDictionary<TopicPartition, long> ends) =>
         group.Offsets.Max(offset => LagOf(offset, ends)) is > 0 and var lag ? (int)Math.Log10(lag) + 1 : 0;
 
-    /// <summary>Null while the end is not known, and for the -1 by which a client takes its commit back.</summary>
+    /// <summary>Returns null if the end offset is unknown, or if the client cleared its offset by committing -1.</summary>
     private static long? LagOf(OffsetSample offset, IReadOnlyDictionary<TopicPartition, long> ends) =>
         offset.Position >= 0 && ends.TryGetValue(new TopicPartition(offset.Topic, offset.Partition), out var end) ? Math.Max(0, end - offset.Position) : null;
 

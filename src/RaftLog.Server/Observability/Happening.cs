@@ -3,22 +3,22 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>An entry of the <see cref="RecentHistory"/>: a line of the log, or an election that this broker won.</summary>
+/// <summary>An event in the <see cref="RecentHistory"/>: a log line, or an election that this broker won.</summary>
 internal sealed record Happening(HappeningKind Kind, LogLevel Level)
 {
-    /// <summary>Counts up from the broker's start.</summary>
+    /// <summary>The sequence number since broker startup.</summary>
     internal long Number { get; init; }
 
-    /// <summary>Milliseconds since 1970.</summary>
+    /// <summary>The time in Unix milliseconds.</summary>
     internal long TimeMs { get; init; }
 
     /// <summary>The line's event id.</summary>
     internal int EventId { get; init; }
 
-    /// <summary>The line; empty for an election, which is put into words when somebody asks.</summary>
+    /// <summary>The log line. Empty for an election, whose message is formatted on request.</summary>
     internal string Text { get; init; } = "";
 
-    /// <summary>True for what tells nothing new beside the others, and is listed only for who asks for its kind.</summary>
+    /// <summary>True for a routine or redundant event, which is listed only if its kind is requested explicitly.</summary>
     internal bool IsAside { get; init; }
 
     /// <summary>The topic that the line names.</summary>
@@ -27,6 +27,6 @@ internal sealed record Happening(HappeningKind Kind, LogLevel Level)
     /// <summary>The consumer group that the line names.</summary>
     internal string? ConsumerGroup { get; init; }
 
-    /// <summary>Where the election was, and for which term.</summary>
+    /// <summary>The election's Raft group and term.</summary>
     internal (RaftGroupId Group, Term Term)? Election { get; init; }
 }

@@ -3,7 +3,7 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>What an event is about.</summary>
+/// <summary>The category of an event.</summary>
 [JsonConverter(typeof(InWords<HappeningKind>))]
 internal enum HappeningKind
 {

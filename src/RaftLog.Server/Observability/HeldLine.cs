@@ -5,14 +5,14 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Server.Observability;
 
 /// <summary>
-/// A log line that may be written later. It keeps its values as they are now, because the objects it names may have changed by then.
+/// A suppressed log line that may be written later. It snapshots its values, because the original objects may change in the meantime.
 /// </summary>
 internal sealed class HeldLine(ILogger logger, LogLevel level, EventId eventId, string text, object? state, Exception? exception)
 {
     private readonly KeyValuePair<string, object?>[] _values =
         [.. (state as IEnumerable<KeyValuePair<string, object?>> ?? []).Select(static v => new KeyValuePair<string, object?>(v.Key, Kept(v.Value)))];
 
-    /// <summary>Writes it, with how many of its kind it stands for.</summary>
+    /// <summary>Writes the line with its repeat count.</summary>
     internal void WriteAgain(int times, TimeSpan within)
     {
         var span = Units.FormatMilliseconds(Math.Max(1, (long)Math.Round(within.TotalSeconds)) * 1000);
@@ -26,7 +26,7 @@ internal sealed class HeldLine(ILogger logger, LogLevel level, EventId eventId, 
         _ => value.ToString(),
     };
 
-    /// <summary>The values of the line, and behind them <c>Repeated</c>.</summary>
+    /// <summary>The line's structured values, followed by <c>Repeated</c>.</summary>
     private sealed class Repeated(string text, KeyValuePair<string, object?>[] values) : IReadOnlyList<KeyValuePair<string, object?>>
     {
         public int Count => values.Length;

@@ -1,6 +1,6 @@
 namespace RaftLog.Server.Observability;
 
-/// <summary>What the broker publishes for a scrape: values the owners of partitions left behind, not locks taken on them.</summary>
+/// <summary>The broker state read by a scrape. It uses values that partitions have published, and takes no partition locks.</summary>
 public interface IBrokerMetricsSource
 {
     /// <summary>One sample for each replica on this broker, internal topics included. Called by one scrape at a time.</summary>
@@ -16,16 +16,16 @@ public interface IBrokerMetricsSource
 /// <summary>One replica at the time of a scrape.</summary>
 /// <param name="Topic">The topic's name.</param>
 /// <param name="Partition">The partition's number.</param>
-/// <param name="Role">What this replica is in its Raft group.</param>
+/// <param name="Role">The replica's Raft role.</param>
 /// <param name="LeaderId">The leader's node id; -1 when none is known.</param>
 /// <param name="LogStartOffset">First readable offset.</param>
 /// <param name="HighWatermark">Exclusive end of the committed prefix.</param>
 /// <param name="LogEndOffset">The offset the next record will get.</param>
 /// <param name="Replicas">Replicas the partition should have.</param>
-/// <param name="InSyncReplicas">Replicas near the log end, as told to clients; the leader knows, others give 0.</param>
-/// <param name="InSyncReplicasMin">The topic's <c>min.insync.replicas</c>, or all replicas where there are fewer.</param>
-/// <param name="SizeBytes">Bytes of its log on this broker.</param>
-/// <param name="Segments">Segment files of its log on this broker.</param>
+/// <param name="InSyncReplicas">The ISR size reported to clients. Only the leader knows it; other replicas report 0.</param>
+/// <param name="InSyncReplicasMin">The topic's <c>min.insync.replicas</c>, capped at the replica count.</param>
+/// <param name="SizeBytes">The size of the replica's log.</param>
+/// <param name="Segments">The number of segment files in the replica's log.</param>
 public readonly record struct PartitionSample(
     string Topic,
     int Partition,
@@ -40,29 +40,29 @@ public readonly record struct PartitionSample(
     long SizeBytes,
     int Segments)
 {
-    /// <summary>True for a topic that brokers keep for themselves, such as <c>__consumer_offsets</c>.</summary>
+    /// <summary>True for an internal topic, such as <c>__consumer_offsets</c>.</summary>
     public bool IsInternal { get; init; }
 
     /// <summary>Exclusive end of what read_committed consumers may see; null when that is the high watermark.</summary>
     public long? LastStableOffset { get; init; }
 
-    /// <summary>True while this replica may lack records that it once had, until a leader has filled it again.</summary>
+    /// <summary>True if this replica may have lost records and a leader has not yet refilled it.</summary>
     public bool IsRefilling { get; init; }
 
-    /// <summary>True when some of its records do not read back, though it is in use.</summary>
+    /// <summary>True if the replica is in service but has corrupt records.</summary>
     public bool IsDamaged { get; init; }
 
-    /// <summary>False when its files cannot be opened: nothing but the name and the leader is known then.</summary>
+    /// <summary>False if the replica's files cannot be opened. Only its name and leader are known then.</summary>
     public bool IsOpen { get; init; } = true;
 }
 
-/// <summary>What a replica is in its Raft group, as metrics tell it.</summary>
+/// <summary>A replica's Raft role, as reported in metrics.</summary>
 public enum ReplicaRole
 {
-    /// <summary>Follows a leader, waits for one, or asks for votes; it may be about to become a voter.</summary>
+    /// <summary>A follower, candidate or learner, with or without a known leader.</summary>
     Follower,
 
-    /// <summary>Leads.</summary>
+    /// <summary>The leader.</summary>
     Leader,
 
     /// <summary>Stopped because its disk or its log failed.</summary>
@@ -72,13 +72,13 @@ public enum ReplicaRole
 /// <summary>The cluster as one broker sees it at the time of a scrape.</summary>
 /// <param name="ControllerId">The node id of the controller; -1 when none is known.</param>
 /// <param name="IsController">True on the controller.</param>
-/// <param name="Brokers">Brokers that are registered.</param>
-/// <param name="FencedBrokers">Those of them that are fenced.</param>
-/// <param name="Peers">Other brokers this one knows of.</param>
-/// <param name="ConnectedPeers">Those of them it is connected to.</param>
-/// <param name="MetadataIndex">The last committed index of the metadata here.</param>
-/// <param name="MetadataRole">What this broker's replica of the metadata is in its group.</param>
-/// <param name="SleepingGroups">Raft groups on this broker that sleep.</param>
+/// <param name="Brokers">The number of registered brokers.</param>
+/// <param name="FencedBrokers">The number of fenced brokers.</param>
+/// <param name="Peers">The number of other known brokers.</param>
+/// <param name="ConnectedPeers">The number of connected peers.</param>
+/// <param name="MetadataIndex">This broker's metadata commit index.</param>
+/// <param name="MetadataRole">This broker's role in the metadata group.</param>
+/// <param name="SleepingGroups">The number of quiesced Raft groups on this broker.</param>
 public readonly record struct ClusterSample(
     int ControllerId,
     bool IsController,
@@ -90,19 +90,19 @@ public readonly record struct ClusterSample(
     ReplicaRole MetadataRole,
     int SleepingGroups)
 {
-    /// <summary>Partitions led here that are being moved to other brokers.</summary>
+    /// <summary>The number of partitions led by this broker that are being reassigned.</summary>
     public int Moves { get; init; }
 
-    /// <summary>False for a while after the wall clock jumped: nothing is deleted by age then.</summary>
+    /// <summary>False for a while after a wall-clock jump. Time-based deletion is suspended meanwhile.</summary>
     public bool IsClockTrusted { get; init; } = true;
 
-    /// <summary>The largest difference between the clocks of two brokers, known to the controller; zero elsewhere.</summary>
+    /// <summary>The largest clock skew between two brokers. Zero except on the controller.</summary>
     public TimeSpan ClockDifference { get; init; }
 
-    /// <summary>Messages to other brokers that were dropped since this one started; Raft sends again what matters.</summary>
+    /// <summary>The number of messages to peers dropped since startup. Raft resends them where needed.</summary>
     public long MessagesDropped { get; init; }
 
-    /// <summary>How many entries of the partitions led here the replicas on each other broker lack; null for a broker that is alone.</summary>
+    /// <summary>Each peer's lag in log entries, summed over the partitions that this broker leads. Null for a standalone broker.</summary>
     public IReadOnlyList<(int Peer, long Entries)>? FollowerLags { get; init; }
 }
 
@@ -112,6 +112,6 @@ public readonly record struct ClusterSample(
 /// <param name="TotalBytes">The filesystem's size.</param>
 public readonly record struct DiskSample(string Path, long FreeBytes, long TotalBytes)
 {
-    /// <summary>True while produces are refused for want of room.</summary>
+    /// <summary>True while produces are rejected for lack of disk space.</summary>
     public bool IsFull { get; init; }
 }

@@ -3,15 +3,14 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>What group coordinators tell a scrape.</summary>
+/// <summary>The group coordinator state read by a scrape.</summary>
 public interface IGroupMetricsSource
 {
-    /// <summary>The groups this broker coordinates, taken one coordinator after the other.</summary>
+    /// <summary>Returns the groups that this broker coordinates, sampling one coordinator at a time.</summary>
     Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken);
 
     /// <summary>
-    /// Where partitions end for consumers, whichever broker leads them. One that is missing from the answer is not known now: nobody leads it,
-    /// or its leader does not answer.
+    /// Returns the partitions' high watermarks from their leaders. A partition is omitted if it has no leader or its leader does not respond.
     /// </summary>
     Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken);
 }

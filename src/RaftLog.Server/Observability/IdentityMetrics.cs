@@ -4,7 +4,7 @@ using Prometheus;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>Which build this is and which broker of which cluster.</summary>
+/// <summary>The build, broker and cluster identity.</summary>
 public sealed class IdentityMetrics
 {
     private readonly Gauge _brokerInfo;
@@ -21,7 +21,7 @@ public sealed class IdentityMetrics
         registry.AddBeforeCollectCallback(() => uptime.Set(time.GetElapsedTime(created).TotalSeconds));
     }
 
-    /// <summary>Says who this broker is, once its data directory told the cluster id.</summary>
+    /// <summary>Publishes the broker's identity, once the cluster id has been read from the data directory.</summary>
     public void Joined(int nodeId, string clusterId, string? rack) =>
         _brokerInfo.WithLabels(nodeId.ToString(CultureInfo.InvariantCulture), clusterId, rack ?? "").Set(1);
 }

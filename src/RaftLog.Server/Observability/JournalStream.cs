@@ -1,6 +1,9 @@
 namespace RaftLog.Server.Observability;
 
-/// <summary>Tells whether stderr ends in systemd's journal. A service's may be sent elsewhere, and what a service starts inherits its variables.</summary>
+/// <summary>
+/// Detects whether stderr goes to the systemd journal. The environment alone is not enough: stderr may be redirected, and child processes inherit a
+/// service's variables.
+/// </summary>
 internal static class JournalStream
 {
     private const string StandardError = "/proc/self/fd/2";
@@ -18,11 +21,11 @@ internal static class JournalStream
         }
     }
 
-    /// <summary>Compares what <c>JOURNAL_STREAM</c> says, <c>DEVICE:INODE</c>, with where a descriptor leads.</summary>
-    /// <remarks>All sockets of a machine are on one device, which <c>socket:[INODE]</c> names by its first word.</remarks>
+    /// <summary>Compares <c>JOURNAL_STREAM</c> (<c>DEVICE:INODE</c>) with a file descriptor's link target.</summary>
+    /// <remarks>Only the inode is compared: all sockets share one device, which the <c>socket:[INODE]</c> prefix implies.</remarks>
     internal static bool IsSocket(string? journal, string? target)
     {
         var colon = journal?.IndexOf(':') ?? -1;
-        return colon > 0 && target == $"socket:[{journal![(colon + 1)..]}]"; // with a colon in it
+        return colon > 0 && target == $"socket:[{journal![(colon + 1)..]}]"; // colon > 0 implies non-null
     }
 }

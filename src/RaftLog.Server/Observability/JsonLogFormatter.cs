@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Console;
 namespace RaftLog.Server.Observability;
 
 /// <summary>One JSON object per line: <c>ts, level, event, id, logger, node, msg</c>, then the values of the message, then <c>exception</c>.</summary>
-/// <param name="formatterName">The name the console provider finds it by.</param>
+/// <param name="formatterName">The name registered with the console provider.</param>
 /// <param name="nodeId">The broker's <c>node.id</c>.</param>
 /// <param name="time">The clock of <c>ts</c>, which is UTC.</param>
 internal sealed class JsonLogFormatter(string formatterName, int nodeId, TimeProvider time) : ConsoleFormatter(formatterName)
@@ -50,7 +50,7 @@ internal sealed class JsonLogFormatter(string formatterName, int nodeId, TimePro
         {
             if (key == TemplateKey || key.Length == 0) continue;
 
-            // A value that is called like one of our own keys must not write that key twice.
+            // Add a suffix to names that collide with built-in keys, to avoid duplicate JSON keys.
             var name = JsonNamingPolicy.CamelCase.ConvertName(key);
             json.WritePropertyName(OwnKeys.Contains(name) ? name + "_" : name);
             WriteValue(json, value);

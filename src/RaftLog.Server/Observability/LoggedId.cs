@@ -1,10 +1,10 @@
 namespace RaftLog.Server.Observability;
 
-/// <summary>Ids that clients choose, at any length, as the log shows them.</summary>
+/// <summary>Truncates client-chosen ids, which can have any length, for logging.</summary>
 internal static class LoggedId
 {
     private const int CharsMax = 64;
 
-    /// <summary>The id, or its beginning.</summary>
+    /// <summary>Returns the id, truncated if it is too long.</summary>
     internal static string Of(string id) => id.Length <= CharsMax ? id : id[..CharsMax] + "...";
 }

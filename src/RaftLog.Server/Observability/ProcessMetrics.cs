@@ -4,15 +4,15 @@ using Prometheus;
 namespace RaftLog.Server.Observability;
 
 /// <summary>
-/// What Prometheus' own client libraries tell of every process and the .NET library calls otherwise or leaves out, so that dashboards and alerts
-/// made for any process work for a broker.
+/// The standard Prometheus process metrics that the .NET library omits or names differently. They let generic dashboards and alerts work for a
+/// broker.
 /// </summary>
 internal static class ProcessMetrics
 {
     private const string Descriptors = "/proc/self/fd";
     private const string Limits = "/proc/self/limits";
 
-    /// <summary>Adds the series that this operating system can tell.</summary>
+    /// <summary>Adds the series that this operating system supports.</summary>
     internal static void Register(MetricFactory factory, CollectorRegistry registry)
     {
         var resident = factory.CreateGauge("process_resident_memory_bytes", "Resident memory size in bytes.");
@@ -24,10 +24,10 @@ internal static class ProcessMetrics
         if (ReadDescriptorsMax(Limits) is { } max) factory.CreateGauge("process_max_fds", "Maximum number of open file descriptors.").Set(max);
     }
 
-    /// <summary>The descriptor that reads the folder is in it, and gone afterwards.</summary>
+    /// <summary>Counts open descriptors, excluding the one used to list the directory.</summary>
     private static int CountDescriptors() => Directory.EnumerateFileSystemEntries(Descriptors).Count() - 1;
 
-    /// <summary>The soft limit, which .NET raises to the hard one as a process starts; null when it cannot be read.</summary>
+    /// <summary>Returns the soft limit, which .NET raises to the hard limit at startup, or null if it cannot be read.</summary>
     internal static double? ReadDescriptorsMax(string limits)
     {
         const string Name = "Max open files";

@@ -27,13 +27,13 @@ public sealed class RaftMetrics
         _snapshotsReceived = factory.CreateCounter("raftlog_raft_snapshot_received_total", "Snapshots installed on this broker, each replacing a replica's log.");
     }
 
-    /// <summary>What was counted of elections so far.</summary>
+    /// <summary>The current election counters.</summary>
     internal (long Won, long Lost, long LeaderChanges) Elections => ((long)_won.Value, (long)_lost.Value, (long)_leaderChanges.Value);
 
-    /// <summary>How many commits were timed, and how long they took together.</summary>
+    /// <summary>The count and total latency of measured commits.</summary>
     internal (long Count, double Seconds) Commits => (_commitLatency.Count, _commitLatency.Sum);
 
-    /// <summary>A group learned of another leader than before.</summary>
+    /// <summary>A group's leader changed.</summary>
     public void LeaderChanged() => _leaderChanges.Inc();
 
     /// <summary>An election ended in which a local replica was the candidate.</summary>
@@ -42,9 +42,9 @@ public sealed class RaftMetrics
     /// <summary>An entry that was proposed here is committed.</summary>
     public void Committed(double seconds) => _commitLatency.Observe(seconds);
 
-    /// <summary>A snapshot has left for a follower.</summary>
+    /// <summary>A snapshot was sent to a follower.</summary>
     public void SnapshotSent() => _snapshotsSent.Inc();
 
-    /// <summary>A snapshot has taken the place of a local replica's log.</summary>
+    /// <summary>A snapshot replaced a local replica's log.</summary>
     public void SnapshotReceived() => _snapshotsReceived.Inc();
 }

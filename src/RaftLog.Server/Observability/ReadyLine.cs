@@ -3,15 +3,15 @@ using System.Net;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>The line on stdout that scripts and containers wait for. Its form is a contract.</summary>
+/// <summary>The line on stdout that scripts and containers wait for. Its format must stay stable.</summary>
 public static class ReadyLine
 {
     /// <summary><c>RaftLog is ready: kafka=localhost:9092 admin=http://localhost:9644 node=1 version=0.2.0 startup=0.41s</c></summary>
-    /// <param name="kafka">Where the listeners are bound, in the order of the configuration; several are joined by commas.</param>
-    /// <param name="admin">Where the admin endpoint is bound; null leaves <c>admin=</c> with <c>none</c>.</param>
+    /// <param name="kafka">The listeners' bound endpoints in configuration order. They are joined by commas.</param>
+    /// <param name="admin">The bound admin endpoint. Null prints <c>admin=none</c>.</param>
     /// <param name="nodeId">The broker's <c>node.id</c>.</param>
     /// <param name="startup">Time from the start of the process.</param>
-    /// <param name="isAdminEncrypted">Whether the admin endpoint speaks HTTPS.</param>
+    /// <param name="isAdminEncrypted">Whether the admin endpoint uses HTTPS.</param>
     public static string Format(IEnumerable<EndPoint> kafka, EndPoint? admin, int nodeId, TimeSpan startup, bool isAdminEncrypted = false)
     {
         var listeners = string.Join(',', kafka.Select(Reachable));
@@ -23,7 +23,7 @@ public static class ReadyLine
     /// <summary>The URL of the admin endpoint bound at <paramref name="endPoint"/>.</summary>
     public static string AdminUrl(EndPoint endPoint, bool isEncrypted = false) => (isEncrypted ? "https://" : "http://") + Reachable(endPoint);
 
-    /// <summary><c>host:port</c> to connect to from this machine: loopback, and any address, are <c>localhost</c>.</summary>
+    /// <summary>Returns the <c>host:port</c> for connecting from this machine. Loopback and wildcard addresses become <c>localhost</c>.</summary>
     public static string Reachable(EndPoint endPoint) => endPoint switch
     {
         IPEndPoint ip when IsLocal(ip.Address) => string.Create(CultureInfo.InvariantCulture, $"localhost:{ip.Port}"),

@@ -4,29 +4,29 @@ using RaftLog.Primitives;
 namespace RaftLog.Server.Observability;
 
 /// <summary>
-/// What happened lately on this broker, in memory. Each kind has a ring of its own, so that a storm of elections or rebalances does not push out the
-/// line that says why; so have its asides. Any thread.
+/// This broker's recent events, in memory. Each kind has separate ring buffers for routine and other events, so that a burst of elections or
+/// rebalances does not evict the event that explains it. Thread-safe.
 /// </summary>
 /// <param name="time">The broker's clock.</param>
 internal sealed class RecentHistory(TimeProvider time)
 {
-    /// <summary>How many of each kind are kept.</summary>
+    /// <summary>The capacity of each ring buffer.</summary>
     internal const int PerKindMax = 200;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(HappeningKind Kind, bool IsAside), Queue<Happening>> _rings = [];
     private long _count;
 
-    /// <summary>When the broker started, in milliseconds since 1970.</summary>
+    /// <summary>The broker's start time, in Unix milliseconds.</summary>
     internal long StartedAtMs { get; } = time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>This broker has become the leader of a Raft group. A partition's first leader is no news.</summary>
+    /// <summary>Records that this broker became the leader of a Raft group. A partition's first term is not recorded.</summary>
     internal void Elected(RaftGroupId group, Term term)
     {
         if (term.Value > 1 || group == RaftGroupId.ClusterMetadata) Add(new Happening(HappeningKind.Election, LogLevel.Information) { Election = (group, term) });
     }
 
-    /// <summary>Keeps something, under the next number and the present time.</summary>
+    /// <summary>Stores an event with the next sequence number and the current time.</summary>
     internal void Add(Happening happening)
     {
         lock (_lock)
@@ -38,7 +38,7 @@ internal sealed class RecentHistory(TimeProvider time)
         }
     }
 
-    /// <summary>All that is kept, in no particular order.</summary>
+    /// <summary>Returns all stored events, in no particular order.</summary>
     internal List<Happening> List()
     {
         lock (_lock) return [.. _rings.Values.SelectMany(static ring => ring)];

@@ -3,9 +3,11 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>Copies the broker's own log lines into its <see cref="RecentHistory"/>, from the level of information on, whatever the host writes.</summary>
-/// <param name="inner">The host's factory. It is not disposed with this one.</param>
-/// <param name="history">Where the lines go.</param>
+/// <summary>
+/// Copies the broker's log lines at Information level and above into its <see cref="RecentHistory"/>, regardless of the host's log level.
+/// </summary>
+/// <param name="inner">The host's factory, which this class does not dispose.</param>
+/// <param name="history">Receives the lines.</param>
 internal sealed class RememberedLines(ILoggerFactory inner, RecentHistory history) : ILoggerFactory
 {
     private const int TextCharsMax = 1000;
@@ -20,10 +22,10 @@ internal sealed class RememberedLines(ILoggerFactory inner, RecentHistory histor
     /// <inheritdoc/>
     public void Dispose()
     {
-        // Nothing is held.
+        // Nothing to release.
     }
 
-    /// <summary>By the ranges that event ids are given from.</summary>
+    /// <summary>Classifies a line by its event id range.</summary>
     private static HappeningKind KindOf(int eventId) => eventId switch
     {
         >= 2000 and < 3000 => HappeningKind.Storage,
@@ -34,17 +36,17 @@ internal sealed class RememberedLines(ILoggerFactory inner, RecentHistory histor
         _ => HappeningKind.Other,
     };
 
-    /// <summary>The routine, and what another line tells, too. A warning is never one when it comes first.</summary>
+    /// <summary>True for routine lines and lines that duplicate another event. The first occurrence of a warning is never routine.</summary>
     private static bool IsAside(int eventId, LogLevel level, object? state) => eventId switch
     {
-        // Connections between brokers. Those to one that is away fail again and again, and the controller tells when it is back.
+        // Inter-broker connections. They fail repeatedly while a broker is down, and the controller logs its return.
         >= 3000 and < 3100 => level == LogLevel.Information || (level == LogLevel.Warning && ValueIn(state, "Repeated") is not null),
         _ when level > LogLevel.Information => false,
 
-        // A round of compaction; the steps of a start; a coordinator that follows an election; the keys for tokens, read again.
+        // Compaction passes, startup steps, coordinator changes after an election, and JWKS reloads.
         2100 or 4002 or 4010 or 4011 or 4021 or 4041 or 4200 or 4201 or 5100 => true,
 
-        // The audit trail. The controller tells of topics that come, grow and go; Metadata is audited where it creates one.
+        // Audit events. The controller already logs topic creation, expansion and deletion. Metadata is audited when it auto-creates a topic.
         5150 => ValueIn(state, "Action") is "Login" or nameof(ApiKey.CreateTopics) or nameof(ApiKey.Metadata) or nameof(ApiKey.CreatePartitions) or nameof(ApiKey.DeleteTopics),
         _ => false,
     };

@@ -7,8 +7,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Server.Observability;
 
 /// <summary>
-/// What makes two log lines the same: logger, event, and the values that name something, such as topics, partitions, brokers and reasons. What only
-/// measures, or differs by itself each time, does not count: offsets, bytes, times, and the port a client happens to have.
+/// Builds the deduplication key of a log line from its logger, event and identifying values, such as topics, partitions, brokers and reasons. Values
+/// that vary each time are ignored: offsets, sizes, times and client ports.
 /// </summary>
 internal static class RepeatKey
 {
@@ -40,9 +40,9 @@ internal static class RepeatKey
     };
 }
 
-/// <summary>A value of log lines of which only a part tells one line from another.</summary>
+/// <summary>A log value that contributes only part of itself to the deduplication key.</summary>
 internal interface INamesRepeats
 {
-    /// <summary>That part.</summary>
+    /// <summary>The part used in the key.</summary>
     string RepeatName { get; }
 }

@@ -3,21 +3,21 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Server.Observability;
 
 /// <summary>
-/// Writes a line that comes again and again once a minute, with how often it came: what clients, peers and disks can cause without end must not fill
-/// a disk. The first one is written at once. The others are counted, and the count follows within the minute, or at the end.
+/// Rate-limits identical log lines to one per minute, so that clients, peers and failing disks cannot fill a disk with logs. The first occurrence is
+/// written immediately. Repeats are counted, and the count is logged within a minute or at shutdown.
 /// </summary>
 /// <remarks>
-/// <see cref="RepeatKey"/> says which lines are the same. Lines below the level of information always pass, because whoever switches them on wants to
-/// see each.
+/// <see cref="RepeatKey"/> defines which lines are identical. Debug and trace lines are never suppressed, because an operator who enables them wants
+/// every line.
 /// </remarks>
-/// <param name="inner">The host's factory. It is not disposed with this one.</param>
-/// <param name="time">The clock of the minute.</param>
+/// <param name="inner">The host's factory, which this class does not dispose.</param>
+/// <param name="time">The clock for the interval.</param>
 internal sealed class RepeatedLines(ILoggerFactory inner, TimeProvider time) : ILoggerFactory
 {
-    /// <summary>The least time between two lines that are the same.</summary>
+    /// <summary>The minimum time between identical lines.</summary>
     internal static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    /// <summary>Lines that are remembered; the one that was written first is forgotten for another.</summary>
+    /// <summary>The maximum number of tracked lines. The oldest is evicted first.</summary>
     internal const int LinesMax = 1000;
 
     private readonly Lock _lock = new();
@@ -32,10 +32,10 @@ internal sealed class RepeatedLines(ILoggerFactory inner, TimeProvider time) : I
     /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
 
-    /// <summary>Writes what is held back, since the process may end before it is due. Lines that come again are held back as before.</summary>
+    /// <summary>Flushes suppressed lines early, since the process may exit before they are due. Later repeats are still suppressed.</summary>
     internal void WriteHeld() => WriteThose(static (_, _) => true);
 
-    /// <summary>Writes what is held back. Lines that come later pass.</summary>
+    /// <summary>Flushes suppressed lines and disables further suppression.</summary>
     public void Dispose()
     {
         List<Remembered> rest;
@@ -49,7 +49,7 @@ internal sealed class RepeatedLines(ILoggerFactory inner, TimeProvider time) : I
         Write(rest);
     }
 
-    /// <summary>True when <paramref name="line"/> is to be written now; otherwise it is held back.</summary>
+    /// <summary>Returns true if <paramref name="line"/> should be written now; otherwise records it as suppressed.</summary>
     private bool IsNews(string key, HeldLine line)
     {
         Remembered? forgotten = null;
@@ -72,17 +72,17 @@ internal sealed class RepeatedLines(ILoggerFactory inner, TimeProvider time) : I
         return true;
     }
 
-    /// <summary>Makes room; returns a line that was held back and has to be written for that.</summary>
+    /// <summary>Evicts entries to make room. Returns an evicted entry whose suppressed repeats must be written, if any.</summary>
     private Remembered? ForgetOne(long now)
     {
         foreach (var old in _lines.Values.Where(l => l.Times == 0 && time.GetElapsedTime(l.Since, now) >= Interval).ToList()) _lines.Remove(old.Key);
         if (_lines.Count < LinesMax) return null;
-        var first = _lines.Values.MinBy(static l => l.Since)!; // there are as many as there may be
+        var first = _lines.Values.MinBy(static l => l.Since)!; // the table is full, so not empty
         _lines.Remove(first.Key);
         return first.Times > 0 ? first : null;
     }
 
-    /// <summary>Wakes up when the first of the lines that are held back is due. Nothing held back, no timer.</summary>
+    /// <summary>Sets the timer for the earliest suppressed line. The timer runs only while lines are suppressed.</summary>
     private void Arm()
     {
         var since = _lines.Values.Where(static l => l.Times > 0).Min(static l => l.Since);
@@ -116,7 +116,7 @@ internal sealed class RepeatedLines(ILoggerFactory inner, TimeProvider time) : I
         return taken;
     }
 
-    /// <summary>In the order in which they came last, so that the newest state of things is the last that is read.</summary>
+    /// <summary>Writes the lines in order of their last occurrence, so that the latest state appears last.</summary>
     private void Write(List<Remembered> lines)
     {
         foreach (var line in lines.OrderBy(static l => l.Last))
@@ -127,19 +127,20 @@ internal sealed class RepeatedLines(ILoggerFactory inner, TimeProvider time) : I
             }
             catch (Exception)
             {
-                // The host's logger failed, and there is nowhere to say so. On the timer's thread it would end the process, in a stop the stop.
+                // The host's logger failed, so the error cannot be logged. Rethrowing would crash the process on the timer thread, or abort a
+                // shutdown.
             }
         }
     }
 
-    /// <summary>A line that was written, and what has come of its kind since.</summary>
+    /// <summary>A written line and its suppressed repeats.</summary>
     private sealed class Remembered(string key, long since)
     {
         internal string Key => key;
 
         internal long Since => since;
 
-        /// <summary>The place of the newest one among all that were held back.</summary>
+        /// <summary>The sequence number of the latest repeat among all suppressed lines.</summary>
         internal long Last { get; private set; }
 
         internal int Times { get; private set; }
@@ -168,7 +169,7 @@ internal sealed class RepeatedLines(ILoggerFactory inner, TimeProvider time) : I
             }
             catch (Exception)
             {
-                // As for lines that were held back: what the broker does must not depend on whether the host can write about it.
+                // As with suppressed lines, a failure in the host's logger must not affect the broker.
             }
         }
     }

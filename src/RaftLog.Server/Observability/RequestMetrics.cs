@@ -2,7 +2,7 @@ using Prometheus;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>Kafka requests: how many, how they ended, how long they took and where.</summary>
+/// <summary>Kafka request counts, errors and latency by phase.</summary>
 public sealed class RequestMetrics
 {
     private readonly MetricNames _names;
@@ -35,10 +35,10 @@ public sealed class RequestMetrics
         _unknown = new ApiSeries(this, "unknown");
     }
 
-    /// <summary>Counts one answered request.</summary>
+    /// <summary>Counts one completed request.</summary>
     /// <param name="apiKey">The API key of the request.</param>
-    /// <param name="errorCode">The first error in the answer; 0 when there is none.</param>
-    /// <param name="seconds">From the request's last byte to the answer being written.</param>
+    /// <param name="errorCode">The first error code in the response, or 0 if there is none.</param>
+    /// <param name="seconds">The time from the request's last byte until the response was written.</param>
     public void Completed(short apiKey, short errorCode, double seconds)
     {
         var api = SeriesOf(apiKey);
@@ -47,33 +47,34 @@ public sealed class RequestMetrics
         if (errorCode != 0) api.Error(errorCode).Inc();
     }
 
-    /// <summary>Adds the time one request spent in one phase. Most APIs never wait, so an API has series for waits from its first one on.</summary>
+    /// <summary>
+    /// Records the time that a request spent in one phase. Most APIs never wait, so an API's wait series is created on its first wait.
+    /// </summary>
     public void InPhase(short apiKey, RequestPhase phase, double seconds)
     {
         var api = SeriesOf(apiKey);
         if (phase != RequestPhase.Wait || seconds > 0 || api.HasWaited) api.Phase(phase).Observe(seconds);
     }
 
-    /// <summary>A client over a quota is to wait for so much longer.</summary>
+    /// <summary>Records throttle time for a client that exceeded a quota.</summary>
     /// <param name="quota">Kafka's name for the quota.</param>
-    /// <param name="seconds">How much longer than it already had to.</param>
+    /// <param name="seconds">The time added to the client's existing throttle.</param>
     public void Throttled(string quota, double seconds) => _throttled.WithLabels(quota).Inc(seconds);
 
-    /// <summary>How many requests of an API were answered, and how long they took: in all, or in one phase.</summary>
+    /// <summary>Returns an API's request count and total duration, overall or for one phase.</summary>
     internal (long Count, double Seconds) TotalOf(short apiKey, RequestPhase? phase = null) => SeriesOf(apiKey).Total(phase);
 
     private ApiSeries SeriesOf(short apiKey) => (uint)apiKey < (uint)_apis.Length ? _apis[apiKey] ?? _unknown : _unknown;
 
     private static HistogramConfiguration Buckets(params string[] labels) => new() { Buckets = BrokerMetrics.DurationBuckets, LabelNames = labels };
 
-    /// <summary>The resolved children of one API.</summary>
+    /// <summary>The cached labeled series of one API.</summary>
     /// <remarks>
-    /// Each is resolved at its first use and kept, so that APIs nobody calls have no series. Two threads may resolve the same
-    /// one at once: the library hands both the same child.
+    /// Each series is resolved on first use, so unused APIs have none. A race is harmless: the library returns the same child to both threads.
     /// </remarks>
     private sealed class ApiSeries(RequestMetrics owner, string api)
     {
-        /// <summary>Kafka's codes start at -1 (UNKNOWN_SERVER_ERROR) and end below 200; what lies outside shares the last place.</summary>
+        /// <summary>Kafka's codes range from -1 (UNKNOWN_SERVER_ERROR) to below 200. Codes that do not fit share the last slot.</summary>
         private const int ErrorPlaces = 256;
 
         private static readonly string[] PhaseNames = ["local", "wait", "send"];
@@ -86,7 +87,7 @@ public sealed class RequestMetrics
 
         public bool HasWaited => _phaseChildren[(int)RequestPhase.Wait] is not null;
 
-        /// <summary>Both are there from the first request on: an alert on errors would miss the first one if its series began with it.</summary>
+        /// <summary>Creates both result series on the first request. An alert would miss the first error if that error created the series.</summary>
         public Counter.Child Result(bool isOk)
         {
             _ok ??= owner._requests.WithLabels(api, "ok");
@@ -94,7 +95,7 @@ public sealed class RequestMetrics
             return isOk ? _ok : _failed;
         }
 
-        /// <summary>Makes no series: who only looks is no caller of the API.</summary>
+        /// <summary>Reads the totals without creating a series for an unused API.</summary>
         public (long, double) Total(RequestPhase? phase) => (phase is { } one ? _phaseChildren[(int)one] : _duration) is { } series ? (series.Count, series.Sum) : default;
 
         public Histogram.Child Duration() => _duration ??= owner._durations.WithLabels(api);
@@ -109,15 +110,15 @@ public sealed class RequestMetrics
     }
 }
 
-/// <summary>Where a request spends time.</summary>
+/// <summary>A phase of request processing.</summary>
 public enum RequestPhase
 {
-    /// <summary>Decoded and handled, on the thread that received it.</summary>
+    /// <summary>Decoding and handling, on the receiving thread.</summary>
     Local,
 
-    /// <summary>Waiting, until its entries are committed or there is something to fetch.</summary>
+    /// <summary>Waiting for entries to commit or for data to fetch.</summary>
     Wait,
 
-    /// <summary>Its answer waits for its turn and is written.</summary>
+    /// <summary>Waiting for earlier responses, and writing the response.</summary>
     Send,
 }

@@ -2,7 +2,7 @@ using Prometheus;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>Series that come and go with what they are about.</summary>
+/// <summary>A labeled gauge that removes any series not set between <c>Begin</c> and <c>End</c>.</summary>
 internal sealed class ShownSeries(Gauge gauge)
 {
     private Dictionary<string, string[]> _shown = new(StringComparer.Ordinal);

@@ -57,7 +57,7 @@ public sealed class StateMetrics
         registry.AddBeforeCollectCallback(Collect);
     }
 
-    /// <summary>Says whom to ask at each scrape; null when the broker stops. Before the first call the gauges are 0.</summary>
+    /// <summary>Sets the source to read at each scrape; null when the broker stops. The gauges are 0 before the first call.</summary>
     public void ReadFrom(IBrokerMetricsSource? source)
     {
         lock (_guard) _source = source;
@@ -65,7 +65,7 @@ public sealed class StateMetrics
 
     private void Collect()
     {
-        // Two scrapes may come at once; each would clear what the other just counted.
+        // Concurrent scrapes would clear each other's values.
         lock (_guard)
         {
             if (_source is null) return;
@@ -104,7 +104,7 @@ public sealed class StateMetrics
             topicSizes[partition.Topic] = topicSizes.GetValueOrDefault(partition.Topic) + partition.SizeBytes;
             if (partition.IsOpen) _partitions?.Set(partition);
 
-            // Alerts on topics that nobody writes to need counters that begin at 0.
+            // Initialize the counters to 0, so that alerts on idle topics work.
             if (!partition.IsInternal) _topics.Of(partition.Topic);
         }
 
@@ -133,10 +133,10 @@ public sealed class StateMetrics
         }
     }
 
-    /// <summary>The series of single partitions, with their resolved children; those of partitions that are gone are dropped.</summary>
+    /// <summary>Caches the per-partition series, and drops the series of removed partitions.</summary>
     /// <remarks>
-    /// An internal topic has 50 partitions, most of which stay empty for ever in a small cluster: they have series once there is a record in them.
-    /// What is wrong with any partition shows in the counts over all of them.
+    /// An internal topic has 50 partitions, most of which stay empty in a small cluster, so they get series only after their first record. The
+    /// aggregate health counts cover all partitions.
     /// </remarks>
     private sealed class PartitionGauges(MetricFactory factory)
     {

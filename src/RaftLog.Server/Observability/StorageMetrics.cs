@@ -18,7 +18,7 @@ public sealed class StorageMetrics
         _fsyncs = factory.CreateCounter("raftlog_storage_fsyncs_total", "Completed fsyncs.");
     }
 
-    /// <summary>How many syncs there were, and how long they took together.</summary>
+    /// <summary>The count and total duration of fsyncs.</summary>
     internal (long Count, double Seconds) Syncs => (_fsync.Count, _fsync.Sum);
 
     /// <summary>Entries were handed to the operating system.</summary>

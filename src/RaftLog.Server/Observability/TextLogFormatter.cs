@@ -6,10 +6,10 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>Log lines for people: <c>12:04:31.120 INF raft[3] became leader term=7</c>; 3 is the node's id.</summary>
-/// <param name="formatterName">The name the console provider finds it by.</param>
+/// <summary>Formats human-readable log lines: <c>12:04:31.120 INF raft[3] became leader term=7</c>, where 3 is the node id.</summary>
+/// <param name="formatterName">The name registered with the console provider.</param>
 /// <param name="nodeId">The broker's <c>node.id</c>.</param>
-/// <param name="time">The clock and time zone of the time of day.</param>
+/// <param name="time">The clock and time zone for timestamps.</param>
 /// <param name="forSystemd">Starts a line with the journal's priority (<c>&lt;6&gt;</c>) and leaves the time to the journal.</param>
 internal sealed class TextLogFormatter(string formatterName, int nodeId, TimeProvider time, bool forSystemd) : ConsoleFormatter(formatterName)
 {

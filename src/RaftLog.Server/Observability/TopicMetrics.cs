@@ -11,7 +11,10 @@ public sealed class TopicMetrics
     private readonly Counter _recordsIn;
     private readonly ConcurrentDictionary<string, TopicTraffic> _topics = new(StringComparer.Ordinal);
 
-    /// <summary>Held while a topic's series come or go: those of a new topic would go with those of a deleted one that had its name.</summary>
+    /// <summary>
+    /// Held while adding or removing a topic's series. Otherwise removing a deleted topic could also remove the series of a new topic with the same
+    /// name.
+    /// </summary>
     private readonly Lock _series = new();
     private TrafficSample _ofTopicsGone;
 
@@ -22,7 +25,7 @@ public sealed class TopicMetrics
         _recordsIn = factory.CreateCounter("raftlog_topic_records_in_total", "Records appended for producers.", "topic");
     }
 
-    /// <summary>The counters of one topic. Keep the result beside the partition: it counts without a look-up.</summary>
+    /// <summary>Returns a topic's counters. Cache the result with the partition to avoid repeated lookups.</summary>
     public TopicTraffic Of(string topic)
     {
         if (_topics.TryGetValue(topic, out var known)) return known;
@@ -32,7 +35,7 @@ public sealed class TopicMetrics
         }
     }
 
-    /// <summary>What each topic has counted, and the sum over all that ever were on this broker, which does not fall when one leaves.</summary>
+    /// <summary>Returns the counters per topic and their total. The total includes removed topics, so it never decreases.</summary>
     internal (Dictionary<string, TrafficSample> ByTopic, TrafficSample All) Sample()
     {
         lock (_series)
@@ -43,11 +46,12 @@ public sealed class TopicMetrics
     }
 
     /// <summary>
-    /// Drops the series of topics that are not on this broker any more. Objects from <see cref="Of"/> may still be called and count nothing.
+    /// Drops the series of topics that are no longer on this broker. Their objects from <see cref="Of"/> remain safe to call, but are no longer
+    /// exported.
     /// </summary>
     internal void KeepOnly(IReadOnlyDictionary<string, long> topics)
     {
-        // Keys are those of this moment: topics that producers bring back meanwhile would keep the scrape here.
+        // Keys is a snapshot. With live enumeration, topics re-added by producers could keep the scrape in this loop.
         foreach (var topic in _topics.Keys)
         {
             if (topics.ContainsKey(topic)) continue;
@@ -62,7 +66,7 @@ public sealed class TopicMetrics
     }
 }
 
-/// <summary>The traffic counters of one topic; any thread may count.</summary>
+/// <summary>The traffic counters of one topic. Thread-safe.</summary>
 public sealed class TopicTraffic
 {
     private readonly Counter.Child _receivedBytes;
@@ -85,6 +89,6 @@ public sealed class TopicTraffic
         _recordsIn.Inc(records);
     }
 
-    /// <summary>Batches were put into an answer to a consumer.</summary>
+    /// <summary>Batches were added to a fetch response.</summary>
     public void Sent(long bytes) => _sentBytes.Inc(bytes);
 }

@@ -3,7 +3,9 @@ using RaftLog.Coordination.Transactions;
 
 namespace RaftLog.Server.Observability;
 
-/// <summary>The transactions that this broker coordinates. No series carries a transactional id: applications make up thousands.</summary>
+/// <summary>
+/// Metrics for the transactions that this broker coordinates. No series has a transactional id label, because applications create thousands of ids.
+/// </summary>
 internal sealed class TransactionMetrics
 {
     private readonly Dictionary<TransactionEndCause, Counter.Child> _ended;
@@ -34,10 +36,12 @@ internal sealed class TransactionMetrics
         registry.AddBeforeCollectCallback(CollectAsync);
     }
 
-    /// <summary>Says whom to ask at each scrape.</summary>
+    /// <summary>Sets the source to read at each scrape.</summary>
     internal void ReadFrom(Func<Task<TransactionSample[]>> source) => Volatile.Write(ref _source, source);
 
-    /// <summary>An end is committed. An inherited one is for the coordinator that decided it to count.</summary>
+    /// <summary>
+    /// Counts a transaction whose outcome is committed to the log. An inherited outcome is skipped: the coordinator that decided it counts it.
+    /// </summary>
     internal void Ended(TransactionEndCause cause) => _ended.GetValueOrDefault(cause)?.Inc();
 
     internal void MarkersRetried() => _retries.Inc();

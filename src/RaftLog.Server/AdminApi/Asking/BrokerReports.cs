@@ -7,7 +7,9 @@ using RaftLog.Server.Handlers;
 
 namespace RaftLog.Server.AdminApi.Asking;
 
-/// <summary>Asks every broker at once for what Kafka's protocol has no words for. Who does not answer in time is named, and not waited for.</summary>
+/// <summary>
+/// Queries all brokers in parallel for data that the Kafka protocol does not expose. Brokers that time out are reported as missing.
+/// </summary>
 internal sealed class BrokerReports
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -23,7 +25,7 @@ internal sealed class BrokerReports
         _question.Register(calls);
     }
 
-    /// <returns>The reports by ascending broker, and who gave none.</returns>
+    /// <returns>The reports in broker id order, and the brokers that returned none.</returns>
     internal async Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(ApiRequest request, ReportQuestion question)
     {
         var client = request.Caller.Client;
@@ -32,10 +34,10 @@ internal sealed class BrokerReports
         return ([.. answers.OfType<BrokerReport>()], [.. answers.OfType<Gap>()]);
     }
 
-    /// <returns>A report or a gap.</returns>
+    /// <returns>A <c>BrokerReport</c>, or a <c>Gap</c> on failure.</returns>
     private async Task<object> AskAsync(BrokerImage broker, byte[] question, TimeSpan? watch, CancellationToken cancellationToken)
     {
-        // One that hangs would cost every request its whole patience, for as long as it hangs. Who looks for a fault has that time.
+        // Skip fenced brokers, because a hung broker would delay every request by the full timeout. Diagnostic (watch) requests accept that delay.
         if (watch is null && broker.IsFenced && broker.Id != _services.Cluster.SelfId) return new Gap(broker.Id.Value, $"Broker {broker.Id} is down.");
         try
         {

@@ -10,18 +10,20 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.AdminApi.Asking;
 
 /// <summary>
-/// Has a broker handle a Kafka request in the name of the API's caller. Permissions, quotas and every check are then those that a client would meet
-/// there. Request and answer travel as a <see cref="ForwardedRequest"/>.
+/// Sends a Kafka request to a broker on behalf of the admin API's caller, so the same ACLs, quotas and validation apply as for a Kafka client. The
+/// request and response are encoded by <see cref="ForwardedRequest"/>.
 /// </summary>
 internal sealed class ClientCalls
 {
-    /// <summary>What a request that changes something gives its handler.</summary>
+    /// <summary>The timeout passed to the handler in mutating requests.</summary>
     internal const int ChangeTimeoutMs = 10_000;
 
     private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ChangePatience = TimeSpan.FromMilliseconds(ChangeTimeoutMs) + ReadPatience;
 
-    /// <summary>There is no connection to mute, so the answer of who is over a quota waits, but not until they would give up.</summary>
+    /// <summary>
+    /// The maximum throttle delay. With no connection to mute, throttling delays the response instead, and must stay below the request timeout.
+    /// </summary>
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(3);
 
     private readonly HandlerServices _services;
@@ -35,19 +37,19 @@ internal sealed class ClientCalls
         _question.Register(calls);
     }
 
-    /// <summary>Asks for something that changes nothing.</summary>
-    /// <exception cref="ApiException">The broker does not answer.</exception>
+    /// <summary>Sends a read-only request.</summary>
+    /// <exception cref="ApiException">The broker does not respond.</exception>
     internal Task<TResponse> AskAsync<TResponse>(ApiRequest asker, NodeId broker, IWireMessage request, short version)
         where TResponse : class, IKafkaMessage<TResponse> => CallAsync<TResponse>(asker.Caller, broker, request, version, ReadPatience, asker.Aborted);
 
-    /// <summary>Asks for a change, and notes in the audit trail how it ended: also when the caller has left by then.</summary>
-    /// <param name="caller">Who wants it.</param>
-    /// <param name="broker">Who can make it.</param>
+    /// <summary>Sends a mutating request and records its outcome in the audit log, even if the caller has disconnected.</summary>
+    /// <param name="caller">The caller that requested the change.</param>
+    /// <param name="broker">The broker that handles the request.</param>
     /// <param name="request">The request.</param>
-    /// <param name="version">Its version.</param>
-    /// <param name="told">What changes and how, for the audit trail.</param>
-    /// <param name="outcomeOf">Finds the error in the answer.</param>
-    /// <exception cref="ApiException">The broker does not answer, and may have made the change.</exception>
+    /// <param name="version">The API version.</param>
+    /// <param name="told">The resource and the change, for the audit log.</param>
+    /// <param name="outcomeOf">Extracts the error code from the response.</param>
+    /// <exception cref="ApiException">The broker does not respond. It may have applied the change.</exception>
     internal async Task<TResponse> ChangeAsync<TResponse>(
         Caller caller, NodeId broker, IWireMessage request, short version, (string Resource, string Change) told, Func<TResponse, ErrorCode> outcomeOf)
         where TResponse : class, IKafkaMessage<TResponse>
@@ -102,14 +104,14 @@ internal sealed class ClientCalls
         }
         finally
         {
-            context.Release(); // a fetch borrows from the log
+            context.Release(); // a fetch response holds log buffers
         }
 
         if (slot.Pause > TimeSpan.Zero) await Task.Delay(slot.Pause, _services.Time);
         return answer;
     }
 
-    /// <summary>Stands in for a connection with one request.</summary>
+    /// <summary>A response queue for a single request, used in place of a connection.</summary>
     private sealed class Slot : IResponseQueue
     {
         private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -122,7 +124,7 @@ internal sealed class ClientCalls
 
         public void Retain(long bytes)
         {
-            // The answer is copied at once.
+            // The response is copied immediately.
         }
 
         public TimeSpan Mute(TimeSpan duration)

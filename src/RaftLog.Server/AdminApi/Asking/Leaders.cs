@@ -7,25 +7,25 @@ using RaftLog.Server.Handlers;
 
 namespace RaftLog.Server.AdminApi.Asking;
 
-/// <summary>Finds the leaders of partitions, and asks them for offsets.</summary>
+/// <summary>Finds partition leaders and queries them for offsets.</summary>
 internal static class Leaders
 {
-    /// <summary>What ListOffsets takes in place of a time.</summary>
+    /// <summary>The sentinel timestamps of ListOffsets.</summary>
     internal const long Latest = -1, Earliest = -2;
 
-    /// <summary>The broker to go to; none when the last that is known is fenced.</summary>
+    /// <summary>Returns the last known leader, or <c>NodeId.None</c> if it is fenced or unknown.</summary>
     internal static NodeId Of(ApiRequest request, RaftGroupId group)
     {
         var leader = Leadership.Of(request.Services.Handlers, request.Image, group).Leader;
         return request.Image.TryGetBroker(leader, out var broker) && !broker.IsFenced ? leader : NodeId.None;
     }
 
-    /// <exception cref="ApiException">There is none.</exception>
+    /// <exception cref="ApiException">The partition has no leader.</exception>
     internal static NodeId Require(ApiRequest request, TopicImage topic, int partition) =>
         Of(request, topic.GroupOf(partition)) is { IsNone: false } leader ? leader : throw NoLeader($"{topic.Name}/{partition}");
 
-    /// <summary>For each partition the first offset at or after a time, -1 when there is none; with one request to each leader.</summary>
-    /// <returns>The offsets by partition, and why others lack.</returns>
+    /// <summary>Finds each partition's first offset at or after a timestamp, or -1 if there is none. Sends one request per leader.</summary>
+    /// <returns>The offsets by partition, and the errors for the remaining partitions.</returns>
     internal static async Task<(Dictionary<int, long> Offsets, List<(Gap Gap, ApiException Problem)> Failures)> ListOffsetsAsync(
         ApiRequest request, TopicImage topic, IEnumerable<int> partitions, long timestamp, bool onlyStable = false)
     {

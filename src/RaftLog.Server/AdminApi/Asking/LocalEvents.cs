@@ -7,14 +7,14 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.AdminApi.Asking;
 
 /// <summary>
-/// This broker's share of a page of events. Leaders and brokers that come and go are what Metadata tells any client. The other lines are for those
-/// who may read the log.
+/// Builds this broker's contribution to a page of events. Leader and fencing changes need no extra authorization, since Metadata exposes them to any
+/// client. Other events require access to the broker log.
 /// </summary>
 internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory history, Caller caller)
 {
     private readonly bool _readsLog = caller.MayReadLog();
 
-    /// <returns>The events that could be on the page, and how many pass the filters.</returns>
+    /// <returns>The candidate events for the page, and the number that match the filters.</returns>
     internal Page<ClusterEvent> List(EventQuestion question)
     {
         var events = history.List()
@@ -33,7 +33,7 @@ internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory histor
         _ => Severity.Info,
     };
 
-    /// <returns>Null for what is not the caller's to see, or is about a topic that is gone.</returns>
+    /// <returns>Null if the caller may not see the event, or it is an election in a deleted topic.</returns>
     private ClusterEvent? Tell(Happening happening)
     {
         var self = cluster.SelfId.Value;

@@ -10,12 +10,14 @@ using RaftLog.Server.Hosting;
 namespace RaftLog.Server.AdminApi.Asking;
 
 /// <summary>
-/// This broker's share of a page of consumer groups. As with ListGroups, who may describe the cluster sees every group's name and state; members and
-/// offsets take Describe on the group, and on the topic.
+/// Builds this broker's contribution to a page of consumer groups. As with ListGroups, Describe on the cluster reveals every group's name and state.
+/// Members require Describe on the group, and offsets also on the topic.
 /// </summary>
 internal sealed class LocalGroups(HandlerServices services, PartitionEnds ends, Caller caller)
 {
-    /// <summary>Less than the asking broker's patience: a leader that hangs costs the lags that depend on it, and not this whole share.</summary>
+    /// <summary>
+    /// Shorter than the requesting broker's timeout, so a hung leader leaves only the affected lags unknown and does not fail the whole report.
+    /// </summary>
     private static readonly TimeSpan EndsPatience = TimeSpan.FromSeconds(1);
 
     private readonly GroupMetricsSource _source = new(services.Groups, ends);
@@ -41,7 +43,9 @@ internal sealed class LocalGroups(HandlerServices services, PartitionEnds ends, 
 
     private static TopicPartition PartitionOf(OffsetSample offset) => new(offset.Topic, offset.Partition);
 
-    /// <summary>All else stays as it was when the page was cut, though a group may have changed or gone since.</summary>
+    /// <summary>
+    /// Adds the current offsets. Other fields keep the values used to select the page, even if a group has since changed or been deleted.
+    /// </summary>
     private async Task<List<GroupSample>> WithOffsetsAsync(List<GroupSample> groups)
     {
         var byId = groups.DistinctBy(static group => group.GroupId).ToDictionary(static group => group.GroupId);
@@ -50,7 +54,7 @@ internal sealed class LocalGroups(HandlerServices services, PartitionEnds ends, 
         return [.. byId.Values];
     }
 
-    /// <summary>Without its topics, which no order needs.</summary>
+    /// <summary>Builds a summary without topics, which sorting does not need.</summary>
     private GroupSummary Outline(GroupSample group, long? lag) => new(
         group.GroupId, group.Type == GroupType.Classic ? "classic" : "consumer", group.StateName, services.Cluster.SelfId.Value, Sees(group) ? group.Members : null, Topics: [], lag);
 
@@ -59,7 +63,7 @@ internal sealed class LocalGroups(HandlerServices services, PartitionEnds ends, 
 
     private List<string> TopicsOf(GroupSample group) => [.. OffsetsOf(group).Select(static offset => offset.Topic).Distinct().Order(StringComparer.Ordinal)];
 
-    /// <summary>Those that are the caller's to see.</summary>
+    /// <summary>Returns the offsets that the caller is authorized to see.</summary>
     private IEnumerable<OffsetSample> OffsetsOf(GroupSample group) => Sees(group) ? group.Offsets.Where(offset => offset.Position >= 0 && Sees(offset.Topic)) : [];
 
     private bool Sees(GroupSample group) => caller.May(AclOperation.Describe, AclResource.Group, group.GroupId);

@@ -11,7 +11,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.AdminApi.Asking;
 
-/// <summary>Writes this broker's report, from what partitions publish and metrics count anyway. No sleeping group is woken for it.</summary>
+/// <summary>Builds this broker's report from published partition status and existing metrics. It does not wake quiesced groups.</summary>
 internal sealed class LocalReporter(BrokerNode node, ClusterMember member, HandlerServices services, PartitionEnds ends, BrokerMetrics metrics)
 {
     private const int LargestCount = 10;

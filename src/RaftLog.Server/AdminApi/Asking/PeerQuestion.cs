@@ -5,19 +5,19 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.AdminApi.Asking;
 
-/// <summary>Asks a broker for the API: this one as any other, so that there is one way to an answer, and never for longer than a set time.</summary>
-/// <param name="kind">The call.</param>
-/// <param name="answerHere">What answers it on this broker.</param>
+/// <summary>An admin API call to a broker, with a timeout. Local and remote calls use the same handler, so there is only one code path.</summary>
+/// <param name="kind">The call type.</param>
+/// <param name="answerHere">The handler on this broker.</param>
 /// <param name="self">This broker.</param>
-/// <param name="peers">The others.</param>
+/// <param name="peers">Sends calls to other brokers.</param>
 /// <param name="time">The broker's clock.</param>
 internal sealed class PeerQuestion(
     PeerCallKind kind, Func<ReadOnlyMemory<byte>, Task<ReadOnlyMemory<byte>>> answerHere, NodeId self, IPeerCalls peers, TimeProvider time)
 {
-    /// <summary>Has other brokers' questions answered, away from the thread that reads their connection.</summary>
+    /// <summary>Registers the handler for calls from other brokers. It runs on the thread pool, not on the connection's read thread.</summary>
     internal void Register(PeerCallDispatcher calls) => calls.Register(kind, (_, question, _) => new(Task.Run(() => answerHere(question), CancellationToken.None)));
 
-    /// <exception cref="ApiException">There is no answer. The broker may have acted.</exception>
+    /// <exception cref="ApiException">No response arrived. The broker may still have processed the call.</exception>
     internal async Task<ReadOnlyMemory<byte>> AskAsync(NodeId broker, ReadOnlyMemory<byte> question, TimeSpan patience, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(patience, time);

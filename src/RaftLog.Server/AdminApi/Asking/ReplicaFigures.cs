@@ -4,7 +4,9 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.AdminApi.Asking;
 
-/// <summary>What a replica knows of itself. <c>Trouble</c> is null while it is sound; then only its leader knows whether it keeps up.</summary>
+/// <summary>
+/// A replica's self-reported state. <c>Trouble</c> is null for a healthy replica; only the leader knows whether such a replica is in sync.
+/// </summary>
 internal sealed record ReplicaFigures(
     Guid Topic, int Partition, ReplicaCondition? Trouble, int Term, long Start, long HighWatermark, long Stable, long End, long Bytes)
 {

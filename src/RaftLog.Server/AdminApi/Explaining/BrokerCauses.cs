@@ -6,18 +6,18 @@ using static RaftLog.Server.Wording;
 namespace RaftLog.Server.AdminApi.Explaining;
 
 /// <summary>
-/// What can be wrong with a broker, whatever the question is. Messages have no figures, so that two looks at the same fault are known as one; those are in
-/// the evidence.
+/// Detects broker-level problems for all kinds of explanation. Measurements go in the evidence and never in the message, so that duplicate reports of
+/// one fault can be merged.
 /// </summary>
 internal static class BrokerCauses
 {
-    /// <summary>From here on a sync, a round trip or a wait is worth a word. A spinning disk takes half of it.</summary>
+    /// <summary>The threshold for reporting an fsync, round trip or wait as slow. An fsync on a spinning disk takes half of this.</summary>
     internal static readonly TimeSpan Long = TimeSpan.FromMilliseconds(25);
 
     private const int SyncsMin = 3;
     private const string PeerSection = "cluster.listener.tls";
 
-    /// <summary>What is wrong with some brokers and between them, their disks aside.</summary>
+    /// <summary>Finds problems on and between the given brokers, excluding disk problems.</summary>
     internal static IEnumerable<Cause> Of(Inquiry inquiry, IReadOnlyCollection<int> brokers) =>
     [
         .. brokers.SelectMany(broker => Certificates(inquiry, broker)),
@@ -35,15 +35,15 @@ internal static class BrokerCauses
         return new Cause(severity, "diskFull", Troubles.FullDisk(broker), [.. evidence, .. more], Troubles.ForFullDisk, "raftlog topic list", broker);
     }
 
-    /// <summary>Null for a disk that is quick, or had nothing to do.</summary>
-    /// <param name="inquiry">What was seen.</param>
-    /// <param name="broker">Whose disk.</param>
-    /// <param name="isStalled">True when a replica there has waited for it all the time.</param>
+    /// <summary>Reports a slow disk. Returns null if the disk is fast or was idle.</summary>
+    /// <param name="inquiry">The collected observations.</param>
+    /// <param name="broker">The broker whose disk to check.</param>
+    /// <param name="isStalled">True if a replica waited for this disk throughout the observation window.</param>
     internal static Cause? SlowDisk(Inquiry inquiry, int broker, bool isStalled = false)
     {
         if (!inquiry.Watches.TryGetValue(broker, out var watch)) return null;
 
-        // A sync or two are late now and then on any disk.
+        // Any disk has an occasional slow fsync, so use a higher threshold when there are few samples.
         var isSlow = watch.MeanSync >= (watch.Syncs.Count >= SyncsMin ? Long : Long * 10);
         if (!isSlow && !isStalled) return null;
         List<string> evidence = isStalled ? [$"Records have waited for it for all of {Duration(inquiry.Duration)}."] : [];
@@ -71,7 +71,7 @@ internal static class BrokerCauses
             [.. inquiry.Missing.Where(gap => gap.Broker == broker).Select(static gap => Ended(gap.Reason)), .. evidence], Troubles.ForSilence, Broker: broker);
     }
 
-    /// <summary>Of two brokers that both answer. The way back breaks with the way there, and is not told again.</summary>
+    /// <summary>Finds broken links between brokers that both responded. Both directions fail together and are reported once.</summary>
     private static IEnumerable<Cause> BrokenLinks(Inquiry inquiry, int broker, IReadOnlyCollection<int> brokers)
     {
         if (!inquiry.Watches.ContainsKey(broker)) yield break;

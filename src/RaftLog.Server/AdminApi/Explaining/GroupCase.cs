@@ -5,7 +5,7 @@ using static RaftLog.Server.Wording;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>How a consumer group has got on between two looks.</summary>
+/// <summary>A consumer group's progress between two samples.</summary>
 internal sealed class GroupCase
 {
     internal GroupCase(Inquiry inquiry, GroupDetail before, GroupDetail after, TimeSpan between)
@@ -24,12 +24,12 @@ internal sealed class GroupCase
 
     internal Inquiry Inquiry { get; }
 
-    /// <summary>At the second look.</summary>
+    /// <summary>The group at the second sample.</summary>
     internal GroupDetail Group { get; }
 
     internal List<Position> Positions { get; }
 
-    /// <summary>True when members have come or gone, or partitions are being handed round.</summary>
+    /// <summary>True if the membership changed or the group was rebalancing.</summary>
     internal bool IsUnsettled { get; }
 
     internal string Answer(List<Cause> causes)

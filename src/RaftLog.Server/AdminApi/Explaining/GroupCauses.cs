@@ -4,22 +4,22 @@ using static RaftLog.Server.Wording;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>Why a consumer group lags, where its members are not to blame.</summary>
+/// <summary>Finds the causes of a consumer group's lag. Causes within its members are left to <c>MemberCauses</c>.</summary>
 internal static class GroupCauses
 {
-    /// <param name="group">What was seen of it.</param>
-    /// <param name="coordinator">The partition that keeps its offsets.</param>
+    /// <param name="group">The observations of the group.</param>
+    /// <param name="coordinator">The partition that stores the group's offsets.</param>
     internal static List<Cause> Of(GroupCase group, PartitionCase? coordinator)
     {
         var by = group.Positions.ToLookup(static each => each.Progress);
         List<int> leaders = [.. group.Positions.Select(static each => each.Partition?.Leader).Append(coordinator?.Leader).OfType<int>().Distinct().Order()];
         return
         [
-            // Offsets are committed from the disk's reserve.
+            // A full disk does not block offset commits, which use the disk reserve.
             .. (coordinator is null ? [] : PartitionCauses.Of(coordinator)).Where(static cause => cause is { Severity: Severity.Error, Code: not "diskFull" }),
-            .. Some(by[Progress.Leaderless]).Concat(Some(by[Progress.Unreadable])).SelectMany(static each => PartitionCauses.Of(each.Partition!)), // known, so watched
+            .. Some(by[Progress.Leaderless]).Concat(Some(by[Progress.Unreadable])).SelectMany(static each => PartitionCauses.Of(each.Partition!)), // set in these states
             .. Some(by[Progress.Unreadable]).Select(each => Unreadable(group, each)),
-            .. Some(by[Progress.Blocked]).Select(static each => TransactionCause.Of(each.Partition!)).OfType<Cause>(), // likewise
+            .. Some(by[Progress.Blocked]).Select(static each => TransactionCause.Of(each.Partition!)).OfType<Cause>(), // set in this state
             .. MemberCauses.Of(group),
             .. Unread(group),
             .. Overtaken([.. by[Progress.Overtaken]]),
@@ -27,7 +27,7 @@ internal static class GroupCauses
         ];
     }
 
-    /// <summary>For a group that could not be described at one of the two looks, or at both.</summary>
+    /// <summary>Explains a group that could not be described in one or both samples.</summary>
     internal static Explanation<PositionTrend> WithoutCoordinator(Inquiry inquiry, string group, PartitionCase? coordinator, ApiException problem, bool isBack)
     {
         var causes = coordinator is null ? [] : PartitionCauses.Of(coordinator);
@@ -43,7 +43,7 @@ internal static class GroupCauses
         return inquiry.Conclude<PositionTrend>(_ => answer, causes, []);
     }
 
-    /// <summary>The last members that came and went, under whichever coordinator.</summary>
+    /// <summary>Returns the latest membership changes recorded by any coordinator.</summary>
     internal static IEnumerable<string> Lately(GroupCase group) =>
         group.Inquiry.Watches.Values.SelectMany(static watch => watch.MemberChanges ?? []).OrderBy(static each => each.At).TakeLast(NamedMax)
             .Select(static each => Ended($"{Time(each.At)} {each.Line}"));
@@ -55,7 +55,7 @@ internal static class GroupCauses
         "Where another replica has it, that one takes over. Otherwise move the group past the offsets that the broker's log names; see docs/operating/corruption.md.",
         $"raftlog group describe {Word(group.Group.Id)}", position.Partition?.Leader);
 
-    /// <summary>Partitions that stand because nobody has them, or nobody has them for long.</summary>
+    /// <summary>Reports partitions that are stalled because they are unassigned or the group keeps rebalancing.</summary>
     private static IEnumerable<Cause> Unread(GroupCase group)
     {
         var waiting = group.Positions.FindAll(each => each.Progress is Progress.Stands or Progress.Overtaken && (each.Member is null || group.IsUnsettled));

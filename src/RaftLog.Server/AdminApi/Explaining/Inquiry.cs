@@ -10,10 +10,10 @@ using RaftLog.Server.Taps;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>All that the brokers have seen for one question. Those who judge by it ask nobody.</summary>
-/// <param name="image">The metadata at its end.</param>
-/// <param name="question">What they were to watch.</param>
-/// <param name="watches">Of those that answered, by broker.</param>
+/// <summary>All broker observations for one explain request. The analysis uses only this snapshot and makes no further calls.</summary>
+/// <param name="image">The metadata at the end of the observation window.</param>
+/// <param name="question">The observation request sent to the brokers.</param>
+/// <param name="watches">The returned observations, by broker id.</param>
 internal sealed class Inquiry(MetadataImage image, WatchQuestion question, SortedDictionary<int, BrokerWatch> watches)
 {
     private readonly ILookup<PartitionId, (int Broker, ReplicaWatch Replica)> _replicas =
@@ -29,24 +29,26 @@ internal sealed class Inquiry(MetadataImage image, WatchQuestion question, Sorte
 
     internal IReadOnlyDictionary<int, BrokerWatch> Watches => watches;
 
-    /// <summary>Those that were looked at.</summary>
+    /// <summary>The observed partitions.</summary>
     internal IEnumerable<PartitionId> Partitions => question.Partitions.Select(static each => each.Id);
 
     internal List<Gap> Missing { get; init; } = [];
 
-    /// <summary>The broker that was asked.</summary>
+    /// <summary>The broker that received the HTTP request.</summary>
     internal required int Self { get; init; }
 
-    /// <summary>Brokers that answered, and did not watch.</summary>
+    /// <summary>Brokers that responded without observations.</summary>
     internal HashSet<int> Unwatched { get; init; } = [];
 
     /// <summary>Whether the caller may describe a topic.</summary>
     internal Func<string, bool> Sees { get; init; } = static _ => true;
 
-    /// <summary>Whether the caller may know who has which quota.</summary>
+    /// <summary>Whether the caller may see client quotas.</summary>
     internal bool SeesQuotas { get; init; } = true;
 
-    /// <summary>By producer: what coordinators tell the caller of the transactions that were found open.</summary>
+    /// <summary>
+    /// The coordinators' descriptions of the observed open transactions, by producer id. Contains only those that the caller may see.
+    /// </summary>
     internal Dictionary<long, KnownTransaction> Transactions { get; } = [];
 
     internal static async Task<Inquiry> MakeAsync(ApiRequest request, WatchQuestion question)
@@ -73,27 +75,27 @@ internal sealed class Inquiry(MetadataImage image, WatchQuestion question, Sorte
         return inquiry;
     }
 
-    /// <summary>The replicas of a partition on the brokers that watched.</summary>
+    /// <summary>The observed replicas of a partition.</summary>
     internal IEnumerable<(int Broker, ReplicaWatch Replica)> ReplicasOf(PartitionId partition) => _replicas[partition];
 
     /// <summary>The election state of a partition's replicas and witnesses, on the brokers that report it.</summary>
     internal IEnumerable<ReplicaLog> LogsOf(PartitionId partition) => _logs[partition.Group];
 
-    /// <summary>What those that watched say of their way to a broker.</summary>
+    /// <summary>Returns the status of each observing broker's link to the given broker.</summary>
     internal IEnumerable<(int From, LinkStatus Link)> LinksTo(int broker) => watches
         .Where(watch => watch.Key != broker)
         .Select(watch => (watch.Key, watch.Value.Links.FirstOrDefault(link => link.Broker == broker) ?? new LinkStatus(broker, IsUp: false, null, null)));
 
-    /// <summary>True for a broker that answered, or that the cluster has in use and somebody reaches.</summary>
+    /// <summary>True if the broker responded, or is unfenced and reachable from another broker.</summary>
     internal bool IsThere(int broker) =>
         broker == Self || watches.ContainsKey(broker) || Unwatched.Contains(broker) || (!IsFenced(broker) && LinksTo(broker).Any(static each => each.Link.IsUp));
 
     internal bool IsFenced(int broker) => !image.Brokers.TryGetValue(broker, out var known) || known.IsFenced;
 
-    /// <summary>Puts causes in order, and says each once.</summary>
-    /// <param name="answer">Takes them, in that order.</param>
-    /// <param name="causes">Within each severity, what explains more comes first.</param>
-    /// <param name="figures">The numbers.</param>
+    /// <summary>Builds the explanation, with the causes sorted by severity and deduplicated.</summary>
+    /// <param name="answer">Builds the summary text from the sorted causes.</param>
+    /// <param name="causes">The causes, root causes first. This order is kept within each severity.</param>
+    /// <param name="figures">The measurements.</param>
     internal Explanation<TFigures> Conclude<TFigures>(Func<List<Cause>, string> answer, IEnumerable<Cause> causes, IEnumerable<TFigures> figures)
     {
         List<Cause> ordered = [.. causes.OrderByDescending(static cause => cause.Severity).DistinctBy(static cause => (cause.Code, cause.Message))];

@@ -5,15 +5,18 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.AdminApi.Explaining;
 
 /// <summary>A transaction as its coordinator describes it.</summary>
-/// <param name="Id">Its transactional id.</param>
-/// <param name="ProducerId">Its producer.</param>
-/// <param name="State">Kafka's name for its state.</param>
-/// <param name="Age">Since it began.</param>
-/// <param name="Timeout">At which age it is aborted.</param>
-/// <param name="Partitions">Those that belong to it.</param>
+/// <param name="Id">The transactional id.</param>
+/// <param name="ProducerId">The producer id.</param>
+/// <param name="State">The Kafka state name.</param>
+/// <param name="Age">The time since the transaction started.</param>
+/// <param name="Timeout">The age at which the transaction is aborted.</param>
+/// <param name="Partitions">The partitions in the transaction.</param>
 internal sealed record KnownTransaction(string Id, long ProducerId, string State, TimeSpan Age, TimeSpan Timeout, IReadOnlyList<TopicPartition> Partitions)
 {
-    /// <summary>Asks coordinators for the transactions of some producers. Those that do not answer, or not to this caller, are left out.</summary>
+    /// <summary>
+    /// Queries the coordinators for the given producers' transactions. Omits a transaction if its coordinator does not respond or the caller is not
+    /// authorized.
+    /// </summary>
     internal static async Task<IEnumerable<KnownTransaction>> FindAsync(ApiRequest request, IEnumerable<int> brokers, List<long> producers) =>
         (await Task.WhenAll(brokers.Select(broker => FindAsync(request, new NodeId(broker), producers)))).SelectMany(static found => found);
 

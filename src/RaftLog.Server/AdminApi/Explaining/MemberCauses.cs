@@ -6,15 +6,15 @@ using static RaftLog.Server.Wording;
 namespace RaftLog.Server.AdminApi.Explaining;
 
 /// <summary>
-/// Which members of a consumer group fall behind, and why. A broker sees fetches and commits, and not what a program does with a record, so some of this is
-/// only likely, and says so.
+/// Finds the lagging members of a consumer group and the reasons. A broker sees only fetches and commits, not record processing, so some findings are
+/// worded as likely rather than certain.
 /// </summary>
 internal static class MemberCauses
 {
-    /// <summary>A rebalance has a record fetched twice.</summary>
+    /// <summary>The number of fetches of one offset that indicates retries. A rebalance alone can cause two.</summary>
     private const int RetriesMin = 3;
 
-    /// <summary>Sound consumers commit more often than this.</summary>
+    /// <summary>Healthy consumers commit more often than this.</summary>
     private static readonly TimeSpan CommitsApartMax = TimeSpan.FromSeconds(90);
 
     internal static List<Cause> Of(GroupCase group)
@@ -23,7 +23,7 @@ internal static class MemberCauses
         List<List<Position>> slow = [], quick = [];
         var paused = QuotaCause.Find(group.Inquiry, QuotaKeys.ConsumerByteRate).ToList();
 
-        // Consumers that choose their partitions themselves are no members, and count as one.
+        // Consumers with manually assigned partitions are not group members, and are treated as a single member.
         foreach (var own in group.Positions.GroupBy(static each => each.Member?.Id).Select(static same => same.ToList()).OrderByDescending(static own => own.Sum(static each => each.Lag)))
         {
             var behind = own.FindAll(static each => each.Progress is Progress.Moves or Progress.Stands or Progress.NeverCommitted);
@@ -46,8 +46,8 @@ internal static class MemberCauses
     private static string Names(IEnumerable<Position> positions) => List(positions.Select(static each => each.Name));
 
     /// <summary>
-    /// The group's next record is fetched again and again, and never committed. It was there before the watch began, so others who follow the partition
-    /// are past it.
+    /// Detects a poison record: the group's next record is fetched repeatedly but never committed. The record predates the observation window, so
+    /// other consumers that tail the partition have already passed it.
     /// </summary>
     private static Cause? Retried(GroupCase group, Position position)
     {
@@ -70,7 +70,7 @@ internal static class MemberCauses
 
     private static string Show(Position position) => $"raftlog consume {Word(position.After.Topic)} -p {position.After.Partition} --from @{position.Next} -n 1 -o wide";
 
-    /// <summary>A member that commits in none of the partitions where it is behind.</summary>
+    /// <summary>Explains a member that has not committed in any partition where it lags.</summary>
     private static Cause Standing(GroupCase group, List<Position> own, List<Position> behind)
     {
         var (who, during) = (Capital(Who(own[0])), Duration(group.Inquiry.Duration));

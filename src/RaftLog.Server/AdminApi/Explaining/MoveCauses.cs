@@ -6,7 +6,7 @@ using static RaftLog.Server.Wording;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>What a partition's move waits for.</summary>
+/// <summary>Finds the reasons that a partition's reassignment has not completed.</summary>
 internal static class MoveCauses
 {
     internal static IEnumerable<Cause> Of(PartitionCase partition)
@@ -14,7 +14,7 @@ internal static class MoveCauses
         if (!partition.Image.IsMoving || partition is not { Leader: { } leader, Leading: { Led: { } led } leading }) return [];
         if (led.AwaitedVoters is [_, ..] awaited) return [NoQuorum(partition, awaited)];
         var newcomers = partition.Image.Target.Except(partition.Image.State.Voters)
-            .Where(each => !each.IsWitness || !partition.Inquiry.IsThere(each.Node.Value)) // a witness is sent no records
+            .Where(each => !each.IsWitness || !partition.Inquiry.IsThere(each.Node.Value)) // a witness receives no records
             .Select(static each => each.Node.Value)
             .ToList();
         return newcomers.Count > 0

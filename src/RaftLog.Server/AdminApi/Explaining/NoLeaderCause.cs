@@ -20,12 +20,12 @@ internal sealed class NoLeaderCause
         _partition = partition;
         _reported = [.. partition.Inquiry.LogsOf(partition.Id)];
 
-        // The metadata lacks a membership change that the last leader did not live to report.
+        // The metadata misses a membership change if the last leader failed before reporting it.
         _current = Newest(_reported.Where(log => log.LastIndex >= partition.Image.State.ConfigurationIndex && !log.IsRefilling && !log.HasMissedConfiguration));
         _voters = [.. partition.Image.State.Voters.Union(_current?.Voters ?? []).Union(_current?.OutgoingVoters ?? [])];
     }
 
-    /// <param name="partition">It has no leader.</param>
+    /// <param name="partition">The leaderless partition.</param>
     /// <param name="hasOtherCauses">True when faults of its brokers or replicas are reported too.</param>
     internal static Cause Of(PartitionCase partition, bool hasOtherCauses) => new NoLeaderCause(partition).Explain(hasOtherCauses);
 
@@ -102,7 +102,9 @@ internal sealed class NoLeaderCause
     private bool IsAheadOfReplicas(ReplicaLog witness) =>
         Newest(_reported) is { } newest && (witness.LastTerm.Value, witness.LastIndex.Value).CompareTo((newest.LastTerm.Value, newest.LastIndex.Value)) > 0;
 
-    /// <summary>A broker of 0.1.0 does not distinguish a suspect replica from a refilling one, so the worse is assumed.</summary>
+    /// <summary>
+    /// Returns a voter's reported or assumed log. Release 0.1.0 does not distinguish suspect from refilling replicas, so the worse case is assumed.
+    /// </summary>
     private ReplicaLog LogOf(ReplicaIdentity voter) => _reported.Find(log => log.Replica == voter)
         ?? (TroubleOf(voter) == ReplicaCondition.Refilling ? AssumeClean(voter) with { IsSuspect = true, IsRefilling = true } : AssumeClean(voter));
 

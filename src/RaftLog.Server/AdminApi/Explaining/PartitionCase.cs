@@ -5,7 +5,7 @@ using static RaftLog.Server.AdminApi.Explaining.Phrases;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>How a partition stands, by what its replicas say themselves: the metadata may be old, since a controller may be missing, too.</summary>
+/// <summary>A partition's state as reported by its replicas. The metadata alone may be stale, since the controller may also be down.</summary>
 internal sealed class PartitionCase
 {
     private readonly Dictionary<int, ReplicaWatch> _replicas;
@@ -16,7 +16,7 @@ internal sealed class PartitionCase
         _replicas = inquiry.ReplicasOf(Id).ToDictionary();
         Members = [.. partition.State.Voters.Concat(partition.State.Learners).Concat(partition.Target).Select(static each => each.Node.Value).Distinct().Order()];
 
-        // One that did not watch leads by the word of its followers, or else of the metadata.
+        // If the leader returned no observations, identify it from its followers' reports, or else from the metadata.
         var claims = _replicas.Where(static each => each.Value.Led is not null).OrderByDescending(static each => each.Value.Figures.Term).Select(static int? (each) => each.Key);
         var named = _replicas.Count > 0 ? _replicas.Values.Select(static replica => replica.Leader) : [partition.Leader.Value];
         Leader = claims.Concat(named.Where(broker => broker is { } id && !inquiry.Watches.ContainsKey(id) && inquiry.IsThere(id))).FirstOrDefault();
@@ -32,26 +32,26 @@ internal sealed class PartitionCase
 
     internal string Name => $"{Topic.Name}/{Id.Partition}";
 
-    /// <summary>The brokers that have a replica or a witness of it, or are to get one.</summary>
+    /// <summary>The brokers that host a replica or witness of the partition, including reassignment targets.</summary>
     internal List<int> Members { get; }
 
     internal int? Leader { get; }
 
-    /// <summary>The leader's replica; null without a leader, or when that did not watch.</summary>
+    /// <summary>The leader's replica, or null if there is no leader or it returned no observations.</summary>
     internal ReplicaWatch? Leading => Leader is { } leader ? ReplicaOn(leader) : null;
 
     internal LeaderWatch? Led => Leading?.Led;
 
-    /// <summary>What was refused for it, on any broker.</summary>
+    /// <summary>The partition's rejected produces on all brokers.</summary>
     internal IEnumerable<Refusal> Refusals => Inquiry.Watches.Values.SelectMany(static watch => watch.Produces.Refusals).Where(each => each.Partition == Id);
 
-    /// <returns>Null for a partition that is no more.</returns>
+    /// <returns>Null if the partition no longer exists.</returns>
     internal static PartitionCase? Of(Inquiry inquiry, PartitionId id) =>
         inquiry.Image.TryGetTopic(id.Topic, out var topic) && id.Partition < topic.Partitions.Length ? new PartitionCase(inquiry, topic, topic.Partitions[id.Partition]) : null;
 
     internal ReplicaWatch? ReplicaOn(int broker) => _replicas.GetValueOrDefault(broker);
 
-    /// <summary>True when the broker of a voter has come back with another data directory.</summary>
+    /// <summary>True if the voter's broker has restarted with a different data directory.</summary>
     internal bool IsLost(ReplicaIdentity voter) =>
         Inquiry.Image.TryGetBroker(voter.Node, out var broker) && voter != broker.Identity && voter != broker.Identity.AsWitness();
 

@@ -7,7 +7,7 @@ using static RaftLog.Server.Wording;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>Why a partition has no leader, refuses produces, or has replicas that do not keep up.</summary>
+/// <summary>Finds the reasons that a partition has no leader, rejects produces, or has lagging replicas.</summary>
 internal static class PartitionCauses
 {
     internal static List<Cause> Of(PartitionCase partition)
@@ -77,10 +77,10 @@ internal static class PartitionCauses
         }
     }
 
-    /// <summary>Followers that are out of sync for no reason that has been named.</summary>
+    /// <summary>Reports out-of-sync followers that no earlier cause explains.</summary>
     private static IEnumerable<Cause> Behind(PartitionCase partition, List<Cause> named)
     {
-        var (leading, seconds) = (partition.Leading!, partition.Inquiry.Duration.TotalSeconds); // it leads
+        var (leading, seconds) = (partition.Leading!, partition.Inquiry.Duration.TotalSeconds); // the caller checked Led
         foreach (var broker in partition.Members.Where(broker => partition.RoleOf(broker) == MemberRole.Follower && partition.StateOf(broker) == ReplicaCondition.Behind))
         {
             if (named.Exists(cause => cause.Broker == broker && cause.Code != "clock")) continue;
@@ -93,10 +93,10 @@ internal static class PartitionCauses
         }
     }
 
-    /// <summary>Disks that hold up a commit are an error. Where none is seen to, the stall is all that is known.</summary>
+    /// <summary>Raises slow disks that block commits to errors. If no error explains the stall, reports the stall itself.</summary>
     private static void Stalled(PartitionCase partition, List<Cause> causes)
     {
-        var figures = partition.Leading!.Figures; // it leads
+        var figures = partition.Leading!.Figures; // the caller checked Led
         var seen = $"{partition.Name} has not committed offset {figures.HighWatermark} in {Duration(partition.Inquiry.Duration)}, and its log ends at {figures.End}.";
         for (var i = 0; i < causes.Count; i++)
         {

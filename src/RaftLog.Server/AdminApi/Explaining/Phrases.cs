@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>Parts of the sentences of an explanation.</summary>
+/// <summary>Text formatting helpers for explanations.</summary>
 internal static class Phrases
 {
-    /// <summary>How many things of a kind are named. Who has mended those asks again.</summary>
+    /// <summary>The maximum number of items listed per kind. The operator can fix those and repeat the request.</summary>
     internal const int NamedMax = 5;
 
     /// <summary><c>broker 1</c>, <c>brokers 1, 2 and 3</c></summary>
@@ -34,21 +34,24 @@ internal static class Phrases
 
     internal static string BytesPerSecond(double rate) => $"{Wording.Bytes((long)rate)}/s";
 
-    /// <summary>How long an amount takes at a rate per second, which is above zero.</summary>
+    /// <summary>Formats the time needed for an amount at a per-second rate, which must be positive.</summary>
     internal static string Takes(double amount, double rate) => amount / rate is var seconds && seconds > TimeSpan.FromDays(365).TotalSeconds
         ? "more than a year"
         : $"about {Wording.Duration(TimeSpan.FromSeconds(Math.Ceiling(seconds)))}";
 
-    /// <summary>A client's name as one word of a command. It is a placeholder if it looks like an option, or could end the quotes in fish or PowerShell.</summary>
+    /// <summary>
+    /// Quotes a client-chosen name as a shell argument. Returns a placeholder if the name looks like an option or could break out of quotes in fish
+    /// or PowerShell.
+    /// </summary>
     internal static string Word(string name) =>
         name.StartsWith('-') || name.Any(static c => c is '\'' or '\\' or (>= '\u2018' and <= '\u201B')) ? "NAME" : UserText.ShellWord(name, "NAME");
 
-    /// <summary>The same text as the beginning of a sentence.</summary>
+    /// <summary>Capitalizes the first letter.</summary>
     internal static string Capital(string text) => char.ToUpperInvariant(text[0]) + text[1..];
 
-    /// <summary>Somebody else's words as the end of a sentence.</summary>
+    /// <summary>Ends the text with exactly one period.</summary>
     internal static string Ended(string text) => text.TrimEnd('.', ' ') + ".";
 
-    /// <summary>For figures.</summary>
+    /// <summary>Converts to milliseconds, rounded to three decimals.</summary>
     internal static double? Ms(TimeSpan? time) => time is { } known ? Math.Round(known.TotalMilliseconds, 3) : null;
 }

@@ -4,12 +4,12 @@ using RaftLog.Server.Taps;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>How a consumer group has got on in one partition between two looks.</summary>
-/// <param name="Before">The first look.</param>
-/// <param name="After">The second.</param>
-/// <param name="Member">Who has it at the second.</param>
-/// <param name="Partition">The partition; null when it was not watched.</param>
-/// <param name="Seconds">Between the two.</param>
+/// <summary>A consumer group's progress in one partition between two samples.</summary>
+/// <param name="Before">The first sample.</param>
+/// <param name="After">The second sample.</param>
+/// <param name="Member">The assigned member at the second sample.</param>
+/// <param name="Partition">The partition, or null if it was not observed.</param>
+/// <param name="Seconds">The time between the samples.</param>
 internal sealed record Position(GroupPosition Before, GroupPosition After, GroupMember? Member, PartitionCase? Partition, double Seconds)
 {
     internal string Name => $"{After.Topic}/{After.Partition}";
@@ -22,16 +22,16 @@ internal sealed record Position(GroupPosition Before, GroupPosition After, Group
 
     internal ClientName? Client => Member is null ? null : ClientName.OfMember(Member.ClientId, Member.Host);
 
-    /// <summary>The record that it stands before.</summary>
+    /// <summary>The offset of the group's next record.</summary>
     internal long Next => Partition?.Led?.Unread?.Offset ?? After.CommittedOffset?.Value ?? 0;
 
-    /// <summary>That record's.</summary>
+    /// <summary>The age of the group's next record.</summary>
     internal TimeSpan? Age => Partition?.Led?.Unread?.Age;
 
-    /// <summary>How its member has fetched it.</summary>
+    /// <summary>The assigned member's fetches from this partition.</summary>
     internal ReaderTally? Fetches => Readers.FirstOrDefault(reader => reader.Client == Client);
 
-    /// <summary>Who has fetched it, other than the admin API.</summary>
+    /// <summary>The clients that fetched from this partition, excluding the admin API.</summary>
     internal IEnumerable<ReaderTally> Readers => (Partition?.Led?.Readers ?? []).Where(static reader => reader.Client.Id != Caller.ClientId);
 
     internal PositionTrend Trend => new(
@@ -39,7 +39,8 @@ internal sealed record Position(GroupPosition Before, GroupPosition After, Group
         Member?.ClientId, Client?.Host);
 
     /// <summary>
-    /// Commits come in steps, so a rate says little of a group that keeps up. It does when it has committed by the second look what there was at the first.
+    /// Classifies the progress. Commits are periodic, so rates are unreliable. Instead, a group keeps up if, by the second sample, it has committed
+    /// everything that existed at the first.
     /// </summary>
     internal Progress Progress
     {
@@ -51,7 +52,7 @@ internal sealed record Position(GroupPosition Before, GroupPosition After, Group
             if (committed < figures.Start) return Progress.Overtaken;
             var hasMoved = committed != Before.CommittedOffset?.Value;
 
-            // Who is past the stable offset reads what is not committed, too. The last offset may be a marker, which is handed to nobody.
+            // A group past the last stable offset uses read_uncommitted. The last offset may be a transaction marker, which consumers never receive.
             if (committed > figures.Stable) return committed + 1 >= end ? Progress.KeepsUp : hasMoved ? Progress.Moves : Progress.Stands;
             var hasNothing = hasMoved ? committed + 1 >= Math.Min(end, figures.Stable) : committed >= figures.Stable || led.Unread is { Offset: null } || Next >= end;
             if (hasNothing) return led.Transaction is not null && committed < figures.HighWatermark ? Progress.Blocked : Progress.KeepsUp;
@@ -63,26 +64,26 @@ internal sealed record Position(GroupPosition Before, GroupPosition After, Group
     private double? RateOf(Int64Text? from, Int64Text? to) => to?.Value - from?.Value is { } moved ? Math.Round(Math.Max(0, moved) / Seconds, 1) : null;
 }
 
-/// <summary>How a group gets on in a partition.</summary>
+/// <summary>A consumer group's progress state in a partition.</summary>
 internal enum Progress
 {
     Unknown,
     KeepsUp,
 
-    /// <summary>It is behind, and commits.</summary>
+    /// <summary>The group lags but is committing.</summary>
     Moves,
 
-    /// <summary>It is behind, and does not.</summary>
+    /// <summary>The group lags and is not committing.</summary>
     Stands,
     NeverCommitted,
 
-    /// <summary>It has read all that an open transaction lets it.</summary>
+    /// <summary>The group is blocked by an open transaction.</summary>
     Blocked,
 
-    /// <summary>The log's start has passed it.</summary>
+    /// <summary>The committed offset is below the log start offset.</summary>
     Overtaken,
 
-    /// <summary>The disk does not give back its next record.</summary>
+    /// <summary>The group's next record cannot be read from disk.</summary>
     Unreadable,
     Leaderless,
 }

@@ -9,29 +9,29 @@ using static RaftLog.Server.Wording;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>Where produces have spent their time.</summary>
-/// <param name="inquiry">What was seen.</param>
-/// <param name="topic">The only topic that counts; null for all.</param>
+/// <summary>A breakdown of produce latency.</summary>
+/// <param name="inquiry">The collected observations.</param>
+/// <param name="topic">The topic to analyze, or null for all topics.</param>
 internal sealed class ProduceCase(Inquiry inquiry, string? topic)
 {
     private const int TroubledMax = 50;
 
-    /// <summary>For how long partitions that are in trouble are watched afterwards.</summary>
+    /// <summary>The duration of the follow-up observation of unhealthy partitions.</summary>
     internal static readonly TimeSpan CloserLook = TimeSpan.FromSeconds(1);
 
     internal Inquiry Inquiry => inquiry;
 
-    /// <summary>Of all brokers.</summary>
+    /// <summary>The accepted batches, summed over all brokers.</summary>
     internal BatchTally Taken { get; } = BatchTally.Of(inquiry.Watches.Values.Select(static watch => watch.Produces.Batches));
 
-    /// <summary>Those in topics that the caller may describe, with the name of each.</summary>
+    /// <summary>The rejected produces in topics that the caller may describe, with the topic names.</summary>
     internal IEnumerable<(string Topic, Refusal Refusal)> Refusals =>
         from refusal in inquiry.Watches.Values.SelectMany(static watch => watch.Produces.Refusals)
         let name = NameOf(refusal.Partition)
         where name is not null
         select (name, refusal);
 
-    /// <summary>Some of the partitions that refuse produces, commit none, or have no leader to send them to.</summary>
+    /// <summary>Returns a bounded list of partitions that reject produces, are stalled, or have no leader.</summary>
     internal List<PartitionId> Troubled()
     {
         var stuck = inquiry.Watches.Values.SelectMany(static watch => watch.Produces.Stuck);
@@ -66,7 +66,7 @@ internal sealed class ProduceCase(Inquiry inquiry, string? topic)
             Of(taken.Mean.Followers), Of(watch.Produces.Answering.Mean), Of(taken.Slowest.Total), Ms(throttle).GetValueOrDefault(), Ms(watch.MeanSync), (int)Math.Round(watch.Busy * 100));
     });
 
-    /// <summary>Not by who is fenced: where most brokers are gone, so is the controller that would fence them.</summary>
+    /// <summary>Uses reachability rather than fencing: if most brokers are down, there is no controller to fence them.</summary>
     private IEnumerable<PartitionId> Leaderless()
     {
         var there = inquiry.Image.Brokers.Keys.Where(inquiry.IsThere).ToHashSet();

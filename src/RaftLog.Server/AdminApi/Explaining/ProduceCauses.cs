@@ -8,16 +8,16 @@ using static RaftLog.Server.Wording;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>Why produces are slow.</summary>
+/// <summary>Finds the causes of slow produces.</summary>
 internal static class ProduceCauses
 {
     private const double BusyMin = 0.85;
 
-    /// <summary>One batch that took so long is told of, whatever the mean is.</summary>
+    /// <summary>A single batch with this latency is reported regardless of the mean.</summary>
     private static readonly TimeSpan Spike = TimeSpan.FromMilliseconds(500);
 
-    /// <param name="produces">What was seen of all.</param>
-    /// <param name="troubled">Partitions that were looked at more closely.</param>
+    /// <param name="produces">The cluster-wide produce observations.</param>
+    /// <param name="troubled">The partitions from the follow-up observation.</param>
     internal static List<Cause> Of(ProduceCase produces, IEnumerable<PartitionCase> troubled)
     {
         var inquiry = produces.Inquiry;
@@ -34,7 +34,7 @@ internal static class ProduceCauses
         return causes;
     }
 
-    /// <summary>Partitions that suffer from the same, and need the same, are told of together.</summary>
+    /// <summary>Reports partition errors, merging those with the same cause and advice.</summary>
     private static IEnumerable<Cause> Errors(IEnumerable<PartitionCase> troubled) =>
         from partition in troubled
         from cause in PartitionCauses.Of(partition)
@@ -76,9 +76,9 @@ internal static class ProduceCauses
             "Look for a link that is full or loses packets. Over a long way, keep more requests in flight, or a majority of the replicas close together.");
     }
 
-    /// <summary>Where time goes on each broker.</summary>
-    /// <param name="produces">What was seen.</param>
-    /// <param name="isExplained">True when a disk or the network is to blame, so that queues and late followers are mere effects.</param>
+    /// <summary>Finds the bottleneck on each broker.</summary>
+    /// <param name="produces">The produce observations.</param>
+    /// <param name="isExplained">True if a slow disk or network was found, so queueing and slow followers are only symptoms.</param>
     private static IEnumerable<Cause> Waits(ProduceCase produces, bool isExplained)
     {
         foreach (var (broker, watch) in produces.Inquiry.Watches.Where(static each => each.Value.Produces.Batches.Count > 0))

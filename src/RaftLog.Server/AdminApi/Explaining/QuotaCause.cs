@@ -6,25 +6,25 @@ using static RaftLog.Server.AdminApi.Explaining.Phrases;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>A client that a quota keeps waiting.</summary>
-/// <param name="Broker">Where it waited longest.</param>
-/// <param name="Pause">Who, why, and how long.</param>
-/// <param name="Share">Which part of the time that is.</param>
+/// <summary>A client throttled by a quota.</summary>
+/// <param name="Broker">The broker that throttled the client most.</param>
+/// <param name="Pause">The client, quota and throttle time.</param>
+/// <param name="Share">The throttled fraction of the observation window.</param>
 internal sealed record QuotaCause(int Broker, ClientPause Pause, double Share)
 {
     private const double ShareMin = 0.1;
 
-    /// <summary>Those who wait for a part of the time that matters, the longest first.</summary>
-    /// <param name="inquiry">What was seen.</param>
-    /// <param name="byteRate">The quota of producers, or that of consumers. Those of request time and connections hold for both.</param>
+    /// <summary>Finds clients with significant throttle time, most throttled first.</summary>
+    /// <param name="inquiry">The collected observations.</param>
+    /// <param name="byteRate">The producer or consumer byte rate quota. Request time and connection quotas are always included.</param>
     internal static IEnumerable<QuotaCause> Find(Inquiry inquiry, string byteRate) => inquiry.Watches
         .SelectMany(static watch => watch.Value.Pauses.Select(pause => new QuotaCause(watch.Key, pause, pause.Waited / watch.Value.Duration)))
         .Where(each => each.Share >= ShareMin && (each.Pause.Quota == byteRate || each.Pause.Quota is QuotaKeys.RequestPercentage or QuotaKeys.ConnectionCreationRate))
         .OrderByDescending(static each => each.Share)
         .DistinctBy(static each => (each.Pause.Quota, each.Pause.Principal, each.Pause.Client));
 
-    /// <param name="inquiry">Says what the caller may know.</param>
-    /// <param name="isClientKnown">True when the caller knows the client from elsewhere.</param>
+    /// <param name="inquiry">Determines which details the caller may see.</param>
+    /// <param name="isClientKnown">True if the caller already knows the client's identity.</param>
     internal Cause Tell(Inquiry inquiry, bool isClientKnown = false)
     {
         List<string> evidence = [$"Broker {Broker} did not listen to it for {Percent(Share)} of the time, whichever topics it uses."];

@@ -5,12 +5,12 @@ using static RaftLog.Server.AdminApi.Explaining.Phrases;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>What producers were told, where no other cause accounts for it.</summary>
+/// <summary>Reports produce errors that no other cause explains.</summary>
 internal static class RefusalCauses
 {
-    /// <param name="where">The partition, or the topic.</param>
-    /// <param name="refusals">Its refusals.</param>
-    /// <param name="named">What has been found already.</param>
+    /// <param name="where">The partition or topic name.</param>
+    /// <param name="refusals">The rejected produces.</param>
+    /// <param name="named">The causes already found.</param>
     internal static List<Cause> Of(string where, IEnumerable<Refusal> refusals, List<Cause> named) =>
     [
         .. refusals.GroupBy(static each => each.Error).Where(same => !named.Exists(cause => Explains(cause, same.Key))).Select(same => new Cause(
@@ -21,7 +21,7 @@ internal static class RefusalCauses
             AdviceFor(same.Key))),
     ];
 
-    /// <summary>A sentence when batches have met this error.</summary>
+    /// <summary>Yields one sentence if any batch failed with this error.</summary>
     internal static IEnumerable<string> Evidence(IEnumerable<Refusal> refusals, ErrorCode error)
     {
         if (refusals.Where(each => each.Error == error).ToList() is [var first, ..] all)

@@ -5,14 +5,14 @@ using static RaftLog.Server.Wording;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
-/// <summary>The transaction that keeps the readers of a partition waiting.</summary>
+/// <summary>Reports the open transaction that blocks a partition's read_committed consumers.</summary>
 internal static class TransactionCause
 {
     private const string Code = "openTransaction";
 
     private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(2);
 
-    /// <returns>Null when the stable offset has moved, or is the end.</returns>
+    /// <returns>Null if the last stable offset advanced or equals the high watermark.</returns>
     internal static Cause? Of(PartitionCase partition)
     {
         if (partition.Leading is not { Led.Transaction: { } open, Figures: var figures }) return null;
@@ -40,7 +40,7 @@ internal static class TransactionCause
         var left = known.Timeout - known.Age;
         evidence.Add($"It began {Duration(known.Age)} ago. Its timeout of {Duration(known.Timeout)} aborts it {(left > TimeSpan.Zero ? $"in {Duration(left)}" : "any moment")}.");
 
-        // Stream processors keep one open from checkpoint to checkpoint, and lose its records when it is aborted.
+        // Stream processors keep a transaction open between checkpoints, and lose its records if it is aborted.
         var isUsual = known.Age < known.Timeout / 2 && open.Silence < SilenceMax;
         return new Cause(
             isUsual ? Severity.Info : Severity.Warning, Code, message, evidence,

@@ -3,7 +3,7 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary><c>brokers</c> and <c>disks</c>.</summary>
+/// <summary>Handles the <c>brokers</c> and <c>disks</c> routes.</summary>
 internal static class BrokerResource
 {
     internal static async Task<BrokerList> ListAsync(ApiRequest request)

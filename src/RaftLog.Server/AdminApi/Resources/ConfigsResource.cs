@@ -8,7 +8,7 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary>The <c>configs</c> of topics and brokers, by DescribeConfigs.</summary>
+/// <summary>Handles the <c>configs</c> routes of topics and brokers, using DescribeConfigs.</summary>
 internal static class ConfigsResource
 {
     internal static Task<ConfigList> OfTopicAsync(ApiRequest request)

@@ -27,7 +27,7 @@ internal static class CorruptionResource
     {
         var topic = request.Topic(request.Name, ApiKey.DeleteRecords, AclOperation.Delete);
 
-        // Delete on all topics does not allow DeleteRecords on an internal topic either.
+        // As with DeleteRecords, a Delete ACL on all topics is not enough for an internal topic.
         if (topic.IsInternal) request.Caller.Require(ApiKey.DeleteRecords, AclOperation.Alter, AclResource.Cluster, IAuthorizer.ClusterName);
         if (discard.Ranges.Count == 0 || discard.Ranges.Any(static range => range is null || range.FirstOffset.Value < 0 || range.EndOffset.Value < range.FirstOffset.Value))
             throw ApiException.Invalid("The field ranges needs at least one range, each with 0 <= firstOffset <= endOffset. Copy them from the list of corrupt ranges.");

@@ -10,11 +10,11 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>A consumer group of either protocol, as its coordinator describes it to the caller.</summary>
 internal sealed record DescribedGroup(NodeId Coordinator, string Type, string State, string Assignor, List<GroupMember> Members)
 {
-    /// <summary>Its committed offsets, of the topics that the caller may describe.</summary>
+    /// <summary>The committed offsets in topics that the caller may describe.</summary>
     internal Dictionary<TopicPartition, long> Offsets { get; } = [];
 
-    /// <summary>The group that the request's path names.</summary>
-    /// <exception cref="ApiException">The caller may not, there is none, or its coordinator does not answer.</exception>
+    /// <summary>Describes the group named in the request path.</summary>
+    /// <exception cref="ApiException">The caller is not authorized, the group does not exist, or its coordinator does not respond.</exception>
     internal static async Task<DescribedGroup> FindAsync(ApiRequest request)
     {
         request.Caller.Require(ApiKey.DescribeGroups, AclOperation.Describe, AclResource.Group, request.Name);
@@ -41,7 +41,7 @@ internal sealed record DescribedGroup(NodeId Coordinator, string Type, string St
         if (!IsThere(request, group.ErrorCode)) return null;
         return new DescribedGroup(coordinator, "classic", group.GroupState, group.ProtocolData, group.Members.ConvertAll(member =>
         {
-            // Others than consumers, such as the workers of Kafka Connect, assign something else.
+            // Other protocol types, such as Kafka Connect's, use a different assignment format.
             var assignment = group.ProtocolType == EmbeddedConsumerProtocol.ProtocolType ? EmbeddedConsumerProtocol.ReadAssignment(member.MemberAssignment) : null;
             return new GroupMember(
                 member.MemberId, member.GroupInstanceId, member.ClientId, member.ClientHost,

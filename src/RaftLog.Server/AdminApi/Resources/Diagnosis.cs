@@ -7,7 +7,7 @@ using RaftLog.Server.Hosting;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary>Says in sentences what is wrong with a cluster, and what to do next.</summary>
+/// <summary>Describes a cluster's health problems and suggests fixes.</summary>
 internal static class Diagnosis
 {
     private const int FreePercentMin = 15;
@@ -75,7 +75,7 @@ internal static class Diagnosis
         }
     }
 
-    /// <summary>Of the partition that the message names first.</summary>
+    /// <summary>Suggests the explain command for the first partition in the message.</summary>
     private static string ToExplain(IEnumerable<Standing> partitions)
     {
         var first = partitions.OrderBy(static each => each.ToString(), StringComparer.Ordinal).First();

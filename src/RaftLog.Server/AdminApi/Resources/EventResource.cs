@@ -4,7 +4,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary><c>events</c>: the recent history of all brokers as one.</summary>
+/// <summary>Handles the <c>events</c> route, which merges the recent events of all brokers.</summary>
 internal static class EventResource
 {
     private static readonly ApiParameter Search = Paging.Search with { Description = "Only events whose message has this in it, in any case." };

@@ -6,17 +6,17 @@ using RaftLog.Server.AdminApi.Watching;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary><c>explain</c>: has the brokers watch what a question is about, and puts it before those who judge (ADR 0027).</summary>
+/// <summary>Handles the <c>explain</c> routes: collects observations from the brokers and passes them to the analysis (ADR 0027).</summary>
 internal static class ExplainResource
 {
     internal static readonly ApiParameter Watch = ApiParameter.Integer("watchMs", "For how long to watch; the answer takes as long.", 100, 120_000, byDefault: 2000);
 
-    /// <summary>Two of the 5 s at which consumers commit by default, so that a rate does not depend on where commits fall.</summary>
+    /// <summary>Defaults to twice the consumer's default commit interval of 5 s, so that rates do not depend on commit timing.</summary>
     internal static readonly ApiParameter GroupWatch = Watch with { Default = "10000", Description = "For how long to watch: longer than the consumers take between two commits." };
 
     internal static readonly ApiParameter Topic = new("topic", "Only produces to this topic.");
 
-    /// <summary>Of a group, those with the largest lag are looked into.</summary>
+    /// <summary>The maximum number of partitions observed per group, largest lag first.</summary>
     private const int PositionsMax = 500;
 
     internal static async Task<Explanation<ReplicaLook>> OfPartitionAsync(ApiRequest request)
@@ -47,7 +47,7 @@ internal static class ExplainResource
         var coordinator = home is { } at ? PartitionCase.Of(inquiry, at) : null;
         var (after, laterProblem) = await TryDescribeAsync(request, home);
         if (before is null || after is null)
-            return GroupCauses.WithoutCoordinator(inquiry, request.Name, coordinator, laterProblem ?? problem!, isBack: after is not null); // one look has failed
+            return GroupCauses.WithoutCoordinator(inquiry, request.Name, coordinator, laterProblem ?? problem!, isBack: after is not null); // one sample failed
         var explained = new GroupCase(inquiry, before, after, time.GetElapsedTime(began));
         return inquiry.Conclude(explained.Answer, GroupCauses.Of(explained, coordinator), explained.Positions.Select(static each => each.Trend));
     }
@@ -58,7 +58,7 @@ internal static class ExplainResource
         var duration = DurationOf(request, Watch);
         var produces = new ProduceCase(await Inquiry.MakeAsync(request, new WatchQuestion(duration, [], topic?.Id)), topic?.Name);
 
-        // Which partitions deserve a look is known only now.
+        // A second pass is needed, because only the first reveals which partitions are unhealthy.
         var troubled = produces.Troubled();
         List<PartitionCase> closer = [];
         if (troubled.Count > 0)
@@ -73,7 +73,7 @@ internal static class ExplainResource
 
     private static TimeSpan DurationOf(ApiRequest request, ApiParameter watch) => TimeSpan.FromMilliseconds(request.Integer(watch).GetValueOrDefault());
 
-    /// <summary>A coordinator that is not there is no error here: it is what has to be explained.</summary>
+    /// <summary>Returns a coordinator failure instead of throwing it, because that failure is part of the explanation.</summary>
     private static async Task<(GroupDetail? Group, ApiException? Problem)> TryDescribeAsync(ApiRequest request, PartitionId? home)
     {
         try

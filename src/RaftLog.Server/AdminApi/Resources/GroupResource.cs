@@ -5,7 +5,7 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary><c>groups</c>.</summary>
+/// <summary>Handles the <c>groups</c> routes.</summary>
 internal static class GroupResource
 {
     private static readonly TimeSpan EndsPatience = TimeSpan.FromSeconds(2);
@@ -17,13 +17,13 @@ internal static class GroupResource
 
     internal static async Task<Page<GroupSummary>> ListAsync(ApiRequest request)
     {
-        var question = new GroupQuestion(request.Text(Paging.Search), request.Text(State), request.Text(Topic), Paging.Of(request, request.Text(Sort)!)); // it has a default
+        var question = new GroupQuestion(request.Text(Paging.Search), request.Text(State), request.Text(Topic), Paging.Of(request, request.Text(Sort)!)); // Sort has a default
         var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Groups: question));
         var shares = reports.Select(static report => report.Groups).OfType<GroupShare>().ToList();
         if (request.Image.TryGetTopic(TopicNames.ConsumerOffsets, out var offsets) && offsets.Partitions.Length - shares.Sum(static share => share.Coordinated) is > 0 and var lacking)
             missing.Add(new Gap(null, $"Groups may be missing: no coordinator answers for {lacking} of the {offsets.Partitions.Length} partitions of {offsets.Name}."));
 
-        // While a coordinator changes, two brokers may report a group.
+        // During a coordinator change, two brokers may report the same group.
         var groups = shares.SelectMany(static share => share.Items).DistinctBy(static group => group.Id);
         return question.Paging.PageOf(groups, question.PlaceOf, shares.Sum(static share => share.Total), missing);
     }

@@ -9,8 +9,8 @@ using RaftLog.Server.AdminApi.Shapes;
 namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>
-/// Moves a consumer group's offsets in one topic. A dry run does all but the commit, and takes the same permissions. Nothing is committed unless the
-/// new offset of every partition is known.
+/// Resets a consumer group's offsets in one topic. A dry run skips only the commit and requires the same ACLs. Nothing is committed unless every
+/// partition's new offset is known.
 /// </summary>
 internal static class OffsetMover
 {
@@ -72,12 +72,12 @@ internal static class OffsetMover
             };
             var after = (long)Int128.Clamp(wanted, start, end);
 
-            // What retention has taken is neither skipped nor read again.
+            // Records deleted by retention count as neither skipped nor repeated.
             var distance = after - Math.Clamp(before ?? after, start, end);
             return new MovedOffset(partition, before, after, start, end, Figures.Lag(before, end), end - after, Math.Max(0, distance), Math.Max(0, -distance));
         });
 
-        // One that is done already passes, so that a request whose answer was lost can be sent again.
+        // Accept a step that is already applied, so that a request can be retried after a lost response.
         long Planned(PlannedOffset step, long? now) => now == step.Before?.Value || now == step.After.Value
             ? step.After.Value
             : throw new ApiException(

@@ -6,7 +6,10 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary><c>overview</c>. Its sentences name partitions of any topic, as DescribeLogDirs does for whoever may describe the cluster.</summary>
+/// <summary>
+/// Handles the <c>overview</c> route. Its messages may name partitions of any topic, which DescribeLogDirs also reveals to callers with Describe on
+/// the cluster.
+/// </summary>
 internal static class OverviewResource
 {
     internal static async Task<Overview> GetAsync(ApiRequest request)
@@ -33,7 +36,9 @@ internal static class OverviewResource
             problems, counts, vitals.ConvertAll(static each => each.Traffic), missing);
     }
 
-    /// <summary>In a container, say, the first listener has a name that only other containers know.</summary>
+    /// <summary>
+    /// Prefers the listener on the host that the caller used. The first listener's name may resolve only inside a container network, for example.
+    /// </summary>
     internal static string? AddressFor(string host, IEnumerable<BrokerEndpoint> endpoints) => endpoints
         .OrderByDescending(each => each.Host.Equals(host, StringComparison.OrdinalIgnoreCase) || (BrokerOptionsChecks.IsLoopback(each.Host) && BrokerOptionsChecks.IsLoopback(host)))
         .Select(static each => each.HostAndPort())

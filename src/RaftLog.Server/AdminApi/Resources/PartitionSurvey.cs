@@ -4,7 +4,7 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary>Puts together how partitions stand and what their replicas report.</summary>
+/// <summary>Combines partition metadata with the replicas' reports.</summary>
 internal sealed class PartitionSurvey
 {
     private readonly MetadataImage _image;
@@ -49,6 +49,6 @@ internal sealed class PartitionSurvey
 
     private ReplicaFigures? Reported(Standing standing, int broker) => _figures.GetValueOrDefault((standing.Topic.Id, standing.Partition.Index, broker));
 
-    /// <summary>The figures of a replica that has failed say nothing of the partition.</summary>
+    /// <summary>Returns a replica's report, or null if the replica has failed and its offsets and size are meaningless.</summary>
     private ReplicaFigures? Usable(Standing standing, int broker) => Reported(standing, broker) is { Trouble: not ReplicaCondition.Failed } figures ? figures : null;
 }

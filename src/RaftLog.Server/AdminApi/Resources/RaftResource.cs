@@ -3,7 +3,7 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary><c>raft</c>. Each member reports itself, so a group without a leader is shown as well as one with.</summary>
+/// <summary>Handles the <c>raft</c> route. Each member reports its own state, so leaderless groups are shown too.</summary>
 internal static class RaftResource
 {
     private static readonly ApiParameter Sort = Paging.SortBy("lag", "term");
@@ -13,7 +13,7 @@ internal static class RaftResource
 
     internal static async Task<RaftOverview> GetAsync(ApiRequest request)
     {
-        var paging = Paging.Of(request, request.Text(Sort)!); // it has a default
+        var paging = Paging.Of(request, request.Text(Sort)!); // Sort has a default
         var (search, onlyTroubled) = (request.Text(Paging.Search), request.Flag(Troubled));
         var partitions = Standing.Of(request, request.Image.TopicsByName.Values.Where(topic => request.Caller.Sees(topic.Name)))
             .FindAll(each => (!onlyTroubled || each.Condition != PartitionCondition.Healthy) && (search is null || Paging.Finds(search, each.ToString())));

@@ -7,12 +7,12 @@ using RaftLog.Server.AdminApi.Shapes;
 namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>
-/// Makes a page of records by merging a <see cref="RecordCursor"/> for each partition. The page's token holds each cursor's position, so that the pages
-/// together have every record once, and those of a partition in their order.
+/// Builds a page of records by merging one <see cref="RecordCursor"/> per partition. The page token holds each cursor's position, so paging returns
+/// every record once and preserves the order within each partition.
 /// </summary>
 internal sealed class RecordBrowser
 {
-    /// <summary>The token has to fit into a URL.</summary>
+    /// <summary>Limited because the page token must fit in a URL.</summary>
     private const int PartitionsMax = 256;
 
     private static readonly TimeSpan ScanTimeMax = TimeSpan.FromSeconds(5);
@@ -60,7 +60,7 @@ internal sealed class RecordBrowser
             [.. _failures.Select(static failure => failure.Gap).Distinct()]);
     }
 
-    /// <summary>A cursor for each partition whose leader answers.</summary>
+    /// <summary>Opens a cursor for each partition whose leader responds.</summary>
     private async Task<List<RecordCursor>> OpenAsync()
     {
         List<int> partitions = _query.Partition is { } one ? [ApiRequest.PartitionOf(_topic, one)] : [.. Enumerable.Range(0, _topic.Partitions.Length)];
@@ -92,11 +92,11 @@ internal sealed class RecordBrowser
     }
 
     /// <summary>
-    /// The cursor that is first by time goes next: with a record, or by looking further. Once bytes or time are used up, what was found is handed out
-    /// without waiting for the others, so that every page gets further.
+    /// Merges by timestamp: the cursor that sorts first either yields a record or fetches more. Once the byte or time budget is spent, buffered
+    /// records are returned without waiting for the other cursors, so every page makes progress.
     /// </summary>
-    /// <param name="all">The cursors.</param>
-    /// <param name="open">Those that have not failed.</param>
+    /// <param name="all">All cursors.</param>
+    /// <param name="open">The cursors that have not failed.</param>
     private async Task<(List<StoredRecord> Records, ScanStop Stop)> MergeAsync(List<RecordCursor> all, List<RecordCursor> open)
     {
         var time = _request.Services.Handlers.Time;

@@ -6,31 +6,31 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary>Walks through one partition in either direction, a fetch at a time.</summary>
-/// <param name="request">Who asks.</param>
-/// <param name="query">What is wanted.</param>
+/// <summary>Iterates over one partition in either direction, one fetch at a time.</summary>
+/// <param name="request">The admin API request.</param>
+/// <param name="query">The record query.</param>
 /// <param name="topic">The topic.</param>
 /// <param name="partition">The partition.</param>
-/// <param name="log">Its first offset, and the exclusive end of what may be read.</param>
+/// <param name="log">The readable offset range; the end is exclusive.</param>
 /// <param name="position">See <see cref="Position"/>.</param>
 internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicImage topic, int partition, (long Start, long End) log, long position)
 {
     private readonly Queue<StoredRecord> _found = [];
 
-    /// <summary>Between what was looked at and what was not.</summary>
+    /// <summary>The boundary between scanned and unscanned offsets.</summary>
     private long _edge = Math.Clamp(position, log.Start, Math.Max(log.Start, log.End));
 
     private long _frontier = query.IsNewestFirst ? long.MaxValue : long.MinValue;
 
-    /// <summary>How many offsets the next step back covers.</summary>
+    /// <summary>The number of offsets that the next backward step covers.</summary>
     private long _stride = query.Limit;
 
     internal int Partition => partition;
 
-    /// <summary>Where to go on later: the next offset, or the one after it when going back.</summary>
+    /// <summary>The resume position: the next offset to return, or that offset plus one when reading backwards.</summary>
     internal long Position => _found.TryPeek(out var next) ? next.Offset.Value + (query.IsNewestFirst ? 1 : 0) : _edge;
 
-    /// <summary>The timestamp of the next record, or else of the last that was looked at.</summary>
+    /// <summary>The timestamp of the next buffered record, or else of the last scanned record.</summary>
     internal long Timestamp => _found.TryPeek(out var next) ? next.Timestamp.Value : _frontier;
 
     internal bool HasRecord => _found.Count > 0;
@@ -43,8 +43,8 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
 
     internal StoredRecord Take() => _found.Dequeue();
 
-    /// <summary>Looks at the next records, and always gets further.</summary>
-    /// <exception cref="ApiException">They cannot be read now.</exception>
+    /// <summary>Scans the next range of records. Always makes progress.</summary>
+    /// <exception cref="ApiException">The records cannot be read right now.</exception>
     internal async Task AdvanceAsync(int fetchBytes)
     {
         var window = query.IsNewestFirst ? await StepBackAsync(fetchBytes) : await FetchAsync(_edge, log.End, fetchBytes);
@@ -54,7 +54,7 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
         ScannedRecords += window.Records;
     }
 
-    /// <summary>A log is read forwards only, so a step back is a guess at how many offsets fit into one fetch. A stride of one always does.</summary>
+    /// <summary>Fetches only read forwards, so a backward step estimates how many offsets fit in one fetch. A stride of one always fits.</summary>
     private async Task<RecordWindow> StepBackAsync(int fetchBytes)
     {
         while (true)

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary>Which records are wanted. The parameters below say what each field means.</summary>
+/// <summary>A parsed record query. The parameter definitions below describe its fields.</summary>
 internal sealed record RecordQuery(
     int? Partition, bool IsNewestFirst, long? Offset, long? TimeMs, byte[]? Search, bool OnlyStable, int Limit, int ValueBytesMax, long ScanBytesMax)
 {
@@ -23,7 +23,7 @@ internal sealed record RecordQuery(
 
     internal static ApiParameter[] Parameters => [InPartition, InOrder, AtOffset, AtTime, WithText, Isolation, Size, ValueBytes, ScanBytes, Paging.Token];
 
-    /// <summary>What its tokens are good for.</summary>
+    /// <summary>The sort order that page tokens are bound to.</summary>
     internal string Order => IsNewestFirst ? "newest" : "oldest";
 
     /// <exception cref="ApiException">The parameters contradict each other.</exception>
@@ -40,7 +40,7 @@ internal sealed record RecordQuery(
             Math.Min(request.Integer(ScanBytes).GetValueOrDefault(), request.Services.Bulk.ScanBytesMax));
     }
 
-    /// <summary>Makes ASCII's capitals small and leaves every other byte, so that it needs no valid text.</summary>
+    /// <summary>Lowercases ASCII letters and leaves other bytes unchanged, so the input need not be valid text.</summary>
     internal static void Fold(ReadOnlySpan<byte> bytes, Span<byte> folded)
     {
         for (var i = 0; i < bytes.Length; i++) folded[i] = char.IsAsciiLetterUpper((char)bytes[i]) ? (byte)(bytes[i] | 0x20) : bytes[i];

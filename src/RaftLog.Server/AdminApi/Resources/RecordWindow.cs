@@ -7,42 +7,42 @@ using RaftLog.Server.AdminApi.Shapes;
 namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>
-/// Looks through the answer to one fetch, as a consumer would: without markers and aborted records. Afterwards <see cref="Found"/> holds all that the
-/// query wants from <see cref="Start"/> to <see cref="End"/>, and at most a page of it.
+/// Scans one fetch response, skipping transaction markers and aborted records as a consumer does. Afterwards <see cref="Found"/> holds every match
+/// from <see cref="Start"/> to <see cref="End"/>; that range is narrowed to at most one page of matches.
 /// </summary>
-/// <param name="query">What is wanted.</param>
+/// <param name="query">The record query.</param>
 /// <param name="partition">The partition that was fetched.</param>
 /// <param name="from">The offset that was fetched.</param>
-/// <param name="end">Where to stop (exclusive).</param>
+/// <param name="end">The exclusive end offset of the scan.</param>
 internal sealed class RecordWindow(RecordQuery query, int partition, long from, long end)
 {
-    /// <summary>No further batch is begun after so many bytes: a small fetch may decompress to anything.</summary>
+    /// <summary>No new batch is started after this many decompressed bytes, since a small fetch can expand enormously.</summary>
     private const int BytesMax = 4 << 20;
 
     private const int HeadersMax = 100;
 
-    /// <summary>By ascending offset.</summary>
+    /// <summary>The matching records, by ascending offset.</summary>
     internal Queue<StoredRecord> Found { get; } = [];
 
-    /// <summary>Inclusive.</summary>
+    /// <summary>The first offset of the scanned range.</summary>
     internal long Start { get; private set; } = from;
 
-    /// <summary>Exclusive.</summary>
+    /// <summary>The exclusive end offset of the scanned range.</summary>
     internal long End { get; private set; } = from;
 
-    /// <summary>The timestamp of the record that was looked at last in the query's order; null when there was none.</summary>
+    /// <summary>The timestamp of the last scanned record in query order, or null if none was scanned.</summary>
     internal long? Frontier { get; private set; }
 
     internal long Records { get; private set; }
 
-    /// <summary>What was looked at, decompressed.</summary>
+    /// <summary>The decompressed size of the scanned batches.</summary>
     internal long Bytes { get; private set; }
 
     private bool IsFull => !query.IsNewestFirst && Found.Count == query.Limit;
 
-    /// <param name="fetched">The answer.</param>
+    /// <param name="fetched">The partition's fetch response.</param>
     /// <param name="logStart">The partition's first offset, which may be within a batch.</param>
-    /// <param name="decompressedBytesMax">The most that one batch may hold.</param>
+    /// <param name="decompressedBytesMax">The maximum decompressed size of one batch.</param>
     /// <exception cref="ApiException">A batch cannot be read.</exception>
     internal void Scan(FetchResponse.PartitionData fetched, long logStart, int decompressedBytesMax)
     {
@@ -55,7 +55,7 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
             rest = rest[length..];
             var header = new RecordBatchHeader(batch);
 
-            // Going back, the records before the one that was asked for are wanted next, and are here already.
+            // When reading backwards, include the first batch's records below the fetch offset: they are needed next and already fetched.
             if (query.IsNewestFirst && Bytes == 0) Start = Math.Max(logStart, Math.Min(Start, header.BaseOffset.Value));
             End = Math.Min(end, header.LastOffset.Value + 1);
             while (aborted.TryPeek(out var next) && next.FirstOffset <= header.LastOffset.Value) aborting.Add(aborted.Dequeue().ProducerId);

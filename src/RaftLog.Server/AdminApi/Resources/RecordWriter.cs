@@ -7,7 +7,7 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary>Produces one record. It is sent once: after an error that leaves the outcome open, trying again is the caller's decision.</summary>
+/// <summary>Produces one record without retries. After an error with an unknown outcome, the caller decides whether to retry.</summary>
 internal static class RecordWriter
 {
     internal static async Task<RecordReceipt> ProduceAsync(ApiRequest request, NewRecord record)

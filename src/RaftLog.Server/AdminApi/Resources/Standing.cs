@@ -5,11 +5,11 @@ using RaftLog.Server.Handlers;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary>How a partition stands by what this broker knows without asking, which is what it tells Kafka's clients.</summary>
-/// <param name="Topic">Its topic.</param>
+/// <summary>A partition's state from this broker's local knowledge, as reported to Kafka clients in Metadata.</summary>
+/// <param name="Topic">The topic.</param>
 /// <param name="Partition">The partition.</param>
-/// <param name="Leader">Its leader; null when nobody leads it, or can.</param>
-/// <param name="View">Its epoch and replicas.</param>
+/// <param name="Leader">The leader, or null if the partition has no usable leader.</param>
+/// <param name="View">The leader epoch and replicas.</param>
 internal sealed record Standing(TopicImage Topic, PartitionImage Partition, int? Leader, PartitionView View)
 {
     private const short MetadataVersion = 12;
@@ -21,7 +21,7 @@ internal sealed record Standing(TopicImage Topic, PartitionImage Partition, int?
         _ => PartitionCondition.Healthy,
     };
 
-    /// <summary>Those of all partitions of some topics, in order.</summary>
+    /// <summary>Returns the state of every partition of the given topics, in order.</summary>
     internal static List<Standing> Of(ApiRequest request, IEnumerable<TopicImage> topics)
     {
         List<Standing> all = [];

@@ -9,10 +9,10 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary><c>topics</c>.</summary>
+/// <summary>Handles the <c>topics</c> routes.</summary>
 internal static class TopicResource
 {
-    private static readonly ConfigDefinition CleanupPolicy = TopicConfigs.Registry.Find(TopicConfigs.CleanupPolicy)!; // its own constant
+    private static readonly ConfigDefinition CleanupPolicy = TopicConfigs.Registry.Find(TopicConfigs.CleanupPolicy)!; // always registered
     private static readonly ApiParameter Sort = Paging.SortBy("partitions", "bytes", "records");
     private static readonly ApiParameter Internal = ApiParameter.Flag("internal", "Also the topics that brokers keep for themselves.");
 
@@ -20,14 +20,14 @@ internal static class TopicResource
 
     internal static async Task<Page<TopicSummary>> ListAsync(ApiRequest request)
     {
-        var paging = Paging.Of(request, request.Text(Sort)!); // it has a default
+        var paging = Paging.Of(request, request.Text(Sort)!); // Sort has a default
         var (search, withInternal) = (request.Text(Paging.Search), request.Flag(Internal));
         var topics = request.Image.TopicsByName.Values
             .Where(topic => (withInternal || !topic.IsInternal) && Paging.Finds(search, topic.Name) && request.Caller.Sees(topic.Name))
             .ToList();
         var total = topics.Count;
 
-        // Where the metadata decide the order, brokers are asked about the topics of this page only.
+        // If the sort key comes from the metadata, query the brokers only for this page's topics.
         if (paging.Key is Paging.ByName or "partitions") topics = paging.Cut(topics, topic => PlaceOf(paging, topic.Name, topic.Partitions.Length, null, null));
         var (survey, missing) = await SurveyAsync(request, topics);
         var summaries = topics.Select(topic => Summarize(topic, Standing.Of(request, [topic]).ConvertAll(survey.Describe)));
@@ -51,7 +51,7 @@ internal static class TopicResource
         row.Configs.AddRange(topic.Configs?.Select(static config => new CreateTopicsRequest.CreatableTopicConfig { Name = config.Key, Value = config.Value }) ?? []);
         var question = new CreateTopicsRequest { Topics = [row], TimeoutMs = ClientCalls.ChangeTimeoutMs, ValidateOnly = topic.DryRun };
 
-        // The handler takes it to the controller.
+        // The local handler forwards the request to the controller.
         var (calls, self) = (request.Services.Calls, request.Services.Handlers.Cluster.SelfId);
         var answer = topic.DryRun
             ? await calls.AskAsync<CreateTopicsResponse>(request, self, question, version: 7)

@@ -4,27 +4,27 @@ namespace RaftLog.Server.AdminApi.Shapes;
 
 /// <summary>The brokers of a cluster.</summary>
 /// <param name="Items">Every registered broker, by id.</param>
-/// <param name="Missing">What the answer lacks.</param>
+/// <param name="Missing">The data missing from this response.</param>
 internal sealed record BrokerList(IReadOnlyList<BrokerSummary> Items, IReadOnlyList<Gap> Missing);
 
-/// <summary>A broker. What only it knows is null or empty unless it is up.</summary>
-/// <param name="Id">Its node.id.</param>
-/// <param name="State">Silent when it is in use and did not answer, down when it is fenced.</param>
-/// <param name="IsController">Whether it leads the metadata group.</param>
-/// <param name="Rack">Its node.rack.</param>
-/// <param name="Listeners">Where clients are told to connect.</param>
-/// <param name="Leaders">Partitions that it leads.</param>
-/// <param name="Replicas">Replicas that are placed on it.</param>
-/// <param name="Version">Its release.</param>
-/// <param name="StartedAt">When it started, in milliseconds since 1970.</param>
-/// <param name="LogBytes">The size of its replicas.</param>
-/// <param name="Checks">Its health checks.</param>
-/// <param name="Followers">How far other brokers are behind in the partitions that it leads.</param>
+/// <summary>A broker. Self-reported fields are null or empty unless the broker is up.</summary>
+/// <param name="Id">The broker's node.id.</param>
+/// <param name="State">Silent if the broker is unfenced but did not respond; down if it is fenced.</param>
+/// <param name="IsController">Whether the broker leads the metadata group.</param>
+/// <param name="Rack">The broker's node.rack.</param>
+/// <param name="Listeners">The advertised listeners.</param>
+/// <param name="Leaders">The number of partitions that the broker leads.</param>
+/// <param name="Replicas">The number of replicas assigned to the broker.</param>
+/// <param name="Version">The release version.</param>
+/// <param name="StartedAt">The start time, in Unix milliseconds.</param>
+/// <param name="LogBytes">The total size of the broker's replicas.</param>
+/// <param name="Checks">The health check results.</param>
+/// <param name="Followers">The lag of other brokers in the partitions that this broker leads.</param>
 internal sealed record BrokerSummary(
     int Id, Presence State, bool IsController, string? Rack, IReadOnlyList<AdvertisedListener> Listeners, int Leaders, int Replicas, string? Version, long? StartedAt,
     long? LogBytes, IReadOnlyList<BrokerCheck> Checks, IReadOnlyList<FollowerLag> Followers);
 
-/// <summary>Whether a broker is there.</summary>
+/// <summary>A broker's availability.</summary>
 [JsonConverter(typeof(InWords<Presence>))]
 internal enum Presence
 {
@@ -33,20 +33,20 @@ internal enum Presence
     Down,
 }
 
-/// <summary>A listener as clients are told of it.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Host">Its host.</param>
-/// <param name="Port">Its port.</param>
-/// <param name="Security">The security.protocol of its clients.</param>
+/// <summary>A listener as advertised to clients.</summary>
+/// <param name="Name">The listener name.</param>
+/// <param name="Host">The advertised host.</param>
+/// <param name="Port">The advertised port.</param>
+/// <param name="Security">The security.protocol that clients must use.</param>
 internal sealed record AdvertisedListener(string Name, string Host, int Port, string Security);
 
-/// <summary>A line of /readyz?verbose.</summary>
-/// <param name="Name">What is checked.</param>
-/// <param name="IsPassed">Whether it holds.</param>
-/// <param name="Detail">What was found.</param>
+/// <summary>One health check, as shown by /readyz?verbose.</summary>
+/// <param name="Name">The name of the check.</param>
+/// <param name="IsPassed">Whether the check passed.</param>
+/// <param name="Detail">A description of the result.</param>
 internal sealed record BrokerCheck(string Name, bool IsPassed, string Detail);
 
-/// <summary>How far a broker is behind another one.</summary>
+/// <summary>One broker's replication lag behind another.</summary>
 /// <param name="Broker">The follower.</param>
-/// <param name="LagEntries">Log entries that it lacks, in all partitions together.</param>
+/// <param name="LagEntries">The number of log entries that the follower lacks, summed over all partitions.</param>
 internal sealed record FollowerLag(int Broker, long LagEntries);

@@ -2,14 +2,14 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.AdminApi.Shapes;
 
-/// <summary>Something that happened lately.</summary>
-/// <param name="Id">Tells it from all other events.</param>
-/// <param name="Time">Milliseconds since 1970, by its broker's clock.</param>
-/// <param name="Broker">The broker that noted it.</param>
-/// <param name="Level">How much it matters.</param>
-/// <param name="Kind">What it is about.</param>
-/// <param name="Message">What happened.</param>
-/// <param name="Topic">The topic, where it names one.</param>
-/// <param name="Partition">The partition, likewise.</param>
-/// <param name="Group">The consumer group, likewise.</param>
+/// <summary>A recent cluster event.</summary>
+/// <param name="Id">The unique event id.</param>
+/// <param name="Time">The time in Unix milliseconds, by the recording broker's clock.</param>
+/// <param name="Broker">The broker that recorded the event.</param>
+/// <param name="Level">The severity.</param>
+/// <param name="Kind">The event category.</param>
+/// <param name="Message">A description of the event.</param>
+/// <param name="Topic">The affected topic, if any.</param>
+/// <param name="Partition">The affected partition, if any.</param>
+/// <param name="Group">The affected consumer group, if any.</param>
 internal sealed record ClusterEvent(string Id, long Time, int Broker, Severity Level, HappeningKind Kind, string Message, string? Topic, int? Partition, string? Group);

@@ -4,7 +4,7 @@ namespace RaftLog.Server.AdminApi.Shapes;
 
 /// <summary>The corrupt ranges to discard permanently.</summary>
 /// <param name="Ranges">Lost ranges, with exactly the offsets that the leader lists. If one does not match, none is discarded.</param>
-/// <param name="DryRun">True only checks that the ranges are listed and lost.</param>
+/// <param name="DryRun">True to only check that the ranges are listed and lost.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record CorruptRangeDiscard(IReadOnlyList<OffsetRange> Ranges, bool DryRun = false);
 

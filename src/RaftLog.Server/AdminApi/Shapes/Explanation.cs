@@ -1,58 +1,58 @@
 namespace RaftLog.Server.AdminApi.Shapes;
 
-/// <summary>The answer to a question about a cluster, from watching its brokers for a while.</summary>
-/// <param name="Answer">How things are, in a few sentences.</param>
-/// <param name="Causes">Why, the weightiest first; empty when nothing is wrong.</param>
-/// <param name="Figures">The numbers behind it.</param>
-/// <param name="WatchedMs">For how long the brokers were watched.</param>
-/// <param name="Missing">What the answer lacks, unless that is among the causes.</param>
+/// <summary>A diagnosis based on observing the brokers for a period of time.</summary>
+/// <param name="Answer">A short summary of the current state.</param>
+/// <param name="Causes">The causes, most severe first; empty if nothing is wrong.</param>
+/// <param name="Figures">The supporting measurements.</param>
+/// <param name="WatchedMs">The length of the observation window.</param>
+/// <param name="Missing">The data missing from this response, unless a cause already covers it.</param>
 internal sealed record Explanation<TFigures>(string Answer, IReadOnlyList<Cause> Causes, IReadOnlyList<TFigures> Figures, long WatchedMs, IReadOnlyList<Gap> Missing);
 
-/// <summary>A reason why something is as it is.</summary>
-/// <param name="Severity">An error does not end by itself, a warning deserves a look, and info is mostly usual.</param>
-/// <param name="Code">A stable word for the kind of cause.</param>
+/// <summary>One cause of the observed state.</summary>
+/// <param name="Severity">An error does not resolve by itself, a warning should be investigated, and info is usually normal.</param>
+/// <param name="Code">A stable identifier for the kind of cause.</param>
 /// <param name="Message">The cause.</param>
-/// <param name="Evidence">What was seen, in sentences.</param>
+/// <param name="Evidence">The supporting observations, as sentences.</param>
 /// <param name="Advice">The next step.</param>
-/// <param name="Command">A line for a POSIX shell that takes this step, or begins it.</param>
-/// <param name="Broker">The broker it is about, if one.</param>
+/// <param name="Command">A POSIX shell command that performs or begins the next step.</param>
+/// <param name="Broker">The affected broker, if any.</param>
 internal sealed record Cause(Severity Severity, string Code, string Message, IReadOnlyList<string> Evidence, string Advice, string? Command = null, int? Broker = null);
 
-/// <summary>A member of a partition's Raft group. Figures are null where its broker did not answer, and for a witness.</summary>
-/// <param name="Broker">Where it is.</param>
-/// <param name="Role">What it is in the group.</param>
-/// <param name="State">How it does; without a leader, a sound replica counts as behind.</param>
-/// <param name="Term">The term it is in.</param>
-/// <param name="EndOffset">The exclusive end of its log, committed or not.</param>
-/// <param name="Bytes">Its size.</param>
-/// <param name="SyncMs">How long a sync of its broker's disk took, on average; null without one.</param>
+/// <summary>A member of a partition's Raft group. Its log fields are null for a witness, or if its broker did not respond.</summary>
+/// <param name="Broker">The broker that hosts the member.</param>
+/// <param name="Role">The member's Raft role.</param>
+/// <param name="State">The replica's health. Without a leader, a healthy replica counts as behind.</param>
+/// <param name="Term">The member's current term.</param>
+/// <param name="EndOffset">The log end offset (exclusive), including uncommitted records.</param>
+/// <param name="Bytes">The replica's size.</param>
+/// <param name="SyncMs">The broker's mean fsync latency; null if there was no fsync.</param>
 internal sealed record ReplicaLook(int Broker, MemberRole Role, ReplicaCondition State, int? Term, Int64Text? EndOffset, long? Bytes, double? SyncMs);
 
-/// <summary>How a consumer group gets on in a partition.</summary>
+/// <summary>A consumer group's progress in a partition.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">The partition.</param>
-/// <param name="CommittedOffset">The next offset that it reads.</param>
-/// <param name="Lag">How far that is from the end.</param>
-/// <param name="ReadPerSecond">How fast the committed offset moves.</param>
-/// <param name="WrittenPerSecond">How fast the end does.</param>
-/// <param name="ClientId">The client.id of the member that reads it.</param>
-/// <param name="Host">Where that member connects from.</param>
+/// <param name="CommittedOffset">The next offset that the group will read.</param>
+/// <param name="Lag">The end offset minus the committed offset.</param>
+/// <param name="ReadPerSecond">The rate at which the committed offset advances.</param>
+/// <param name="WrittenPerSecond">The rate at which the end offset advances.</param>
+/// <param name="ClientId">The client.id of the assigned member.</param>
+/// <param name="Host">The host of the assigned member.</param>
 internal sealed record PositionTrend(
     string Topic, int Partition, Int64Text? CommittedOffset, long? Lag, double? ReadPerSecond, double? WrittenPerSecond, string? ClientId, string? Host);
 
-/// <summary>Where produces spend their time on a broker. Times are means, and null without a produce.</summary>
+/// <summary>A breakdown of produce latency on one broker. Phase times are means, and null if there were no produces.</summary>
 /// <param name="Broker">The broker.</param>
-/// <param name="Batches">How many batches it took.</param>
-/// <param name="BytesPerSecond">Their size.</param>
-/// <param name="HandlingMs">Decoding and checking a request, of any topic.</param>
-/// <param name="QueueMs">A batch waits for its turn in its partition.</param>
-/// <param name="DiskMs">It waits for the leader's disk.</param>
-/// <param name="FollowersMs">It waits for followers, after the leader's disk has it.</param>
-/// <param name="AnswerMs">The answer waits for those before it, and is written; of any topic.</param>
-/// <param name="SlowestMs">Queue, disk and followers of the slowest batch.</param>
-/// <param name="ThrottleMs">The longest that a quota kept one producer waiting, over the whole time.</param>
-/// <param name="SyncMs">A sync of its disk, also as a follower.</param>
-/// <param name="BusyPercent">How much of its processors the process has used.</param>
+/// <param name="Batches">The number of accepted batches.</param>
+/// <param name="BytesPerSecond">The throughput of accepted batches.</param>
+/// <param name="HandlingMs">The time to decode and validate a request, across all topics.</param>
+/// <param name="QueueMs">The time a batch waits in its partition's queue.</param>
+/// <param name="DiskMs">The time a batch waits for the leader's disk.</param>
+/// <param name="FollowersMs">The additional time a batch waits for followers after reaching the leader's disk.</param>
+/// <param name="AnswerMs">The time a response waits for earlier responses and is written, across all topics.</param>
+/// <param name="SlowestMs">The total queue, disk and follower time of the slowest batch.</param>
+/// <param name="ThrottleMs">The highest total throttle time of any producer during the observation window.</param>
+/// <param name="SyncMs">The mean fsync latency, including fsyncs of follower replicas.</param>
+/// <param name="BusyPercent">The process's CPU usage as a percentage of all its processors.</param>
 internal sealed record ProduceTime(
     int Broker, long Batches, long BytesPerSecond, double? HandlingMs, double? QueueMs, double? DiskMs, double? FollowersMs, double? AnswerMs, double? SlowestMs,
     double ThrottleMs, double? SyncMs, int BusyPercent);

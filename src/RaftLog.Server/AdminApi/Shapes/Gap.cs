@@ -1,6 +1,6 @@
 namespace RaftLog.Server.AdminApi.Shapes;
 
-/// <summary>Something that an answer lacks.</summary>
-/// <param name="Broker">The broker that did not contribute, if it is one broker.</param>
-/// <param name="Reason">Why, in a sentence.</param>
+/// <summary>Describes data missing from a response.</summary>
+/// <param name="Broker">The broker whose data is missing, if it is a single broker.</param>
+/// <param name="Reason">The reason, as a sentence.</param>
 internal sealed record Gap(int? Broker, string Reason);

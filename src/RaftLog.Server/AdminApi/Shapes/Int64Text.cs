@@ -4,7 +4,9 @@ using System.Text.Json.Serialization;
 
 namespace RaftLog.Server.AdminApi.Shapes;
 
-/// <summary>An integer of 64 bits, written as a string because JavaScript rounds numbers beyond 53 bits. Read from a number, too.</summary>
+/// <summary>
+/// A 64-bit integer, serialized as a string because JavaScript rounds numbers beyond 53 bits. A JSON number is also accepted as input.
+/// </summary>
 [JsonConverter(typeof(Converter))]
 internal readonly record struct Int64Text(long Value)
 {

@@ -4,21 +4,23 @@ namespace RaftLog.Server.AdminApi.Shapes;
 
 /// <summary>The cluster at a glance.</summary>
 /// <param name="ClusterId">The cluster's id.</param>
-/// <param name="Version">The release of the broker that answers.</param>
-/// <param name="Broker">The broker that answers.</param>
-/// <param name="BootstrapServer">Where Kafka's clients reach it: the first listener on the host that was asked, or else the first of all; null until it has registered.</param>
+/// <param name="Version">The release version of the responding broker.</param>
+/// <param name="Broker">The id of the responding broker.</param>
+/// <param name="BootstrapServer">
+/// The broker's first Kafka listener on the requested host, or else its first listener; null until it has registered.
+/// </param>
 /// <param name="Controller">The leader of the metadata group.</param>
-/// <param name="User">The principal that asks.</param>
-/// <param name="Health">Critical with an error among the problems, degraded with a warning.</param>
-/// <param name="Problems">What is wrong, errors first.</param>
-/// <param name="Counts">How much there is.</param>
-/// <param name="Traffic">The counters of each broker that answered.</param>
-/// <param name="Missing">What the answer lacks.</param>
+/// <param name="User">The caller's principal.</param>
+/// <param name="Health">Critical if any problem is an error; degraded if there are only warnings.</param>
+/// <param name="Problems">The current problems, errors first.</param>
+/// <param name="Counts">The broker, topic and partition counts.</param>
+/// <param name="Traffic">The counters of each broker that responded.</param>
+/// <param name="Missing">The data missing from this response.</param>
 internal sealed record Overview(
     string ClusterId, string Version, int Broker, string? BootstrapServer, int? Controller, string User, ClusterHealth Health, IReadOnlyList<Finding> Problems,
     ClusterCounts Counts, IReadOnlyList<Traffic> Traffic, IReadOnlyList<Gap> Missing);
 
-/// <summary>How a cluster does.</summary>
+/// <summary>The overall health of a cluster.</summary>
 [JsonConverter(typeof(InWords<ClusterHealth>))]
 internal enum ClusterHealth
 {
@@ -27,43 +29,43 @@ internal enum ClusterHealth
     Critical,
 }
 
-/// <summary>Something that is wrong with the cluster.</summary>
-/// <param name="Severity">An error when clients are refused, otherwise a warning.</param>
-/// <param name="Code">A stable word for the kind of problem.</param>
-/// <param name="Message">What is wrong.</param>
+/// <summary>A cluster health problem.</summary>
+/// <param name="Severity">An error if client requests are rejected, otherwise a warning.</param>
+/// <param name="Code">A stable identifier for the kind of problem.</param>
+/// <param name="Message">A description of the problem.</param>
 /// <param name="Advice">The next step.</param>
-/// <param name="Broker">The broker it is about, if one.</param>
+/// <param name="Broker">The affected broker, if any.</param>
 internal sealed record Finding(Severity Severity, string Code, string Message, string Advice, int? Broker);
 
-/// <summary>How much there is in a cluster.</summary>
-/// <param name="Brokers">Brokers that are registered.</param>
-/// <param name="BrokersUp">Those that are not fenced.</param>
-/// <param name="Topics">Topics, without internal ones.</param>
-/// <param name="Partitions">Their partitions.</param>
-/// <param name="Leaderless">Partitions without a leader, also of internal topics.</param>
-/// <param name="UnderReplicated">Partitions with a leader and a replica that is not in sync, also of internal topics.</param>
+/// <summary>The broker, topic and partition counts of a cluster.</summary>
+/// <param name="Brokers">Registered brokers.</param>
+/// <param name="BrokersUp">Unfenced brokers.</param>
+/// <param name="Topics">Topics, excluding internal topics.</param>
+/// <param name="Partitions">Partitions, excluding internal topics.</param>
+/// <param name="Leaderless">Partitions without a leader, including internal topics.</param>
+/// <param name="UnderReplicated">Partitions with a leader and an out-of-sync replica, including internal topics.</param>
 internal sealed record ClusterCounts(int Brokers, int BrokersUp, int Topics, int Partitions, int Leaderless, int UnderReplicated);
 
-/// <summary>What a broker has counted since its start. Rates are differences between two answers.</summary>
+/// <summary>A broker's cumulative counters since startup. Compute rates from the difference between two responses.</summary>
 /// <param name="Broker">The broker.</param>
-/// <param name="StartedAt">When it started, in milliseconds since 1970.</param>
-/// <param name="Time">When it read the counters, by its own clock.</param>
+/// <param name="StartedAt">The broker's start time, in Unix milliseconds.</param>
+/// <param name="Time">The time at which the counters were read, by the broker's clock.</param>
 /// <param name="BytesIn">Bytes appended for producers.</param>
-/// <param name="BytesOut">Bytes handed to consumers.</param>
+/// <param name="BytesOut">Bytes sent to consumers.</param>
 /// <param name="RecordsIn">Records appended for producers.</param>
-/// <param name="Produce">Produce requests, from arrival to answer.</param>
-/// <param name="ProduceWait">The part of that in which they waited for disks and followers.</param>
-/// <param name="Commit">Batches, from append to commit.</param>
-/// <param name="Fsync">Syncs of files.</param>
+/// <param name="Produce">Produce request latency, from arrival to response.</param>
+/// <param name="ProduceWait">The part of produce latency spent waiting for disks and followers.</param>
+/// <param name="Commit">Batch latency, from append to commit.</param>
+/// <param name="Fsync">The fsync latency.</param>
 internal sealed record Traffic(
     int Broker, long StartedAt, long Time, long BytesIn, long BytesOut, long RecordsIn, Durations Produce, Durations ProduceWait, Durations Commit, Durations Fsync);
 
-/// <summary>How often something happened, and how long it took.</summary>
-/// <param name="Count">How often.</param>
-/// <param name="Seconds">How long, all together.</param>
+/// <summary>The count and total duration of an operation.</summary>
+/// <param name="Count">The number of operations.</param>
+/// <param name="Seconds">The total duration.</param>
 internal sealed record Durations(long Count, double Seconds)
 {
-    /// <summary>Null when it never happened.</summary>
+    /// <summary>The mean duration, or null if the count is zero.</summary>
     internal TimeSpan? Mean => Count > 0 ? TimeSpan.FromSeconds(Math.Max(0, Seconds) / Count) : null;
 
     public static Durations operator -(Durations later, Durations earlier) => new(later.Count - earlier.Count, later.Seconds - earlier.Seconds);

@@ -2,24 +2,26 @@ using System.Text.Json.Serialization;
 
 namespace RaftLog.Server.AdminApi.Shapes;
 
-/// <summary>A partition. Offsets and size are its leader's, else those of the replica that is furthest, else null.</summary>
-/// <param name="Topic">Its topic.</param>
-/// <param name="Partition">Its number.</param>
-/// <param name="State">How it does.</param>
-/// <param name="Leader">Its leader.</param>
+/// <summary>
+/// A partition. Offsets and size come from the leader, or else the most up-to-date replica. They are null if no replica reported them.
+/// </summary>
+/// <param name="Topic">The topic.</param>
+/// <param name="Partition">The partition index.</param>
+/// <param name="State">The partition's health.</param>
+/// <param name="Leader">The broker id of the leader.</param>
 /// <param name="Term">The term of its last known leader, which Kafka calls the leader epoch.</param>
 /// <param name="StartOffset">The first offset that can be read.</param>
-/// <param name="EndOffset">The high watermark: the exclusive end of what is committed.</param>
-/// <param name="StableOffset">The exclusive end of what read_committed consumers see.</param>
-/// <param name="Bytes">The size of one copy.</param>
-/// <param name="Lag">The largest lag that is known of a replica.</param>
-/// <param name="IsMoving">True while it moves to other brokers.</param>
-/// <param name="Replicas">Its replicas, preferred leader first, then its witness.</param>
+/// <param name="EndOffset">The high watermark: the exclusive end of the committed records.</param>
+/// <param name="StableOffset">The last stable offset: the exclusive end for read_committed consumers.</param>
+/// <param name="Bytes">The size of one replica.</param>
+/// <param name="Lag">The largest known replica lag.</param>
+/// <param name="IsMoving">True during a reassignment.</param>
+/// <param name="Replicas">The replicas, with the preferred leader first and any witness last.</param>
 internal sealed record PartitionDetail(
     string Topic, int Partition, PartitionCondition State, int? Leader, int? Term, Int64Text? StartOffset, Int64Text? EndOffset, Int64Text? StableOffset, long? Bytes,
     long? Lag, bool IsMoving, IReadOnlyList<ReplicaDetail> Replicas);
 
-/// <summary>How a partition does.</summary>
+/// <summary>The health of a partition.</summary>
 [JsonConverter(typeof(InWords<PartitionCondition>))]
 internal enum PartitionCondition
 {
@@ -28,17 +30,17 @@ internal enum PartitionCondition
     Leaderless,
 }
 
-/// <summary>A replica. Its figures are null when its broker did not answer, and for a witness.</summary>
-/// <param name="Broker">Where it is.</param>
-/// <param name="Role">What it is in its Raft group.</param>
-/// <param name="State">How it does.</param>
-/// <param name="Term">The term it is in.</param>
-/// <param name="EndOffset">The exclusive end of its log, committed or not.</param>
-/// <param name="Lag">By how many records that is behind the leader's.</param>
-/// <param name="Bytes">Its size.</param>
+/// <summary>A replica. Its term, offset, lag and size are null for a witness, or if its broker did not respond.</summary>
+/// <param name="Broker">The broker that hosts the replica.</param>
+/// <param name="Role">The replica's Raft role.</param>
+/// <param name="State">The replica's health.</param>
+/// <param name="Term">The replica's current term.</param>
+/// <param name="EndOffset">The log end offset (exclusive), including uncommitted records.</param>
+/// <param name="Lag">The number of records by which the replica trails the leader.</param>
+/// <param name="Bytes">The replica's size.</param>
 internal sealed record ReplicaDetail(int Broker, MemberRole Role, ReplicaCondition State, int? Term, Int64Text? EndOffset, long? Lag, long? Bytes);
 
-/// <summary>What a member of a Raft group is.</summary>
+/// <summary>The role of a Raft group member.</summary>
 [JsonConverter(typeof(InWords<MemberRole>))]
 internal enum MemberRole
 {
@@ -48,7 +50,7 @@ internal enum MemberRole
     Witness,
 }
 
-/// <summary>How a replica does.</summary>
+/// <summary>The health of a replica.</summary>
 [JsonConverter(typeof(InWords<ReplicaCondition>))]
 internal enum ReplicaCondition
 {

@@ -2,17 +2,17 @@ using System.Text.Json.Serialization;
 
 namespace RaftLog.Server.AdminApi.Shapes;
 
-/// <summary>Records, and how far the look for them got.</summary>
-/// <param name="Items">The records. A page of a search may be empty and still have a next one.</param>
-/// <param name="ScannedRecords">How many records were looked at.</param>
-/// <param name="ScannedBytes">Their size, decompressed.</param>
-/// <param name="StoppedBy">Why the page ends.</param>
-/// <param name="NextPageToken">The pageToken that goes on from here; null at the end.</param>
+/// <summary>A page of records, with scan progress.</summary>
+/// <param name="Items">The records. A search may return an empty page that still has a next page.</param>
+/// <param name="ScannedRecords">The number of records scanned.</param>
+/// <param name="ScannedBytes">The decompressed size of the scanned records.</param>
+/// <param name="StoppedBy">The reason that the scan stopped.</param>
+/// <param name="NextPageToken">The pageToken of the next page; null at the end.</param>
 /// <param name="Missing">Partitions that could not be read.</param>
 internal sealed record RecordPage(
     IReadOnlyList<StoredRecord> Items, long ScannedRecords, long ScannedBytes, ScanStop StoppedBy, string? NextPageToken, IReadOnlyList<Gap> Missing);
 
-/// <summary>Why a page of records ends.</summary>
+/// <summary>The reason that a record scan stopped.</summary>
 [JsonConverter(typeof(InWords<ScanStop>))]
 internal enum ScanStop
 {
@@ -23,23 +23,23 @@ internal enum ScanStop
 }
 
 /// <summary>A record.</summary>
-/// <param name="Partition">Its partition.</param>
-/// <param name="Offset">Its offset.</param>
-/// <param name="Timestamp">Milliseconds since 1970, as far as its producer kept to that; -1 for none.</param>
-/// <param name="Key">Its key.</param>
-/// <param name="Value">Its value.</param>
-/// <param name="Headers">Its first 100 headers.</param>
-/// <param name="HeaderCount">How many headers it has.</param>
+/// <param name="Partition">The record's partition.</param>
+/// <param name="Offset">The record's offset.</param>
+/// <param name="Timestamp">The timestamp, normally in Unix milliseconds, though a producer can set any value; -1 for none.</param>
+/// <param name="Key">The record key.</param>
+/// <param name="Value">The record value.</param>
+/// <param name="Headers">The first 100 headers.</param>
+/// <param name="HeaderCount">The total number of headers.</param>
 internal sealed record StoredRecord(
     int Partition, Int64Text Offset, Int64Text Timestamp, StoredBytes? Key, StoredBytes? Value, IReadOnlyList<StoredHeader> Headers, int HeaderCount);
 
 /// <summary>A header of a record.</summary>
-/// <param name="Key">Its key, which should be UTF-8.</param>
-/// <param name="Value">Its value.</param>
+/// <param name="Key">The header key, which should be UTF-8.</param>
+/// <param name="Value">The header value.</param>
 internal sealed record StoredHeader(StoredBytes Key, StoredBytes? Value);
 
 /// <summary>Bytes as they are stored.</summary>
-/// <param name="Base64">The bytes, or the first valueBytes of them.</param>
-/// <param name="Size">How many there are.</param>
-/// <param name="IsTruncated">True when these are not all.</param>
+/// <param name="Base64">The bytes, truncated to valueBytes.</param>
+/// <param name="Size">The size before truncation.</param>
+/// <param name="IsTruncated">True if the bytes were truncated.</param>
 internal sealed record StoredBytes(byte[] Base64, int Size, bool IsTruncated);

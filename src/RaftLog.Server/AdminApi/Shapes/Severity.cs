@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace RaftLog.Server.AdminApi.Shapes;
 
-/// <summary>How much something matters.</summary>
+/// <summary>The severity of an event or problem.</summary>
 [JsonConverter(typeof(InWords<Severity>))]
 internal enum Severity
 {

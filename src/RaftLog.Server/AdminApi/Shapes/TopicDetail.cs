@@ -1,20 +1,20 @@
 namespace RaftLog.Server.AdminApi.Shapes;
 
 /// <summary>A topic with its partitions.</summary>
-/// <param name="Id">Its id, as Kafka's tools write it.</param>
-/// <param name="Summary">What the list of topics says of it.</param>
-/// <param name="Partitions">Its partitions, in order.</param>
-/// <param name="Missing">What the answer lacks.</param>
+/// <param name="Id">The topic id, in the format of Kafka's tools.</param>
+/// <param name="Summary">The same summary as in the topic list.</param>
+/// <param name="Partitions">The partitions, in order.</param>
+/// <param name="Missing">The data missing from this response.</param>
 internal sealed record TopicDetail(string Id, TopicSummary Summary, IReadOnlyList<PartitionDetail> Partitions, IReadOnlyList<Gap> Missing);
 
-/// <summary>A topic in figures.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="IsInternal">True for a topic that brokers keep for themselves.</param>
-/// <param name="Partitions">How many partitions it has.</param>
-/// <param name="ReplicationFactor">How many copies each has.</param>
-/// <param name="CleanupPolicy">Its cleanup.policy; null without DescribeConfigs on it.</param>
-/// <param name="Bytes">The size of one copy; null when no replica of some partition answered.</param>
-/// <param name="Records">End offsets minus start offsets, so compacted records and markers count; null likewise.</param>
+/// <summary>A summary of a topic.</summary>
+/// <param name="Name">The topic name.</param>
+/// <param name="IsInternal">True for an internal topic, which stores broker state.</param>
+/// <param name="Partitions">The number of partitions.</param>
+/// <param name="ReplicationFactor">The number of replicas per partition.</param>
+/// <param name="CleanupPolicy">The cleanup.policy; null without DescribeConfigs on the topic.</param>
+/// <param name="Bytes">The size of one copy of the topic; null if any partition had no responding replica.</param>
+/// <param name="Records">End offsets minus start offsets, which also counts compacted records and markers; null if any offset is unknown.</param>
 /// <param name="Leaderless">Partitions without a leader.</param>
 /// <param name="UnderReplicated">Partitions with a leader and a replica that is not in sync.</param>
 internal sealed record TopicSummary(

@@ -6,25 +6,28 @@ using RaftLog.Server.Taps;
 
 namespace RaftLog.Server.AdminApi.Watching;
 
-/// <summary>What a broker has seen for a <see cref="WatchQuestion"/>. Counts are of that time, and states of its end. Nothing here is screened for who asks.</summary>
+/// <summary>
+/// A broker's observations for a <see cref="WatchQuestion"/>. Counts cover the observation window; states are sampled at its end. The data is not
+/// filtered by the caller's ACLs.
+/// </summary>
 internal sealed record BrokerWatch
 {
     public required TimeSpan Duration { get; init; }
 
-    /// <summary>What its clock shows.</summary>
+    /// <summary>The broker's wall-clock time.</summary>
     public required DateTimeOffset Clock { get; init; }
 
-    /// <summary>False for a while after its clock has jumped.</summary>
+    /// <summary>False for a while after a clock jump.</summary>
     public required bool IsClockSteady { get; init; }
 
     public required DiskUse Disk { get; init; }
 
     public required Durations Syncs { get; init; }
 
-    /// <summary>The share of its processors that the process has used, from 0 to 1.</summary>
+    /// <summary>The process's CPU usage as a fraction of all its processors, from 0 to 1.</summary>
     public required double Busy { get; init; }
 
-    /// <summary>Bytes per second that it may send to new replicas.</summary>
+    /// <summary>The replication throttle for new replicas, in bytes per second.</summary>
     public required long CatchUpRate { get; init; }
 
     public required IReadOnlyList<LinkStatus> Links { get; init; }
@@ -37,32 +40,38 @@ internal sealed record BrokerWatch
 
     public required IReadOnlyList<ReplicaWatch> Replicas { get; init; }
 
-    /// <summary>The last of <see cref="WatchQuestion.MembersOf"/>, oldest first, also from before the watch. Null when not asked for, or from a release without them.</summary>
+    /// <summary>
+    /// The latest membership changes of <see cref="WatchQuestion.MembersOf"/>, oldest first, including changes before the observation window. Null if
+    /// not requested, or if the broker's release does not report them.
+    /// </summary>
     public IReadOnlyList<MemberChange>? MemberChanges { get; init; }
 
-    /// <summary>The election state of its open replicas and witnesses, encoded by <see cref="ReplicaLogsCodec"/>. Null from a release without it.</summary>
+    /// <summary>
+    /// The election state of the broker's open replicas and witnesses, encoded by <see cref="ReplicaLogsCodec"/>. Null if the broker's release does
+    /// not report it.
+    /// </summary>
     public byte[]? Logs { get; init; }
 
-    /// <summary>Null when nothing was synced.</summary>
+    /// <summary>The mean fsync latency, or null if there was no fsync.</summary>
     internal TimeSpan? MeanSync => Syncs.Mean;
 }
 
-/// <summary>When the certificate of a section of the configuration expires.</summary>
+/// <summary>The expiry time of the certificate in a configuration section.</summary>
 internal sealed record CertificateEnd(string Section, DateTimeOffset At);
 
-/// <summary>A member has joined or left its consumer group, as the log tells it.</summary>
+/// <summary>The log line for a member joining or leaving a consumer group.</summary>
 internal sealed record MemberChange(DateTimeOffset At, string Line);
 
-/// <summary>How long a quota, which has Kafka's name, has kept a client waiting.</summary>
+/// <summary>A client's throttle time under one quota, identified by its Kafka name.</summary>
 internal sealed record ClientPause(string Quota, double Rate, string Principal, ClientName Client, TimeSpan Waited);
 
-/// <summary>The produces of a broker.</summary>
-/// <param name="Batches">What it took.</param>
-/// <param name="Handling">Requests of any topic, from their arrival until their batches were with their partitions.</param>
-/// <param name="Answering">The same from their outcome until their answer was written.</param>
+/// <summary>A broker's produce statistics.</summary>
+/// <param name="Batches">The accepted batches.</param>
+/// <param name="Handling">The time from a request's arrival until its batches reached their partitions, across all topics.</param>
+/// <param name="Answering">The time from a request's completion until its response was written, across all topics.</param>
 /// <param name="Refusals">The most frequent errors.</param>
-/// <param name="Stuck">Some partitions that it leads, in which records have waited for their commit all the time, or too few replicas are in sync.</param>
+/// <param name="Stuck">A bounded list of led partitions whose ISR is too small, or whose records stayed uncommitted throughout the window.</param>
 internal sealed record ProduceWatch(BatchTally Batches, Durations Handling, Durations Answering, IReadOnlyList<Refusal> Refusals, IReadOnlyList<PartitionId> Stuck);
 
-/// <summary>Batches for a partition that met the same error, with the message of the last.</summary>
+/// <summary>The count of a partition's batches that failed with the same error, and the last error message.</summary>
 internal sealed record Refusal(PartitionId Partition, ErrorCode Error, int Count, string? Message);

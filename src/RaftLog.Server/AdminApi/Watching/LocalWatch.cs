@@ -13,19 +13,22 @@ using RaftLog.Server.Taps;
 
 namespace RaftLog.Server.AdminApi.Watching;
 
-/// <summary>Watches this broker: takes two looks some time apart, and taps produces and fetches in between. Nothing is kept, and no group is woken.</summary>
+/// <summary>
+/// Observes this broker: takes two samples some time apart, and taps produces and fetches in between. It keeps no state afterwards and wakes no
+/// quiesced group.
+/// </summary>
 internal sealed class LocalWatch(BrokerNode node, ClusterMember member, HandlerServices services, BrokerMetrics metrics)
 {
-    /// <summary>Of each list that grows with partitions or clients.</summary>
+    /// <summary>The size limit for each list that grows with the number of partitions or clients.</summary>
     private const int ItemsMax = 50;
 
-    /// <summary>Longer than anybody waits for the answer.</summary>
+    /// <summary>Extra time allowed after the observation window. It exceeds the requester's timeout.</summary>
     private static readonly TimeSpan Overtime = TimeSpan.FromSeconds(5);
 
-    /// <param name="question">What to watch.</param>
-    /// <param name="disk">Looks at the disk.</param>
-    /// <returns>Null when too many watch already.</returns>
-    /// <exception cref="TimeoutException">A replica does not answer.</exception>
+    /// <param name="question">The observation request.</param>
+    /// <param name="disk">Samples the disk usage.</param>
+    /// <returns>Null if too many observations are already running.</returns>
+    /// <exception cref="TimeoutException">A replica does not respond.</exception>
     internal async Task<BrokerWatch?> WatchAsync(WatchQuestion question, Func<DiskUse> disk)
     {
         var tap = new TrafficTap(question.Partitions.Where(static each => each.IsRead).Select(static each => each.Id.Group).Distinct(), question.Topic);
@@ -76,7 +79,7 @@ internal sealed class LocalWatch(BrokerNode node, ClusterMember member, HandlerS
         return ReplicaLogsCodec.EncodeAnswer([.. logs.SelectMany(static each => each)]).ToArray();
     }
 
-    /// <summary>Those of the partitions that are asked for come first.</summary>
+    /// <summary>Lists rejected produces, with the requested partitions first.</summary>
     private static List<Refusal> Refusals(WatchQuestion question, TrafficTap tap)
     {
         var asked = question.Partitions.Select(static each => each.Id.Group).ToHashSet();

@@ -6,8 +6,8 @@ using RaftLog.Server.Handlers;
 namespace RaftLog.Server.AdminApi.Watching;
 
 /// <summary>
-/// Finds a <see cref="NextRecord"/> by the headers of batches. A lag counts markers and aborted records, too, which no consumer is given and many never
-/// commit.
+/// Finds a <see cref="NextRecord"/> by scanning batch headers. Lag alone is misleading: it counts transaction markers and aborted records, which
+/// consumers never receive and often never commit.
 /// </summary>
 internal sealed class NextRecordSearch(Partition partition, Offset from, long nowMs) : IThreadPoolWorkItem
 {
@@ -16,7 +16,7 @@ internal sealed class NextRecordSearch(Partition partition, Offset from, long no
 
     private readonly TaskCompletionSource<NextRecord?> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <returns>Null when it cannot be told.</returns>
+    /// <returns>Null if the next record cannot be determined.</returns>
     internal static Task<NextRecord?> RunAsync(HandlerServices services, Partition partition, Offset from)
     {
         var search = new NextRecordSearch(partition, from, services.NowMs);

@@ -4,40 +4,40 @@ using RaftLog.Server.Taps;
 
 namespace RaftLog.Server.AdminApi.Watching;
 
-/// <summary>What was seen of a replica. Counts are of the time it was watched, and states of its end.</summary>
-/// <param name="Partition">Its partition.</param>
-/// <param name="Figures">Its offsets, and its trouble.</param>
+/// <summary>The observations of one replica. Counts cover the observation window; states are sampled at its end.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Figures">The replica's offsets and health.</param>
 internal sealed record ReplicaWatch(PartitionId Partition, ReplicaFigures Figures)
 {
-    /// <summary>What is known of its trouble.</summary>
+    /// <summary>Details of the replica's failure, if known.</summary>
     public string? Detail { get; init; }
 
-    /// <summary>Whom it follows, or its own broker.</summary>
+    /// <summary>The leader known to this replica, which may be its own broker.</summary>
     public int? Leader { get; init; }
 
-    /// <summary>By how much its term has risen.</summary>
+    /// <summary>The increase in the replica's term.</summary>
     public int Terms { get; init; }
 
-    /// <summary>By how many bytes it has grown.</summary>
+    /// <summary>The log's growth in bytes.</summary>
     public long Growth { get; init; }
 
-    /// <summary>True when entries have waited for its disk all the time, and none got there.</summary>
+    /// <summary>True if entries waited for the disk throughout the window without any progress.</summary>
     public bool IsDiskStalled { get; init; }
 
-    /// <summary>Null unless it leads, and a majority of the voters lives.</summary>
+    /// <summary>Null unless this replica is the leader and a majority of the voters is alive.</summary>
     public LeaderWatch? Led { get; init; }
 
     internal ReplicaCondition? Trouble => Figures.Trouble;
 }
 
-/// <summary>What only a leader knows.</summary>
-/// <param name="InSync">The copies that keep up.</param>
-/// <param name="InSyncMin">How many acks=all takes.</param>
-/// <param name="IsStalled">True when records have waited for their commit all the time.</param>
-/// <param name="HeldBackMoves">While the rate for new replicas is used up: how many partitions share it. Otherwise null.</param>
-/// <param name="Transaction">The one that has kept the stable offset where it is.</param>
-/// <param name="Unread">What a consumer group has before it; null when that was not asked for, or not found in time.</param>
-/// <param name="Readers">Who has fetched, where that was asked for.</param>
+/// <summary>Observations available only on the leader.</summary>
+/// <param name="InSync">The ISR.</param>
+/// <param name="InSyncMin">The minimum ISR size for acks=all.</param>
+/// <param name="IsStalled">True if records stayed uncommitted throughout the window.</param>
+/// <param name="HeldBackMoves">The number of partitions sharing the replication throttle while it is saturated; otherwise null.</param>
+/// <param name="Transaction">The open transaction that held back the last stable offset.</param>
+/// <param name="Unread">The consumer group's next record; null if not requested or not found in time.</param>
+/// <param name="Readers">The clients that fetched from the partition, if requested.</param>
 internal sealed record LeaderWatch(
     IReadOnlyList<int> InSync, int InSyncMin, bool IsStalled, int? HeldBackMoves, OpenTransaction? Transaction, NextRecord? Unread, IReadOnlyList<ReaderTally> Readers)
 {
@@ -46,13 +46,13 @@ internal sealed record LeaderWatch(
 }
 
 /// <summary>A transaction that is open in a partition.</summary>
-/// <param name="ProducerId">Whose.</param>
-/// <param name="Offset">Where it begins.</param>
-/// <param name="Silence">Since its producer last wrote there.</param>
+/// <param name="ProducerId">The producer id.</param>
+/// <param name="Offset">The transaction's first offset.</param>
+/// <param name="Silence">The time since the producer last wrote to the partition.</param>
 internal sealed record OpenTransaction(long ProducerId, long Offset, TimeSpan Silence);
 
-/// <summary>The first record from an offset on that a reader of committed records gets.</summary>
-/// <param name="Offset">Null when there is none: only markers, aborted records, or an open transaction.</param>
-/// <param name="Age">That of its batch, by its timestamps.</param>
-/// <param name="IsUnreadable">True when the disk does not give it back.</param>
+/// <summary>The first record at or after an offset that a read_committed consumer would receive.</summary>
+/// <param name="Offset">The record's offset, or null if only markers, aborted records or an open transaction remain.</param>
+/// <param name="Age">The age of the record's batch, from its maximum timestamp.</param>
+/// <param name="IsUnreadable">True if the record cannot be read from disk.</param>
 internal sealed record NextRecord(long? Offset, TimeSpan? Age = null, bool IsUnreadable = false);

@@ -6,13 +6,13 @@ using RaftLog.Server.Taps;
 
 namespace RaftLog.Server.AdminApi.Watching;
 
-/// <summary>Takes the two looks at one replica.</summary>
+/// <summary>Samples one replica at the start and end of the observation window.</summary>
 internal sealed class ReplicaWatcher(HandlerServices services, Partition partition, long? readFrom, ReplicaInspection first)
 {
     private readonly ReplicaFigures _before = ReplicaFigures.Of(partition);
     private volatile NextRecord? _unread;
 
-    /// <summary>Takes the first look at those of the partitions that are open here.</summary>
+    /// <summary>Takes the first sample of each requested partition that is open on this broker.</summary>
     internal static Task<ReplicaWatcher[]> BeginAsync(HandlerServices services, WatchQuestion question)
     {
         List<Task<ReplicaWatcher>> watchers = [];
@@ -26,13 +26,15 @@ internal sealed class ReplicaWatcher(HandlerServices services, Partition partiti
         async Task<ReplicaWatcher> BeginAsync(Partition open, long? from) => new(services, open, from, await open.InspectAsync());
     }
 
-    /// <summary>Looks up what consumers have before them, one partition after the other, until the watch is <paramref name="over"/>. The rest is not known.</summary>
+    /// <summary>
+    /// Finds the group's next record in one partition at a time, until <paramref name="over"/> completes. The remaining partitions stay unknown.
+    /// </summary>
     internal static async Task FindUnreadAsync(IEnumerable<ReplicaWatcher> watchers, Task over)
     {
         foreach (var watcher in watchers.TakeWhile(_ => !over.IsCompleted)) await Task.WhenAny(watcher.FindUnreadAsync(), over);
     }
 
-    /// <summary>Takes the second look.</summary>
+    /// <summary>Takes the second sample.</summary>
     internal async Task<ReplicaWatch> EndAsync(TrafficTap tap)
     {
         var last = await partition.InspectAsync();

@@ -2,20 +2,20 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.AdminApi.Watching;
 
-/// <summary>Has a broker watch itself for a while.</summary>
-/// <param name="Duration">For how long.</param>
-/// <param name="Partitions">Those whose replicas are to be looked at.</param>
-/// <param name="Topic">The only topic whose produces count; null for all.</param>
-/// <param name="MembersOf">The consumer group whose members' comings and goings are wanted.</param>
+/// <summary>A request for a broker to observe its own activity for a period of time.</summary>
+/// <param name="Duration">The length of the observation window.</param>
+/// <param name="Partitions">The partitions whose replicas to sample.</param>
+/// <param name="Topic">The topic whose produces to measure, or null for all topics.</param>
+/// <param name="MembersOf">The consumer group whose membership changes to report.</param>
 internal sealed record WatchQuestion(TimeSpan Duration, IReadOnlyList<WatchedPartition> Partitions, Guid? Topic = null, string? MembersOf = null);
 
-/// <summary>A partition to look at.</summary>
-/// <param name="Id">Which.</param>
-/// <param name="IsRead">True when its readers are of interest.</param>
-/// <param name="ReadFrom">Where a consumer group stands in it.</param>
+/// <summary>A partition to observe.</summary>
+/// <param name="Id">The partition id.</param>
+/// <param name="IsRead">True to record the partition's fetches.</param>
+/// <param name="ReadFrom">The consumer group's committed offset.</param>
 internal sealed record WatchedPartition(PartitionId Id, bool IsRead = false, long? ReadFrom = null);
 
-/// <summary>A partition, as JSON names it.</summary>
+/// <summary>A JSON-serializable partition id.</summary>
 internal readonly record struct PartitionId(Guid Topic, int Partition)
 {
     internal RaftGroupId Group => new(Topic, Partition);

@@ -1,6 +1,6 @@
 namespace RaftLog.Server.Configuration.DropIn;
 
-/// <summary>The <c>KAFKA_*</c> variables by the names of the broker configs that they stand for, and which of them nobody has taken.</summary>
+/// <summary>Indexes the <c>KAFKA_*</c> variables by broker config name, and tracks which remain unused.</summary>
 internal sealed class KafkaEnvironment
 {
     private const string Prefix = "KAFKA_";
@@ -12,7 +12,10 @@ internal sealed class KafkaEnvironment
     private readonly Dictionary<string, KafkaVariable> _byConfig = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _left = new(StringComparer.Ordinal);
 
-    /// <summary>An empty variable is none: compose files write <c>${NAME}</c> for what may be unset. Of two spellings, Bitnami's counts.</summary>
+    /// <summary>
+    /// Ignores empty variables, because compose files expand an unset <c>${NAME}</c> to an empty string. If a config has both spellings, Bitnami's
+    /// wins.
+    /// </summary>
     internal KafkaEnvironment(IEnumerable<KeyValuePair<string, string>> variables)
     {
         var ours = variables
@@ -32,10 +35,10 @@ internal sealed class KafkaEnvironment
     /// <summary>The variables that have no effect, by the names of their configs.</summary>
     internal IEnumerable<KeyValuePair<string, KafkaVariable>> LeftByConfig => _byConfig.Where(pair => _left.Contains(pair.Value.Origin.Text));
 
-    /// <summary>The variable of the first of these configs that has one; it is still left afterwards.</summary>
+    /// <summary>Returns the variable of the first of these configs that is set, without marking it as used.</summary>
     internal KafkaVariable? Find(params string[] configs) => configs.Select(config => _byConfig.GetValueOrDefault(config)).FirstOrDefault(static v => v is not null);
 
-    /// <summary>As <see cref="Find"/>, for a variable that gets its effect.</summary>
+    /// <summary>Like <see cref="Find"/>, but marks the variable as used.</summary>
     internal KafkaVariable? Take(params string[] configs)
     {
         var variable = Find(configs);
@@ -43,7 +46,7 @@ internal sealed class KafkaEnvironment
         return variable;
     }
 
-    /// <summary>A config's name as it comes out of a variable, in which dots, dashes and underscores are all written with underscores.</summary>
+    /// <summary>Normalizes a name to lowercase with dots, because variable names use underscores for dots, dashes and underscores alike.</summary>
     internal static string Fold(string name) => string.Join('.', name.ToLowerInvariant().Split(['_', '-'], StringSplitOptions.RemoveEmptyEntries));
 
     private static string ConfigOf(string name) =>

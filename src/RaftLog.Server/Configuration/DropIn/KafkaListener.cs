@@ -4,20 +4,20 @@ using System.Net;
 namespace RaftLog.Server.Configuration.DropIn;
 
 /// <summary>One item of Kafka's <c>listeners</c> or <c>advertised.listeners</c>: <c>NAME://host:port</c>.</summary>
-/// <param name="Name">In capitals, as Kafka compares it.</param>
-/// <param name="Host">As written, an IPv6 address in brackets; may be empty.</param>
+/// <param name="Name">The listener name in uppercase, as Kafka compares it.</param>
+/// <param name="Host">The host as written, including the brackets of an IPv6 address; may be empty.</param>
 /// <param name="Port">The port.</param>
-/// <param name="Origin">The variable it stands in.</param>
+/// <param name="Origin">The variable that defines the listener.</param>
 internal sealed record KafkaListener(string Name, string Host, ushort Port, ConfigOrigin Origin)
 {
     private const string Separator = "://";
 
     internal string PortText => Port.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Where others find it. Without a host, Kafka tells them the name of its machine.</summary>
+    /// <summary>The address to advertise. As in Kafka, an empty host means the machine's host name.</summary>
     internal string Reachable => $"{(Host.Length > 0 ? Host : Dns.GetHostName())}:{PortText}";
 
-    /// <summary>The items of a variable; those that cannot be read are reported and left out.</summary>
+    /// <summary>Parses a variable's items. Invalid items are reported and skipped.</summary>
     internal static List<KafkaListener> ListOf(KafkaVariable? variable, ConfigErrors errors)
     {
         List<KafkaListener> listeners = [];

@@ -3,12 +3,14 @@ using RaftLog.Coordination.Configs;
 
 namespace RaftLog.Server.Configuration.DropIn;
 
-/// <summary>Puts together what Kafka says of each listener in several configs. The controller's listener is the one for other brokers.</summary>
+/// <summary>
+/// Builds each listener from the several Kafka configs that describe it. The controller listener becomes the inter-broker listener.
+/// </summary>
 internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides overrides, RawNode tree, ConfigErrors errors, List<string> warnings)
 {
     private const string Everywhere = "0.0.0.0";
 
-    /// <summary>The variable that wants the controller's listener protected; null when none does.</summary>
+    /// <summary>The variable that requires TLS or SASL on the controller listener, or null if none does.</summary>
     internal ConfigOrigin? ProtectedPeers { get; private set; }
 
     /// <summary>Sets <c>cluster.listener</c>, and replaces the file's <c>listeners</c> when the variables have any.</summary>
@@ -18,7 +20,7 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
         var advertised = KafkaListener.ListOf(environment.Take(BrokerConfigs.AdvertisedListeners), errors);
         var said = environment.Take(BrokerConfigs.Listeners);
 
-        // Confluent's image listens on the advertised ports when it is told no others.
+        // Confluent's image listens on the advertised ports if no listeners are set.
         var bound = said is null ? advertised.ConvertAll(static listener => listener with { Host = "" }) : KafkaListener.ListOf(said, errors);
         if (errors.IsSound(""))
         {
@@ -72,7 +74,7 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
         if (Take(own, "ssl.enabled.protocols") is { } protocols && !KafkaProtections.AllowsTls12(protocols))
             overrides.Apply(path + ".minVersion", "TLSv1.3", protocols.Origin);
 
-        // Where clients log in, Kafka asks for their certificates only when that is said for the listener itself.
+        // On SASL listeners, Kafka requests client certificates only if the listener-specific config is set.
         var clientAuth = security.WantsLogins() ? environment.Take(own + BrokerConfigs.SslClientAuth) : Take(own, BrokerConfigs.SslClientAuth);
         if (clientAuth is null) return;
         overrides.Apply(path + ".clientAuth", ClientAuthOf(clientAuth.Value), clientAuth.Origin);
@@ -80,14 +82,18 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
             overrides.Apply(path + ".principalRules", rules.Value, rules.Origin);
     }
 
-    /// <summary>The listener's own variable, or else the general one. A general one that is overridden does not count as ignored.</summary>
+    /// <summary>
+    /// Returns the listener-specific variable, or else the general variable. An overridden general variable is not reported as ignored.
+    /// </summary>
     private KafkaVariable? Take(string own, string config)
     {
         var general = environment.Take(config);
         return environment.Take(own + config) ?? general;
     }
 
-    /// <summary>Kafka looks a name up and listens there. A broker binds addresses only, and a container has few.</summary>
+    /// <summary>
+    /// Kafka resolves a host name and binds to the result. RaftLog binds only IP addresses, so a host name means all interfaces; a container has few.
+    /// </summary>
     private string AddressOf(KafkaListener listener)
     {
         if (listener.Host.Length == 0) return Everywhere;
@@ -96,7 +102,7 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
         return Everywhere;
     }
 
-    /// <summary>A listener that is not in the map is named after its protocol.</summary>
+    /// <summary>Returns the security protocol. For a listener missing from the map, its name is the protocol.</summary>
     private (string Protocol, ConfigOrigin Origin) ProtocolOf(KafkaListener listener)
     {
         var map = environment.Take(BrokerConfigs.ListenerSecurityProtocolMap);

@@ -1,6 +1,6 @@
 namespace RaftLog.Server.Configuration.DropIn;
 
-/// <summary>Stops the start for a variable that would protect something in Kafka and has no effect here.</summary>
+/// <summary>Fails startup if a variable would enforce a security setting or limit in Kafka but has no effect here.</summary>
 internal static class KafkaProtections
 {
     private const string ListenerPrefix = "listener.name.";
@@ -30,7 +30,7 @@ internal static class KafkaProtections
     {
         foreach (var (config, variable) in environment.LeftByConfig)
         {
-            // A config for the controller's listener is judged with cluster.listener.
+            // Configs for the controller listener are validated together with cluster.listener.
             var own = options.Listeners.Select(static listener => $"{ListenerPrefix}{KafkaEnvironment.Fold(listener.Name)}.").Append("");
             if (Array.Find(All, protection => own.Any(prefix => KafkaNameOf(config) == prefix + protection.Config)) is not { } found) continue;
             if (found.Applies?.Invoke(options, variable) ?? true)
@@ -38,10 +38,10 @@ internal static class KafkaProtections
         }
     }
 
-    /// <summary>For a value of <c>ssl.enabled.protocols</c>.</summary>
+    /// <summary>True if a value of <c>ssl.enabled.protocols</c> includes TLS 1.2.</summary>
     internal static bool AllowsTls12(KafkaVariable protocols) => protocols.Items().Contains("TLSv1.2", StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Bitnami's image has <c>KAFKA_TLS_CLIENT_AUTH</c> and <c>KAFKA_TLS_[LISTENER]_CLIENT_AUTH</c>.</summary>
+    /// <summary>Maps Bitnami's <c>KAFKA_TLS_CLIENT_AUTH</c> and <c>KAFKA_TLS_[LISTENER]_CLIENT_AUTH</c> to Kafka config names.</summary>
     private static string KafkaNameOf(string config) => config.Split('.') switch
     {
         ["tls", "client", "auth"] => "ssl.client.auth",
@@ -62,8 +62,8 @@ internal static class KafkaProtections
 
     private static bool HasEndlessSessions(ListenerOptions listener) => listener.Security.WantsLogins() && listener.Sasl.SessionLifetime is null;
 
-    /// <param name="Config">Kafka's name.</param>
-    /// <param name="Advice">The nearest protection here.</param>
-    /// <param name="Applies">False if the variable would change nothing with these options; null if it always would.</param>
+    /// <param name="Config">The Kafka config name.</param>
+    /// <param name="Advice">The closest RaftLog equivalent.</param>
+    /// <param name="Applies">Returns false if the variable is irrelevant with these options. Null means that it always applies.</param>
     private sealed record Protection(string Config, string Advice, Func<BrokerOptions, KafkaVariable, bool>? Applies = null);
 }

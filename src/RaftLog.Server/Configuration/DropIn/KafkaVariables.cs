@@ -4,11 +4,12 @@ using RaftLog.Coordination.Configs;
 namespace RaftLog.Server.Configuration.DropIn;
 
 /// <summary>
-/// The variables that Apache's, Confluent's and Bitnami's images of Kafka read, as a source of configuration between the file and our own variables.
+/// A configuration source for the environment variables of the Apache, Confluent and Bitnami Kafka images. It overrides the file, and is overridden
+/// by RaftLog's own variables.
 /// </summary>
 /// <remarks>
-/// Many machines have variables that begin with <c>KAFKA_</c> and are not meant for this process, so they are read only when <see cref="Switch"/>
-/// says so. Of those that are left, only the names are ever told: some hold passwords.
+/// Many machines have unrelated <c>KAFKA_</c> variables, so they are read only if <see cref="Switch"/> is true. Unused variables are reported by name
+/// only, because some hold passwords.
 /// </remarks>
 internal sealed class KafkaVariables
 {
@@ -17,7 +18,7 @@ internal sealed class KafkaVariables
 
     private const string Voters = "KAFKA_CONTROLLER_QUORUM_VOTERS";
 
-    /// <summary>Keys that mean what a config of Kafka's means, and take its value as it is. Of several configs the first counts.</summary>
+    /// <summary>Keys that take a Kafka config's value unchanged. If several of a key's configs are set, the first wins.</summary>
     private static readonly (string Key, string[] Configs)[] Alike =
     [
         ("node.id", [BrokerConfigs.NodeId, BrokerConfigs.BrokerId]),
@@ -45,8 +46,8 @@ internal sealed class KafkaVariables
         _listeners = new KafkaListeners(environment, _overrides, tree, errors, _warnings);
     }
 
-    /// <summary>Lays the variables over <paramref name="tree"/>.</summary>
-    /// <returns>Null when they are not switched on.</returns>
+    /// <summary>Applies the variables as overrides to <paramref name="tree"/>.</summary>
+    /// <returns>Null if this source is disabled.</returns>
     internal static KafkaVariables? Apply(IReadOnlyList<KeyValuePair<string, string>> variables, IReadOnlyList<ConfigKey> keys, RawNode tree, ConfigErrors errors)
     {
         if (!IsSwitchedOn(variables, errors)) return null;
@@ -61,7 +62,7 @@ internal sealed class KafkaVariables
         return source;
     }
 
-    /// <summary>Reports what the variables ask for and no source has seen to, once all are read.</summary>
+    /// <summary>Reports requirements in the variables that the final options do not meet. Call this after all sources are read.</summary>
     /// <returns>The warnings.</returns>
     internal IReadOnlyList<string> Judge(BrokerOptions options)
     {
@@ -86,7 +87,10 @@ internal sealed class KafkaVariables
         if (_environment.Take(configs) is { } variable) _overrides.Apply(key, variable.Value, variable.Origin);
     }
 
-    /// <summary>A broker states the default of a topic config under another name, and perhaps in another unit: <c>log.retention.hours</c>.</summary>
+    /// <summary>
+    /// Applies a section's configs. A topic config's broker-level default has a different name and sometimes a different unit, such as
+    /// <c>log.retention.hours</c>.
+    /// </summary>
     private void ApplyConfigs(KafkaConfigsKey section)
     {
         foreach (var config in section.ConfigNames)
@@ -112,8 +116,8 @@ internal sealed class KafkaVariables
     }
 
     /// <summary>
-    /// The last of 22 characters has four bits too many, which Java overlooks: the ids in Confluent's and Bitnami's samples have some set. Text of
-    /// another form, which Kafka also takes, is left: brokers need no id to find each other.
+    /// Clears the four unused bits in the last of the id's 22 characters. Java ignores them, and Confluent's and Bitnami's sample ids have some set.
+    /// Ids in other formats, which Kafka also accepts, are ignored: brokers need no id to find each other.
     /// </summary>
     private void ApplyClusterId()
     {
@@ -132,7 +136,7 @@ internal sealed class KafkaVariables
         _errors.Add(roles.Origin, "", $"is '{roles.Value}', and every RaftLog node is both; write broker,controller, leave out nodes that are only controllers, and name brokers in {Voters}");
     }
 
-    /// <summary>Whichever class Kafka was to load, a broker that was meant to refuse must not let everybody in.</summary>
+    /// <summary>Enables ACLs for any authorizer class, so that a broker meant to enforce authorization never allows all clients.</summary>
     private void ApplyPermissions()
     {
         if (_environment.Take(BrokerConfigs.AuthorizerClassName) is not { } authorizer) return;
@@ -141,7 +145,7 @@ internal sealed class KafkaVariables
         Set("security.allowEveryoneIfNoAcl", "allow.everyone.if.no.acl.found");
     }
 
-    /// <summary>Brokers that were to meet in another way would each be a cluster of their own, and clients would not notice.</summary>
+    /// <summary>Detects unsupported discovery settings. Each broker would otherwise form a separate cluster, and clients would not notice.</summary>
     private void JudgeLoneliness(BrokerOptions options)
     {
         if (_environment.Take("zookeeper.connect", "controller.quorum.bootstrap.servers") is not { } meeting) return;
@@ -149,7 +153,7 @@ internal sealed class KafkaVariables
         var factors = options.TopicDefaults.Concat(options.Groups).Concat(options.Transactions)
             .Where(static config => config.Key.EndsWith("replication.factor", StringComparison.Ordinal)).ToList();
 
-        // Files for three brokers need not name a factor: Kafka's own is 3. Their numbers give them away.
+        // A three-broker setup may omit the replication factor, since Kafka defaults to 3. A broker id above 1 reveals such a setup.
         if (factors.Exists(static factor => factor.Value != "1")) _errors.Add(meeting.Origin, "", problem);
         else if (factors.Count == 0 && options.Node.Id > 1) _errors.Add(meeting.Origin, "", $"{problem}; if broker {options.Node.Id} is the only one, set KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1");
         else _warnings.Add($"{meeting.Origin.Text}: this broker is alone; {problem}");

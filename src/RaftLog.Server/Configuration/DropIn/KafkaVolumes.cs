@@ -4,19 +4,19 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Configuration.DropIn;
 
 /// <summary>
-/// The volumes that compose files mount for Kafka's images. Those keep their data there without being told. Ours would keep them in a volume without a name,
-/// which the next <c>compose up</c> after a <c>down</c> does not get.
+/// Checks the volumes that compose files mount for Kafka images, which store their data there by default. The RaftLog image would use an anonymous
+/// volume instead, which <c>compose up</c> does not reattach after <c>down</c>.
 /// </summary>
-/// <param name="root">Where absolute paths begin: empty, but for tests.</param>
+/// <param name="root">A prefix for absolute paths; empty except in tests.</param>
 internal sealed class KafkaVolumes(string root = "")
 {
     private const string Key = "node.dataDir";
     private const string ImageVolume = "/var/lib/raftlog";
 
-    /// <summary>What <c>clients/packing/image/broker.yaml</c> says. Any other folder is somebody's choice.</summary>
+    /// <summary>The default in <c>clients/packing/image/broker.yaml</c>. Any other folder was chosen by the operator.</summary>
     private const string ImageDataDir = $"{ImageVolume}/data";
 
-    /// <summary>Where volumes are mounted, and the folder in each that our image gives to its user.</summary>
+    /// <summary>The usual mount points, each with the folder in it that the RaftLog image's user owns.</summary>
     private static readonly (string Mount, string Folder)[] Usual =
     [
         ("/var/lib/kafka/data", "/var/lib/kafka/data"),
@@ -26,7 +26,7 @@ internal sealed class KafkaVolumes(string root = "")
         ("/bitnami", "/bitnami/kafka"),
     ];
 
-    /// <summary>Adds what is wrong with the place of the data. It only reads.</summary>
+    /// <summary>Adds errors and warnings about the data directory's location. It writes nothing to disk.</summary>
     internal BrokerConfiguration Judge(BrokerConfiguration configuration)
     {
         var dataDir = configuration.Options.Node.DataDir;
@@ -61,18 +61,20 @@ internal sealed class KafkaVolumes(string root = "")
         $"{folder} holds data of Apache Kafka, which this broker cannot read and leaves alone; mount a new volume at {ImageVolume} in its place, "
         + "without KAFKA_LOG_DIRS, and bring the records over from a running Kafka with 'raftlog topic copy'";
 
-    /// <summary>Bitnami's are one folder down. Ours have the same file, beside others.</summary>
+    /// <summary>
+    /// Detects Kafka data, which Bitnami keeps one folder deeper. RaftLog also has meta.properties, so its other files must be absent.
+    /// </summary>
     private bool HasDataOfKafka(string folder) => Array.Exists(
         [folder, $"{folder}/data"], each => Has(each, MetaProperties.FileName) && !Has(each, DataDirectory.MetaPath) && !Has(each, StateJournal.Path));
 
     private bool Has(string folder, string file) => File.Exists($"{root}{folder}/{file}");
 
-    /// <summary>Empty where the system does not tell.</summary>
+    /// <summary>Returns the mount points, or an empty set if the system does not expose them.</summary>
     private HashSet<string> ReadMounts()
     {
         try
         {
-            // The fifth word of a line is the mount point: proc_pid_mountinfo(5).
+            // The fifth field of a line is the mount point: proc_pid_mountinfo(5).
             return [.. File.ReadLines($"{root}/proc/self/mountinfo").Select(static line => line.Split(' ').ElementAtOrDefault(4)).OfType<string>()];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -4,10 +4,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Observability.KafkaNames;
 
-/// <summary>The groups that this broker coordinates, within the bounds of <see cref="GroupMetrics"/>.</summary>
+/// <summary>Series for the groups that this broker coordinates, within the cardinality limits of <see cref="GroupMetrics"/>.</summary>
 internal sealed class ConsumerGroupSeries
 {
-    /// <summary>Offset and lag of a partition for which the group has committed nothing, in a topic for which it has.</summary>
+    /// <summary>The offset and lag reported for a partition without a commit, if the group has commits elsewhere in the topic.</summary>
     private const long NotCommitted = -1;
 
     private readonly int _partitionsMax;
@@ -50,7 +50,7 @@ internal sealed class ConsumerGroupSeries
     {
         _offsetSum.Set(committed.Values.Sum(static position => (double)position), group, topic);
 
-        // A sum of some would pass for that of all, and end an alert.
+        // A partial sum would be mistaken for the total and could resolve an alert.
         var lags = committed.Keys.Select(LagOf).OfType<long>().ToList();
         if (lags.Count == committed.Count) _lagSum.Set(lags.Sum(), group, topic);
         for (var partition = 0; partition < partitions && _offset.Count < _partitionsMax; partition++)
@@ -60,7 +60,7 @@ internal sealed class ConsumerGroupSeries
             if (LagOf(partition) is { } lag) _lag.Set(lag, labels);
         }
 
-        // Null while the partition's leader does not answer.
+        // Null if the partition's leader does not respond.
         long? LagOf(int index)
         {
             if (!committed.TryGetValue(index, out var position)) return NotCommitted;

@@ -3,7 +3,7 @@ using static RaftLog.Server.Observability.KafkaNames.SeriesSet;
 
 namespace RaftLog.Server.Observability.KafkaNames;
 
-/// <summary>What is true of the whole cluster. The controller tells it, also of partitions that have no leader to speak for them.</summary>
+/// <summary>Cluster-wide series. The controller exports them, so leaderless partitions are covered too.</summary>
 internal sealed class ControllerSeries
 {
     private const string Jmx = "kafka_controller_kafkacontroller_";

@@ -1,14 +1,14 @@
 namespace RaftLog.Server.Observability.KafkaNames;
 
-/// <summary>What the cluster's metadata tell a scrape.</summary>
+/// <summary>The cluster metadata read by a scrape.</summary>
 internal interface ILayoutSource
 {
-    /// <summary>The brokers that clients are told of, with the <c>host:port</c> of each.</summary>
+    /// <summary>The brokers advertised to clients, each with its <c>host:port</c>.</summary>
     IEnumerable<(int Id, string Address)> Brokers();
 
-    /// <summary>Every partition of the cluster, wherever it lies.</summary>
+    /// <summary>Every partition in the cluster, on any broker.</summary>
     IEnumerable<PartitionLayout> Partitions();
 
-    /// <summary>How many partitions a topic has; 0 when there is no such topic.</summary>
+    /// <summary>Returns a topic's partition count, or 0 if the topic does not exist.</summary>
     int PartitionCountOf(string topic);
 }

@@ -4,10 +4,12 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Observability.KafkaNames;
 
-/// <summary>The series of kafka_exporter and of the JMX exporter (docs/operating/monitoring.md), made of what a scrape reads for our own.</summary>
+/// <summary>
+/// The series of kafka_exporter and the JMX exporter (docs/operating/monitoring.md), derived from the same samples as RaftLog's own series.
+/// </summary>
 /// <remarks>
-/// kafka_exporter is one process that speaks for a whole cluster, and its dashboards add up whatever they find. So each of its series comes from one
-/// broker only: the controller, the partition's leader or the group's coordinator. Nothing here is counted while requests are served.
+/// kafka_exporter is a single process for a whole cluster, so its dashboards sum all matching series. Each of its series therefore comes from only
+/// one broker: the controller, the partition leader or the group coordinator. Nothing here runs on the request path.
 /// </remarks>
 internal sealed class KafkaNamedMetrics(MetricFactory factory, TopicMetrics topics, ConnectionMetrics connections, bool perPartition)
 {
@@ -17,10 +19,10 @@ internal sealed class KafkaNamedMetrics(MetricFactory factory, TopicMetrics topi
     private readonly ConsumerGroupSeries _groups = new(factory, perPartition);
     private volatile ILayoutSource? _layout;
 
-    /// <summary>Says whom to ask at each scrape.</summary>
+    /// <summary>Sets the source to read at each scrape.</summary>
     internal void ReadFrom(ILayoutSource layout) => _layout = layout;
 
-    /// <summary>Shows the cluster and this broker's replicas. Called by one scrape at a time.</summary>
+    /// <summary>Updates the series for the cluster and this broker's replicas. Called by one scrape at a time.</summary>
     internal void Show(in ClusterSample cluster, IReadOnlyList<PartitionSample> partitions)
     {
         _controller.Show(cluster, _layout);
@@ -28,7 +30,7 @@ internal sealed class KafkaNamedMetrics(MetricFactory factory, TopicMetrics topi
         _traffic.Show();
     }
 
-    /// <summary>Shows the groups that this broker coordinates. Called by one scrape at a time.</summary>
+    /// <summary>Updates the series for the groups that this broker coordinates. Called by one scrape at a time.</summary>
     internal void Show(IReadOnlyList<GroupSample> groups, IReadOnlyDictionary<TopicPartition, long> ends)
     {
         if (_layout is { } layout) _groups.Show(groups, ends, layout);

@@ -3,7 +3,7 @@ using static RaftLog.Server.Observability.KafkaNames.SeriesSet;
 
 namespace RaftLog.Server.Observability.KafkaNames;
 
-/// <summary>This broker's replicas. As in Kafka, what only a leader knows is 0 on the followers, and each replica tells of its own log.</summary>
+/// <summary>Series for this broker's replicas. As in Kafka, leader-only values are 0 on followers, and each replica reports its own log.</summary>
 internal sealed class ReplicaSeries
 {
     private const string Jmx = "kafka_server_replicamanager_";

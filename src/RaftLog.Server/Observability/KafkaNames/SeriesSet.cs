@@ -3,7 +3,7 @@ using Prometheus;
 
 namespace RaftLog.Server.Observability.KafkaNames;
 
-/// <summary>Gauges with labels that one pass fills together. What a pass does not set is gone afterwards.</summary>
+/// <summary>Labeled gauges that are updated together in one pass. Series not set during a pass are removed.</summary>
 internal sealed class SeriesSet(MetricFactory factory)
 {
     private readonly List<ShownSeries> _all = [];

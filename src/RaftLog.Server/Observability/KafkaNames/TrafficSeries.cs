@@ -2,15 +2,15 @@ using Prometheus;
 
 namespace RaftLog.Server.Observability.KafkaNames;
 
-/// <summary>What clients send and get, and over how many connections.</summary>
+/// <summary>Series for client traffic and connection counts.</summary>
 internal sealed class TrafficSeries(MetricFactory factory, TopicMetrics topics, ConnectionMetrics connections)
 {
     private const string Jmx = "kafka_server_brokertopicmetrics_";
 
-    /// <summary>Kafka has one series without a topic, for all of them. To Prometheus an empty label is none.</summary>
+    /// <summary>Kafka's all-topics series has no topic label. Prometheus treats an empty label as absent.</summary>
     private const string AllTopics = "";
 
-    /// <summary>Kafka counts connections for each network thread of a listener. Here none belongs to a thread.</summary>
+    /// <summary>Kafka counts connections per network thread. RaftLog does not bind connections to threads, so it reports a single thread.</summary>
     private const string OnlyProcessor = "0";
 
     private readonly (Counter Counter, Func<TrafficSample, double> ValueOf)[] _counters =
