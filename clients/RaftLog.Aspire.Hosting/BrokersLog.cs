@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Aspire.Hosting;
 
-/// <summary>What a resource writes to its log besides what the brokers do.</summary>
+/// <summary>Log messages of the Aspire resource itself, as opposed to those of its brokers.</summary>
 internal static partial class BrokersLog
 {
     [LoggerMessage(1, LogLevel.Error, "{Resource} cannot start")]

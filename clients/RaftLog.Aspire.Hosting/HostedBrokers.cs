@@ -6,7 +6,9 @@ using RaftLog.Testing;
 
 namespace RaftLog.Aspire.Hosting;
 
-/// <summary>The brokers of one resource: starts them when Aspire says so, shows their state and log there, and stops them when the app host ends.</summary>
+/// <summary>
+/// Runs a resource's brokers: starts them when Aspire initializes the resource, publishes their state and logs, and stops them with the app host.
+/// </summary>
 internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
 {
     private IAsyncDisposable? _running;
@@ -16,7 +18,7 @@ internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
     {
         try
         {
-            // Waits for what this resource was told to wait for.
+            // Waits for the resource's WaitFor dependencies.
             await started.Eventing.PublishAsync(new BeforeResourceStartedEvent(resource, started.Services), ct).ConfigureAwait(false);
             await started.Notifications.PublishUpdateAsync(resource, static s => s with { State = KnownResourceStates.Starting }).ConfigureAwait(false);
             var servers = await RunAsync(new EmbeddedBrokerOptions { DataDirectory = resource.DataFolder, LoggerFactory = new ResourceLog(started.Logger) }, ct).ConfigureAwait(false);
@@ -32,14 +34,14 @@ internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
         }
         catch (Exception e)
         {
-            // The seam: Aspire shows the state and the log, and nobody awaits this.
+            // Error boundary: no caller handles this exception, so report it through the resource's state and log.
             resource.Servers.Known.TrySetException(e);
             BrokersLog.CannotStart(started.Logger, e, resource.Name);
             await started.Notifications.PublishUpdateAsync(resource, static s => s with { State = KnownResourceStates.FailedToStart }).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Whether a client gets an answer.</summary>
+    /// <summary>Checks that a client can connect.</summary>
     internal async Task<HealthCheckResult> CheckAsync(CancellationToken ct)
     {
         if (_servers is not { } servers) return HealthCheckResult.Unhealthy("The broker has not started yet.");

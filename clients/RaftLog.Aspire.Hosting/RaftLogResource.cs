@@ -1,10 +1,10 @@
 namespace Aspire.Hosting.ApplicationModel;
 
-/// <summary>A RaftLog broker, or a cluster of them, that runs inside the app host. Made by <c>AddRaftLog</c>.</summary>
-/// <param name="name">Its name, which is also that of its connection string.</param>
+/// <summary>A RaftLog broker or cluster that runs inside the app host. Created by <c>AddRaftLog</c>.</summary>
+/// <param name="name">The name of the resource and of its connection string.</param>
 public sealed class RaftLogResource([ResourceName] string name) : Resource(name), IResourceWithConnectionString, IResourceWithWaitSupport
 {
-    /// <summary>The bootstrap servers. Whoever asks before the brokers have started waits for them.</summary>
+    /// <summary>The bootstrap servers. Resolving the value waits until the brokers have started.</summary>
     public ReferenceExpression ConnectionStringExpression => ReferenceExpression.Create($"{Servers}");
 
     internal BootstrapServers Servers { get; } = new(name);
@@ -14,7 +14,7 @@ public sealed class RaftLogResource([ResourceName] string name) : Resource(name)
 
     internal int Nodes { get; set; } = 1;
 
-    /// <summary>Known once the brokers run.</summary>
+    /// <summary>Provides the bootstrap servers once the brokers are running.</summary>
     internal sealed class BootstrapServers(string resource) : IValueProvider, IManifestExpressionProvider
     {
         internal TaskCompletionSource<string> Known { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

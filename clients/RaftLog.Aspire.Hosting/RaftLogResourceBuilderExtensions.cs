@@ -13,14 +13,14 @@ public static class RaftLogResourceBuilderExtensions
     /// </summary>
     /// <param name="builder">The app host.</param>
     /// <param name="name">The name of the resource and of its connection string.</param>
-    /// <remarks>It keeps its data in memory unless <see cref="WithDataFolder"/> names a folder. It is not part of what is published.</remarks>
+    /// <remarks>Data is kept in memory unless <see cref="WithDataFolder"/> is called. The resource is excluded from the published manifest.</remarks>
     public static IResourceBuilder<RaftLogResource> AddRaftLog(this IDistributedApplicationBuilder builder, [ResourceName] string name)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var resource = new RaftLogResource(name);
         var brokers = new HostedBrokers(resource);
 
-        // Services stop in the opposite order: all that uses the brokers goes first.
+        // Services stop in reverse order, so everything that uses the brokers stops first.
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(brokers));
         var check = $"{name}_check";
         builder.Services.AddHealthChecks().AddAsyncCheck(check, brokers.CheckAsync);
@@ -31,9 +31,9 @@ public static class RaftLogResourceBuilderExtensions
             .ExcludeFromManifest();
     }
 
-    /// <summary>Keeps the data in a folder, so that they are there when the app host starts again.</summary>
+    /// <summary>Stores the data in a folder, so that it survives restarts of the app host.</summary>
     /// <param name="builder">The broker.</param>
-    /// <param name="folder">A path, absolute or from the app host's folder. One app host at a time can use it.</param>
+    /// <param name="folder">An absolute path, or a path relative to the app host's folder. Only one app host can use it at a time.</param>
     public static IResourceBuilder<RaftLogResource> WithDataFolder(this IResourceBuilder<RaftLogResource> builder, string folder)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -44,7 +44,7 @@ public static class RaftLogResourceBuilderExtensions
 
     /// <summary>Runs a cluster instead of a single broker. New topics have up to three replicas.</summary>
     /// <param name="builder">The broker.</param>
-    /// <param name="nodes">How many brokers. A data folder belongs to the number that it was made with.</param>
+    /// <param name="nodes">The number of brokers. A data folder works only with the number of brokers it was created for.</param>
     public static IResourceBuilder<RaftLogResource> WithNodes(this IResourceBuilder<RaftLogResource> builder, int nodes)
     {
         ArgumentNullException.ThrowIfNull(builder);

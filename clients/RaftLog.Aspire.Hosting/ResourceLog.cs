@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Aspire.Hosting;
 
-/// <summary>Has brokers write to the log that Aspire shows for their resource.</summary>
+/// <summary>Routes broker logs to the resource's log in Aspire.</summary>
 internal sealed class ResourceLog(ILogger log) : ILoggerFactory
 {
     public ILogger CreateLogger(string categoryName) => log;
@@ -11,6 +11,6 @@ internal sealed class ResourceLog(ILogger log) : ILoggerFactory
 
     public void Dispose()
     {
-        // It is Aspire's.
+        // Aspire owns the logger.
     }
 }
