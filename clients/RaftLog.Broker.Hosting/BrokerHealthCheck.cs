@@ -3,7 +3,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Broker.Hosting;
 
-/// <summary>Says what the broker says of itself, as its <c>/readyz</c> does.</summary>
+/// <summary>Reports the broker's own health checks, like its <c>/readyz</c> endpoint.</summary>
 internal sealed class BrokerHealthCheck(RaftLogBroker broker) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
@@ -12,7 +12,7 @@ internal sealed class BrokerHealthCheck(RaftLogBroker broker) : IHealthCheck
     private HealthCheckResult Judge(HealthStatus failure)
     {
         if (broker.Server is not { } server) return new HealthCheckResult(failure, "The broker has not started yet.");
-        if (server.Completion.IsFaulted) return new HealthCheckResult(failure, $"The broker has failed: {server.Completion.Exception.InnerException!.Message}"); // why
+        if (server.Completion.IsFaulted) return new HealthCheckResult(failure, $"The broker has failed: {server.Completion.Exception.InnerException!.Message}"); // faulted
         if (server.Completion.IsCompleted || server.Health.State != BrokerState.Ready) return new HealthCheckResult(failure, "The broker is stopping.");
         HealthCheck[] failed = [.. server.Health.Checks().Where(static c => !c.IsPassed)];
         if (failed.Length == 0) return HealthCheckResult.Healthy($"The broker serves clients at {broker.BootstrapServers}.");

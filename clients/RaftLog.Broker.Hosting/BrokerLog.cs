@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Broker.Hosting;
 
-/// <summary>What the host of a broker writes to the log. Event ids 1-9 of its category.</summary>
+/// <summary>Log messages of the broker host. Uses event ids 1-9 of its category.</summary>
 internal static partial class BrokerLog
 {
     [LoggerMessage(1, LogLevel.Information, "The broker serves clients at {BootstrapServers}. Metrics and health are at {AdminAddress}")]

@@ -8,13 +8,13 @@ namespace RaftLog.Broker.Hosting;
 /// <summary>Reads a broker's options from an application's configuration.</summary>
 internal static class BrokerSection
 {
-    /// <exception cref="OptionsValidationException">Something is wrong; it names all of it.</exception>
+    /// <exception cref="OptionsValidationException">The section is invalid. The exception lists all errors.</exception>
     internal static BrokerOptions Read(IConfigurationSection section)
     {
         var configuration = BrokerConfiguration.OfSection(section.Path, Leaves(section, ""), new KafkaConfigRules());
         List<string> faults = [.. configuration.Errors.Select(static e => e.ToString())];
 
-        // A misspelt name would mean an empty broker in another folder.
+        // Otherwise a misspelled section name would start an empty broker in a different folder.
         if (!section.Exists()) faults.Add($"{section.Path}: the configuration has no such section. Add it, or call AddRaftLogBroker without one.");
         if (section.Value is not null) faults.Add($"{section.Path}: a plain value has no meaning here. Write the keys of broker.yaml below it.");
         if (section.GetSection("Logging").Exists()) faults.Add($"{section.Path}:Logging: the broker writes to the application's log. Leave this out, and set the application's Logging.");

@@ -6,12 +6,12 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Broker.Hosting;
 
 /// <summary>
-/// Starts the broker before any other service, and stops it after all. As a <see cref="BackgroundService"/> it fails when the broker does: the host then ends the
-/// application, or does what else it is told to.
+/// Starts the broker before all other services and stops it after them. This <see cref="BackgroundService"/> faults if the broker fails, which by
+/// default makes the host stop the application.
 /// </summary>
 internal sealed class BrokerService(Func<BrokerOptions> read, RaftLogBroker broker, ILoggerFactory loggers) : BackgroundService, IHostedLifecycleService
 {
-    /// <summary>What it may take to finish requests.</summary>
+    /// <summary>The time allowed for in-flight requests to finish at shutdown.</summary>
     private static readonly TimeSpan Drain = TimeSpan.FromSeconds(10);
 
     public async Task StartingAsync(CancellationToken cancellationToken)
@@ -29,5 +29,5 @@ internal sealed class BrokerService(Func<BrokerOptions> read, RaftLogBroker brok
 
     public Task StoppedAsync(CancellationToken cancellationToken) => broker.Server?.StopAsync(Drain) ?? Task.CompletedTask;
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => broker.Server!.Completion.WaitAsync(stoppingToken); // it has started
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => broker.Server!.Completion.WaitAsync(stoppingToken); // set at startup
 }

@@ -8,20 +8,20 @@ public sealed class RaftLogBroker : IAsyncDisposable
 {
     private volatile BrokerServer? _server;
 
-    /// <summary>Made by the application's services.</summary>
+    /// <summary>Created by dependency injection.</summary>
     internal RaftLogBroker()
     {
     }
 
-    /// <summary>Where clients on this machine reach it: <c>localhost:9092</c>.</summary>
-    /// <exception cref="InvalidOperationException">It has not started yet.</exception>
+    /// <summary>The broker's address for clients on this machine, such as <c>localhost:9092</c>.</summary>
+    /// <exception cref="InvalidOperationException">The broker has not started yet.</exception>
     public string BootstrapServers => ReadyLine.Reachable(Started.KafkaEndpoints[0]);
 
-    /// <summary>Where its metrics and health are, for this machine: <c>http://localhost:9644</c>.</summary>
-    /// <exception cref="InvalidOperationException">It has not started yet.</exception>
+    /// <summary>The local URL of the metrics and health endpoints, such as <c>http://localhost:9644</c>.</summary>
+    /// <exception cref="InvalidOperationException">The broker has not started yet.</exception>
     public Uri AdminAddress => new(ReadyLine.AdminUrl(Started.AdminEndpoint, Started.IsAdminEncrypted));
 
-    /// <summary>Null until it has started.</summary>
+    /// <summary>Null until the broker has started.</summary>
     internal BrokerServer? Server
     {
         get => _server;
@@ -30,6 +30,6 @@ public sealed class RaftLogBroker : IAsyncDisposable
 
     private BrokerServer Started => _server ?? throw new InvalidOperationException("The broker has not started yet. It does so before the application's other services.");
 
-    /// <summary>Stops it if the application was not stopped before.</summary>
+    /// <summary>Stops the broker if the application is disposed without being stopped.</summary>
     ValueTask IAsyncDisposable.DisposeAsync() => _server?.DisposeAsync() ?? ValueTask.CompletedTask;
 }

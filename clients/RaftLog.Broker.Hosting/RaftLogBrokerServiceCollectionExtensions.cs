@@ -10,13 +10,13 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RaftLogBrokerServiceCollectionExtensions
 {
     /// <summary>
-    /// Hosts a broker for as long as the application runs. It serves clients before any other service starts, and stops after all of them. Constructors can ask
-    /// for <see cref="RaftLogBroker"/>.
+    /// Hosts a broker for the lifetime of the application. The broker serves clients before any other service starts, and stops last. Registers
+    /// <see cref="RaftLogBroker"/> for injection.
     /// </summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="section">The keys of <c>broker.yaml</c>, without regard to case. The application does not start when something in it is wrong.</param>
+    /// <param name="section">A section with the keys of <c>broker.yaml</c> (case-insensitive). Startup fails if it is invalid.</param>
     /// <param name="configure">Changes options after the section has been read.</param>
-    /// <exception cref="InvalidOperationException">The application hosts a broker already.</exception>
+    /// <exception cref="InvalidOperationException">The application already hosts a broker.</exception>
     public static RaftLogBrokerBuilder AddRaftLogBroker(this IServiceCollection services, IConfigurationSection section, Action<BrokerOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(section);
@@ -36,7 +36,7 @@ public static class RaftLogBrokerServiceCollectionExtensions
             throw new InvalidOperationException("AddRaftLogBroker was called before: an application hosts one broker.");
         services.AddSingleton(static _ => new RaftLogBroker());
 
-        // Services start in their order and stop in the other one. What uses the broker may have been added before it.
+        // Services start in order and stop in reverse. Insert first, because services that use the broker may already be registered.
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => new BrokerService(
             () =>
             {
