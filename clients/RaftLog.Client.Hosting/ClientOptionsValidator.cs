@@ -2,9 +2,9 @@ using Microsoft.Extensions.Options;
 
 namespace RaftLog.Client.Hosting;
 
-/// <summary>Refuses options that the client would refuse, when the application starts and not when it first sends.</summary>
-/// <param name="name">The cluster.</param>
-/// <param name="place">Where its options are set, for who has to mend them.</param>
+/// <summary>Validates client options at application startup instead of at the first send.</summary>
+/// <param name="name">The cluster name.</param>
+/// <param name="place">The source of the options, for error messages.</param>
 internal sealed class ClientOptionsValidator(string name, string place) : IValidateOptions<RaftLogClientOptions>
 {
     public ValidateOptionsResult Validate(string? validated, RaftLogClientOptions options)
@@ -12,7 +12,7 @@ internal sealed class ClientOptionsValidator(string name, string place) : IValid
         if (validated != name) return ValidateOptionsResult.Skip;
         try
         {
-            // It has nothing to let go of before it is used.
+            // An unused client holds no resources and need not be disposed.
             _ = new RaftLogClient(options);
             return ValidateOptionsResult.Success;
         }

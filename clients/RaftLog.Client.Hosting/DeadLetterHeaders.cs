@@ -1,32 +1,32 @@
 namespace RaftLog.Client.Hosting;
 
 /// <summary>
-/// Headers that say where a record of a dead-letter topic comes from and why it is there. Their values are text. They stand behind the record's own headers;
-/// if it has been there before, the last one of each name counts.
+/// Headers that describe a dead-lettered record's origin and failure. Their values are text. They follow the record's original headers; if the record
+/// was dead-lettered more than once, the last header of each name applies.
 /// </summary>
 public static class DeadLetterHeaders
 {
-    /// <summary>The topic that it was read from.</summary>
+    /// <summary>The source topic.</summary>
     public const string Topic = "raftlog-dlq-topic";
 
-    /// <summary>Its partition there.</summary>
+    /// <summary>The source partition.</summary>
     public const string Partition = "raftlog-dlq-partition";
 
-    /// <summary>Its offset there.</summary>
+    /// <summary>The offset in the source partition.</summary>
     public const string Offset = "raftlog-dlq-offset";
 
-    /// <summary>Its time there, as ISO 8601. The record's new time is that of its failure.</summary>
+    /// <summary>The original timestamp in ISO 8601 format. The dead letter's own timestamp is the time of the failure.</summary>
     public const string Timestamp = "raftlog-dlq-timestamp";
 
     /// <summary>The group whose handler failed.</summary>
     public const string Group = "raftlog-dlq-group";
 
-    /// <summary>How often it was tried.</summary>
+    /// <summary>The number of attempts.</summary>
     public const string Attempts = "raftlog-dlq-attempts";
 
     /// <summary>The type of the last exception.</summary>
     public const string Exception = "raftlog-dlq-exception";
 
-    /// <summary>The message of the last exception, cut after 1,000 characters.</summary>
+    /// <summary>The message of the last exception, truncated to 1,000 characters.</summary>
     public const string Message = "raftlog-dlq-message";
 }

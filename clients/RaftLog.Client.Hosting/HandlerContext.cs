@@ -14,6 +14,6 @@ public sealed class HandlerContext<TKey, TValue>
     /// <summary>The handler's consumer group.</summary>
     public required string GroupId { get; init; }
 
-    /// <summary>The number of this attempt, starting at 1, and again after a restart or a rebalance. Always 1 for several records.</summary>
+    /// <summary>The attempt number, starting at 1. Resets after a restart or rebalance. Always 1 for a batch of several records.</summary>
     public int Attempt { get; init; } = 1;
 }

@@ -1,78 +1,81 @@
 namespace RaftLog.Client.Hosting;
 
-/// <summary>What a handler reads, and what becomes of records that it fails on.</summary>
+/// <summary>Options for a handler's subscription and error handling.</summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed record HandlerOptions<TKey, TValue>
 {
-    /// <summary>The group. All instances of the application that have the same one share the partitions.</summary>
+    /// <summary>The consumer group. Application instances in the same group share the partitions.</summary>
     public string GroupId { get; set; } = "";
 
-    /// <summary>The topics to read. One that does not exist yet is read when it does.</summary>
+    /// <summary>The topics to consume. A topic that does not exist yet is consumed once it is created.</summary>
     public IReadOnlyCollection<string> Topics { get; set; } = [];
 
-    /// <summary>Where to start in partitions of which the group has no offset yet. By default <see cref="Position.Earliest"/>.</summary>
+    /// <summary>The start position for partitions without a committed offset. Defaults to <see cref="Position.Earliest"/>.</summary>
     public Position StartAt { get; set; } = Position.Earliest;
 
-    /// <summary>Which records of transactions are read. By default those that are committed.</summary>
+    /// <summary>The isolation level for transactional records. Defaults to <c>read_committed</c>.</summary>
     public Isolation Isolation { get; set; }
 
-    /// <summary>Reads the keys; null for the default format of <typeparamref name="TKey"/>.</summary>
+    /// <summary>The key deserializer; null for the default deserializer of <typeparamref name="TKey"/>.</summary>
     public IDeserializer<TKey>? KeyDeserializer { get; set; }
 
-    /// <summary>Reads the values; null for the default format of <typeparamref name="TValue"/>.</summary>
+    /// <summary>The value deserializer; null for the default deserializer of <typeparamref name="TValue"/>.</summary>
     public IDeserializer<TValue>? ValueDeserializer { get; set; }
 
     /// <summary>
-    /// How many records are worked on at a time, and which wait for each other. A record that is tried again keeps those behind it waiting.
-    /// Not for batch handlers.
+    /// Concurrency and ordering. A record that is being retried blocks the records ordered after it. Does not apply to batch handlers.
     /// </summary>
     public ProcessingOptions Processing { get; set; } = new();
 
-    /// <summary>How often a record is tried before it goes to <see cref="DeadLetterTopic"/>. Without that topic it is tried until it succeeds. By default 5.</summary>
+    /// <summary>
+    /// The maximum number of attempts before a record goes to <see cref="DeadLetterTopic"/>. Without that topic, the record is retried until it
+    /// succeeds. Defaults to 5.
+    /// </summary>
     public int AttemptsMax { get; set; } = 5;
 
-    /// <summary>The wait before the second attempt; it doubles with each further one. By default one second.</summary>
+    /// <summary>The delay before the first retry. Doubles with each further retry. Defaults to one second.</summary>
     public TimeSpan RetryBackoff { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The longest wait between two attempts. By default one minute.</summary>
+    /// <summary>The maximum delay between attempts. Defaults to one minute.</summary>
     public TimeSpan RetryBackoffMax { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Overrides the retries for some exceptions. The first rule that matches the thrown exception applies; inner exceptions are not examined. An exception
-    /// that matches no rule is retried as <see cref="AttemptsMax"/> says. By default there are no rules.
+    /// Overrides the retries for specific exceptions. The first rule that matches the thrown exception applies; inner exceptions are not examined. If
+    /// no rule matches, <see cref="AttemptsMax"/> applies. Empty by default.
     /// </summary>
     public IReadOnlyList<RetryRule> RetryRules { get; set; } = [];
 
     /// <summary>
-    /// Where records go that the handler fails on, and those that cannot be deserialized. Their key, value and headers stay as they are;
-    /// <see cref="DeadLetterHeaders"/> are added. Null for nowhere: such a record then waits, and those behind it.
+    /// The topic for records that fail in the handler or cannot be deserialized. Their key, value and headers are preserved, and
+    /// <see cref="DeadLetterHeaders"/> are added. If null, a failing record blocks the records ordered after it.
     /// </summary>
     public string? DeadLetterTopic { get; set; }
 
     /// <summary>
-    /// How many records may be dead-lettered or skipped because they cannot be deserialized, while the handler has not read a single one since the
-    /// application started. Then its types are probably wrong: further ones wait until one can be read, and the health check fails. By default there is no
-    /// limit, since a topic may begin with many broken records.
+    /// The maximum number of records to dead-letter or skip for deserialization errors while no record has been deserialized since startup. Beyond
+    /// this limit the handler's types are probably wrong, so the health check fails and further such records wait until a record deserializes.
+    /// Unlimited by default, because a topic may begin with many malformed records.
     /// </summary>
     public int UnreadableMax { get; set; } = int.MaxValue;
 
     /// <summary>
-    /// A handler that has worked on one record for longer than this may be stuck: the health check names the record and is degraded. The handler goes on all
-    /// the same. By default five minutes.
+    /// The processing time for one record after which the health check reports Degraded and names the record. The handler is not interrupted.
+    /// Defaults to five minutes.
     /// </summary>
     public TimeSpan StuckAfter { get; set; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// How long the application keeps its partitions without a successful heartbeat. After that it stops reading them and rejoins. The classic protocol sends this
-    /// value to the coordinator. With KIP-848, set it to the brokers' <c>group.consumer.session.timeout.ms</c>. By default 45 seconds, like that config.
+    /// How long the application keeps its partitions without a successful heartbeat. After that it stops reading them and rejoins. The classic
+    /// protocol sends this value to the coordinator. With KIP-848, set it to the brokers' <c>group.consumer.session.timeout.ms</c>. Defaults to 45
+    /// seconds, like that config.
     /// </summary>
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(45);
 
-    /// <summary>How long others wait for a partition that they are to get, while a record of it is being worked on.</summary>
+    /// <summary>The maximum time that a record in progress can delay handing its partition to another member.</summary>
     internal TimeSpan HandoverTimeMax { get; set; } = TimeSpan.FromMinutes(5);
 
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check()
     {
         if (string.IsNullOrEmpty(GroupId)) throw new ArgumentException("GroupId is empty: name the group that keeps the offsets.", nameof(GroupId));

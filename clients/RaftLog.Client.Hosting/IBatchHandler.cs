@@ -6,10 +6,10 @@ namespace RaftLog.Client.Hosting;
 public interface IBatchHandler<TKey, TValue>
 {
     /// <summary>
-    /// Processes one batch. If this throws, the records come again in smaller batches until the failing record is alone. They may also come again after a
-    /// crash, so the handler must be idempotent.
+    /// Processes one batch. If this method throws, the records are redelivered in smaller batches until the failing record is isolated. They may also
+    /// be redelivered after a crash, so the handler must be idempotent.
     /// </summary>
     /// <param name="records">At least one record, grouped by partition and in offset order.</param>
-    /// <param name="ct">Cancelled when the application's shutdown time is over. The records then come again.</param>
+    /// <param name="ct">Cancelled when the application's shutdown timeout expires. The records are then redelivered.</param>
     ValueTask HandleAsync(IReadOnlyList<ConsumedRecord<TKey, TValue>> records, CancellationToken ct);
 }

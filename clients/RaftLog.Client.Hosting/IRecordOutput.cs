@@ -1,17 +1,17 @@
 namespace RaftLog.Client.Hosting;
 
 /// <summary>
-/// What a handler makes of one record. It is written afterwards, in one transaction with the record's offset. Keys and values have the formats that
-/// <see cref="RaftLogBuilder.AddProducer"/> has set for their pair of types, or the default ones. Thread-safe.
+/// Collects a handler's output for one record. The output is written later, in one transaction with the record's offset. Uses the serializers that
+/// <see cref="RaftLogBuilder.AddProducer"/> configured for the key and value types, or the default serializers. Thread-safe.
 /// </summary>
 public interface IRecordOutput
 {
-    /// <summary>Adds a record, which is serialized at once.</summary>
+    /// <summary>Adds a record and serializes it immediately.</summary>
     /// <param name="topic">A topic of the cluster that the handler reads from.</param>
-    /// <param name="key">Decides the partition; null for any.</param>
+    /// <param name="key">The key, which determines the partition; null for any partition.</param>
     /// <param name="value">The value; null for a tombstone.</param>
-    /// <param name="options">Headers, timestamp, partition.</param>
-    /// <exception cref="ArgumentException">A type needs a serializer.</exception>
-    /// <exception cref="InvalidOperationException">The handler's call has ended.</exception>
+    /// <param name="options">Optional headers, timestamp and partition.</param>
+    /// <exception cref="ArgumentException">The key or value type has no serializer.</exception>
+    /// <exception cref="InvalidOperationException">The handler call has already completed.</exception>
     void Add<TKey, TValue>(string topic, TKey key, TValue value, RecordOptions options = default);
 }

@@ -8,11 +8,11 @@ using Microsoft.Extensions.Options;
 namespace RaftLog.Client.Hosting;
 
 /// <summary>
-/// Reads a client's options from a section. It names every key that is wrong at once, by its whole path. No reflection: trimmed and natively compiled
-/// programs read the same.
+/// Reads client options from a configuration section and reports all invalid keys together, by full path. Uses no reflection, so it also works in
+/// trimmed and Native AOT applications.
 /// </summary>
 /// <param name="section">The section.</param>
-/// <param name="application">All that the application is configured with, which tells the sources apart; null when nobody knows.</param>
+/// <param name="application">The application's root configuration, used to inspect individual providers; null if unavailable.</param>
 internal sealed class OptionsReader(IConfigurationSection section, IConfiguration? application)
 {
     private static readonly Dictionary<string, Action<RaftLogClientOptions, string>> ClientKeys = new(StringComparer.OrdinalIgnoreCase)
@@ -72,7 +72,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     private readonly List<string> _faults = [];
     private ILogger _log = NullLogger.Instance;
 
-    /// <exception cref="OptionsValidationException">Some keys are wrong; it names them all.</exception>
+    /// <exception cref="OptionsValidationException">Some keys are invalid. The exception lists them all.</exception>
     internal void Read(RaftLogClientOptions options)
     {
         _log = options.LoggerFactory.CreateLogger("RaftLog.Client.Hosting");
@@ -84,7 +84,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         }
         else if (!section.Exists())
         {
-            // Without this a misspelt name would mean a broker on this machine.
+            // Otherwise a misspelled section name would silently select the default broker on localhost.
             _faults.Add($"{section.Path}: the configuration has no such section. Add it with a {nameof(RaftLogClientOptions.BootstrapServers)}.");
         }
 
@@ -111,22 +111,24 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         if (_faults.Count > 0) throw new OptionsValidationException(section.Path, typeof(RaftLogClientOptions), _faults);
     }
 
-    /// <summary>Checks a key that has others below it and nothing itself. Says what to write, and does not repeat what is there: it may be a secret.</summary>
+    /// <summary>Checks that a key has children and no value. The error gives the fix but omits the value, which may be a secret.</summary>
     private bool HasKeysOnly(IConfigurationSection part, string remedy)
     {
         if (part.Value is null && part.GetChildren().Any())
         {
-            // No fault, since applications run with it.
+            // Only a warning, because existing applications run with such configuration.
             if (IsTakenBack(part.Path)) OptionsLog.NullChangesNothing(_log, part.Path, remedy);
             return true;
         }
 
-        // JSON's null and {} arrive alike, although one may mean no TLS and the other the usual.
+        // JSON null and {} are indistinguishable here, although null may mean "no TLS" and {} "default TLS".
         _faults.Add($"{part.Path}: {(part.Value is null ? "null or {}" : "a plain value")} has no meaning here. Write {part.Path}:{remedy}.");
         return false;
     }
 
-    /// <summary>True when one source gives keys to a part, and a later one null. Together they have the keys.</summary>
+    /// <summary>
+    /// Returns true if a later provider sets a section to null after an earlier provider gave it keys. The merged result keeps the keys.
+    /// </summary>
     private bool IsTakenBack(string path)
     {
         foreach (var source in (application as IConfigurationRoot)?.Providers.Reverse() ?? [])
@@ -138,7 +140,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         return false;
     }
 
-    /// <summary>Brokers are a text or a list.</summary>
+    /// <summary>Reads the bootstrap servers from a string or a list.</summary>
     private string? ReadServers(IConfigurationSection key)
     {
         IConfigurationSection[] list = [.. key.GetChildren()];
@@ -217,8 +219,8 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     }
 
     /// <param name="key">A key with its value.</param>
-    /// <param name="options">Takes the value.</param>
-    /// <param name="keys">The keys that have one.</param>
+    /// <param name="options">The options that receive the value.</param>
+    /// <param name="keys">The setters by key name.</param>
     /// <param name="others">Keys that are read elsewhere.</param>
     private void ReadOne<T>(IConfigurationSection key, T options, Dictionary<string, Action<T, string>> keys, string[] others)
     {
@@ -239,7 +241,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         }
     }
 
-    /// <summary>The text of a key that must have one; null when it has none, which is a fault.</summary>
+    /// <summary>Returns a key's required value. If there is none, records an error and returns null.</summary>
     private string? ValueOf(IConfigurationSection key)
     {
         if (key.GetChildren().Any()) _faults.Add($"{key.Path}: takes one value, and has a list or keys.");
@@ -248,14 +250,14 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         return null;
     }
 
-    /// <summary>A sentence that names the key that is meant, or all of them.</summary>
+    /// <summary>Suggests the closest valid key, or lists all valid keys.</summary>
     private static string Advise(string written, string[] keys) =>
         Spelling.Closest(written, keys) is { } meant ? $"Did you mean {meant}?" : $"There are {string.Join(", ", keys)}.";
 
     private static bool Is(IConfigurationSection child, string key) => child.Key.Equals(key, StringComparison.OrdinalIgnoreCase);
 
     private static TimeSpan Duration(string text) =>
-        // A bare number would be days, and the culture's format takes the 24 of 24:00:00 for days, too.
+        // A bare number would parse as days, and the culture-sensitive format also reads the 24 in 24:00:00 as days.
         TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var value) && text.Contains(':')
             ? value
             : throw new FormatException($"'{text}' is no time span. Write [days.]hours:minutes:seconds, as in 00:00:30.");
@@ -274,7 +276,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
 
     private static T Named<T>(string text, string what)
         where T : struct, Enum =>
-        // Enum.Parse would take numbers and lists, too.
+        // Enum.Parse alone would also accept numbers and lists.
         Enum.GetNames<T>().Contains(text, StringComparer.OrdinalIgnoreCase)
             ? Enum.Parse<T>(text, ignoreCase: true)
             : throw new FormatException($"'{text}' is no {what}. Write one of {string.Join(", ", Enum.GetNames<T>())}.");

@@ -11,7 +11,7 @@ using RaftLog.Client.Hosting.Health;
 
 namespace RaftLog.Client.Hosting;
 
-/// <summary>Adds what an application does with one cluster. Made by <c>AddRaftLog</c>.</summary>
+/// <summary>Registers producers, handlers and health checks for one cluster. Returned by <c>AddRaftLog</c>.</summary>
 public sealed class RaftLogBuilder
 {
     internal RaftLogBuilder(IServiceCollection services, string name) => (Services, Name) = (services, name);
@@ -19,14 +19,16 @@ public sealed class RaftLogBuilder
     /// <summary>The application's services.</summary>
     public IServiceCollection Services { get; }
 
-    /// <summary>The application's name for the cluster, which is the key of its services; empty for a single one, whose services have no key.</summary>
+    /// <summary>
+    /// The application's name for the cluster, used as the service key. Empty for the unnamed cluster, whose services are not keyed.
+    /// </summary>
     public string Name { get; }
 
     /// <summary>
-    /// Adds a <see cref="Producer{TKey,TValue}"/> that constructors can ask for, also as <see cref="IRaftLogProducer{TKey,TValue}"/>.
-    /// When the application ends, it sends what it has. There is one for each pair of types: a further call changes its options, and what earlier ones have set stays.
+    /// Registers a <see cref="Producer{TKey,TValue}"/> for injection, also as <see cref="IRaftLogProducer{TKey,TValue}"/>. The producer is flushed at
+    /// shutdown. There is one producer per pair of types; repeated calls configure it cumulatively.
     /// </summary>
-    /// <param name="configure">Sets its options; null for the defaults. The application does not start when one of them is wrong.</param>
+    /// <param name="configure">Configures the producer; null for the defaults. Startup fails if an option is invalid.</param>
     /// <typeparam name="TKey">The type of the keys.</typeparam>
     /// <typeparam name="TValue">The type of the values.</typeparam>
     public RaftLogBuilder AddProducer<TKey, TValue>(Action<ProducerOptions<TKey, TValue>>? configure = null)
@@ -41,11 +43,11 @@ public sealed class RaftLogBuilder
     }
 
     /// <summary>
-    /// Has a handler work on the records of some topics, for as long as the application runs. Each record is handled at least once: it is done when the handler
-    /// has succeeded, or when it is in the dead-letter topic, and not before.
+    /// Adds a handler that consumes topics for the lifetime of the application. Delivery is at least once: a record counts as processed only after
+    /// the handler succeeds, the record is dead-lettered, or a retry rule skips it.
     /// </summary>
-    /// <param name="configure">Sets its options. The application does not start when one of them is wrong, or the handler needs a service that is missing.</param>
-    /// <typeparam name="THandler">The handler. It is added to the services with a lifetime of one scope, unless it is there.</typeparam>
+    /// <param name="configure">Configures the handler. Startup fails if an option is invalid or a required service is missing.</param>
+    /// <typeparam name="THandler">The handler. It is registered as a scoped service unless already registered.</typeparam>
     /// <typeparam name="TKey">The type of the keys.</typeparam>
     /// <typeparam name="TValue">The type of the values.</typeparam>
     public RaftLogBuilder AddHandler<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
@@ -60,11 +62,11 @@ public sealed class RaftLogBuilder
     }
 
     /// <summary>
-    /// As <see cref="AddHandler"/>, for a handler that makes records from records. Of each record, either the output of one attempt or one dead letter is
-    /// written, whatever crashes: it goes in one transaction with the record's offset.
+    /// Like <see cref="AddHandler"/>, for a consume-transform-produce handler. Each record yields either one attempt's output or one dead letter,
+    /// even across crashes, because the result is committed in one transaction with the record's offset.
     /// </summary>
-    /// <param name="configure">Sets its options. The application does not start when one of them is wrong, or the handler needs a service that is missing.</param>
-    /// <param name="transactions">Null for the defaults.</param>
+    /// <param name="configure">Configures the handler. Startup fails if an option is invalid or a required service is missing.</param>
+    /// <param name="transactions">The transaction options; null for the defaults.</param>
     /// <inheritdoc cref="AddHandler"/>
     public RaftLogBuilder AddExactlyOnceHandler<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
         Action<HandlerOptions<TKey, TValue>> configure, ExactlyOnceOptions? transactions = null)
@@ -79,10 +81,10 @@ public sealed class RaftLogBuilder
     }
 
     /// <summary>
-    /// As <see cref="AddHandler"/>, for a handler that processes batches, one at a time. A failed batch is split until the failing record is alone; retries,
-    /// retry rules and the dead-letter topic then apply to that record only.
+    /// Like <see cref="AddHandler"/>, for a handler that processes one batch at a time. A failed batch is split until the failing record is isolated;
+    /// retries, retry rules and the dead-letter topic then apply to that record only.
     /// </summary>
-    /// <param name="configure">Sets its options. The application does not start if an option is wrong or a service is missing.</param>
+    /// <param name="configure">Configures the handler. Startup fails if an option is invalid or a required service is missing.</param>
     /// <param name="batches">The limits of a batch; null for 500 records and one second.</param>
     /// <inheritdoc cref="AddHandler"/>
     public RaftLogBuilder AddBatchHandler<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
@@ -105,7 +107,7 @@ public sealed class RaftLogBuilder
     public RaftLogBuilder AddMiddleware<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware>()
         where TMiddleware : class, IHandlerMiddleware => Register<TMiddleware>(handler: null);
 
-    /// <summary>As <see cref="AddMiddleware{TMiddleware}()"/>, for one handler only.</summary>
+    /// <summary>Like <see cref="AddMiddleware{TMiddleware}()"/>, for one handler only.</summary>
     /// <typeparam name="TMiddleware">The middleware. It is registered as a scoped service, unless it is registered already.</typeparam>
     /// <typeparam name="THandler">The handler. The application does not start if this cluster has other handlers, but not this one.</typeparam>
     public RaftLogBuilder AddMiddleware<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware, THandler>()
@@ -113,10 +115,10 @@ public sealed class RaftLogBuilder
         where THandler : class => Register<TMiddleware>(typeof(THandler));
 
     /// <summary>
-    /// Adds a health check that says whether a broker answers and all handlers get on. It is called <c>raftlog</c>, and <c>raftlog-name</c> for a cluster that
-    /// has a name.
+    /// Adds a health check that reports whether a broker responds and all handlers are making progress. It is named <c>raftlog</c>, or
+    /// <c>raftlog-{name}</c> for a named cluster.
     /// </summary>
-    /// <param name="tags">For who asks for some checks only.</param>
+    /// <param name="tags">Tags for filtering health checks.</param>
     public RaftLogBuilder AddHealthCheck(params string[] tags)
     {
         Services.AddHealthChecks().Add(new HealthCheckRegistration(

@@ -12,30 +12,30 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RaftLogServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds a <see cref="RaftLogClient"/> for the application's cluster, and its <see cref="IRaftLogAdminClient"/>. The client connects when it is first
-    /// used, and is disposed after all that uses it.
+    /// Registers a <see cref="RaftLogClient"/> and its <see cref="IRaftLogAdminClient"/>. The client connects on first use and is disposed after the
+    /// services that depend on it.
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="section">
-    /// Its keys are the properties of <see cref="RaftLogClientOptions"/>; one that is only a text, such as a connection string, names the bootstrap servers.
-    /// The application does not start when something in it is wrong.
+    /// A section whose keys are the properties of <see cref="RaftLogClientOptions"/>. A plain string value, such as a connection string, sets the
+    /// bootstrap servers. Startup fails if the section is invalid.
     /// </param>
     public static RaftLogBuilder AddRaftLog(this IServiceCollection services, IConfigurationSection section) =>
         services.AddRaftLog(Options.Options.DefaultName, section);
 
     /// <inheritdoc cref="AddRaftLog(IServiceCollection, IConfigurationSection)"/>
     /// <param name="services">The application's services.</param>
-    /// <param name="configure">Sets the options. The application does not start when one of them is wrong.</param>
+    /// <param name="configure">Configures the client. Startup fails if an option is invalid.</param>
     public static RaftLogBuilder AddRaftLog(this IServiceCollection services, Action<RaftLogClientOptions> configure) =>
         services.AddRaftLog(Options.Options.DefaultName, configure);
 
     /// <summary>
-    /// Adds a <see cref="RaftLogClient"/> for one of several clusters: a keyed service, as are its producers, so that a constructor asks for it with
+    /// Registers a <see cref="RaftLogClient"/> for one of several clusters. The client and its producers are keyed services; inject them with
     /// <c>[FromKeyedServices("name")]</c>.
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="name">The application's own name for the cluster.</param>
-    /// <param name="section">As for a single cluster.</param>
+    /// <param name="section">The client's configuration section, in the same format as for a single cluster.</param>
     public static RaftLogBuilder AddRaftLog(this IServiceCollection services, string name, IConfigurationSection section)
     {
         ArgumentNullException.ThrowIfNull(section);
@@ -45,7 +45,7 @@ public static class RaftLogServiceCollectionExtensions
     /// <inheritdoc cref="AddRaftLog(IServiceCollection, string, IConfigurationSection)"/>
     /// <param name="services">The application's services.</param>
     /// <param name="name">The application's own name for the cluster.</param>
-    /// <param name="configure">Sets the options. The application does not start when one of them is wrong.</param>
+    /// <param name="configure">Configures the client. Startup fails if an option is invalid.</param>
     public static RaftLogBuilder AddRaftLog(this IServiceCollection services, string name, Action<RaftLogClientOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -59,7 +59,7 @@ public static class RaftLogServiceCollectionExtensions
         services.AddOptions<RaftLogClientOptions>(name)
             .Configure<IServiceProvider>(static (options, provider) =>
             {
-                // The application may have set them before it came here.
+                // Keep values that the application configured earlier.
                 var defaults = new RaftLogClientOptions();
                 if (options.LoggerFactory == defaults.LoggerFactory) options.LoggerFactory = provider.GetService<ILoggerFactory>() ?? defaults.LoggerFactory;
                 if (options.ClientId == defaults.ClientId) options.ClientId = provider.GetService<IHostEnvironment>()?.ApplicationName ?? defaults.ClientId;

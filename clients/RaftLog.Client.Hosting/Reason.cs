@@ -1,9 +1,9 @@
 namespace RaftLog.Client.Hosting;
 
-/// <summary>What an exception says to a person.</summary>
+/// <summary>Formats exception messages for users.</summary>
 internal static class Reason
 {
-    /// <summary>Without the parameter's name, which .NET adds and which means nothing to who reads a configuration.</summary>
+    /// <summary>Returns the message without the parameter name that .NET appends, which is meaningless in a configuration error.</summary>
     internal static string Of(ArgumentException exception)
     {
         var at = exception.Message.IndexOf(" (Parameter '", StringComparison.Ordinal);

@@ -14,8 +14,9 @@ public sealed record RetryRule
     private RetryRule(Type exceptionType, Func<Exception, bool>? predicate) => (_exceptionType, _predicate) = (exceptionType, predicate);
 
     /// <summary>
-    /// How many attempts may fail under this rule before the record is dead-lettered or skipped; with <see cref="RetryForever"/>, before the health check
-    /// fails. Failures that match other rules do not count. Null for the handler's <see cref="HandlerOptions{TKey,TValue}.AttemptsMax"/>.
+    /// The number of failed attempts under this rule before the record is dead-lettered or skipped, or, with <see cref="RetryForever"/>, before the
+    /// health check fails. Failures that match other rules do not count. Null for the handler's
+    /// <see cref="HandlerOptions{TKey,TValue}.AttemptsMax"/>.
     /// </summary>
     public int? AttemptsMax { get; init; }
 
@@ -31,7 +32,7 @@ public sealed record RetryRule
     /// <summary>The rule for failures that no other rule matches.</summary>
     internal static RetryRule Default { get; } = Of<Exception>(predicate: null, FinalAction.DeadLetter, attemptsMax: null);
 
-    /// <summary>The same for a record that cannot be deserialized: another attempt would fail too.</summary>
+    /// <summary>The default rule for deserialization failures, which a retry cannot fix.</summary>
     internal static RetryRule Unreadable { get; } = Default with { AttemptsMax = 1 };
 
     internal FinalAction FinalAction { get; private init; }
@@ -45,7 +46,9 @@ public sealed record RetryRule
     public static RetryRule Retry<TException>(int attemptsMax, Func<TException, bool>? predicate = null)
         where TException : Exception => Of(predicate, FinalAction.DeadLetter, attemptsMax);
 
-    /// <summary>Retries the record until it succeeds, and never dead-letters it. Meant for the outage of a dependency. The records behind it wait.</summary>
+    /// <summary>
+    /// Retries the record until it succeeds, and never dead-letters it. Intended for dependency outages. Blocks the records ordered after it.
+    /// </summary>
     /// <param name="predicate">Narrows the rule; null to match every exception of the type.</param>
     /// <typeparam name="TException">The type that the rule matches, with its derived types.</typeparam>
     public static RetryRule RetryForever<TException>(Func<TException, bool>? predicate = null)

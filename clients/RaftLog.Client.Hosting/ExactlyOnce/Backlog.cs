@@ -3,8 +3,8 @@ using RaftLog.Client.Consuming;
 namespace RaftLog.Client.Hosting.ExactlyOnce;
 
 /// <summary>
-/// Output that waits for its transaction. A record's is due when all records before it in its partition are done, because an offset speaks for those, too.
-/// Thread-safe.
+/// Buffers handler output until a transaction commits it. A record's output is due once all earlier records of its partition are processed, because
+/// committing an offset covers those records too. Thread-safe.
 /// </summary>
 internal sealed class Backlog
 {
@@ -20,7 +20,7 @@ internal sealed class Backlog
 
     internal static bool IsDue(OwnedPartition partition) => !partition.IsGone && partition.Passage.Proven != partition.Committed;
 
-    /// <summary>Keeps a record's output in the place of any earlier one. To be called before the record counts as done.</summary>
+    /// <summary>Stores a record's output, replacing any earlier output. Call before marking the record as processed.</summary>
     internal void Put(HandledRecord record)
     {
         lock (_gate)
@@ -33,7 +33,10 @@ internal sealed class Backlog
         }
     }
 
-    /// <summary>What is due, and stays so until <see cref="Settle"/>; null when nothing is. Drops the output of partitions that are gone: others make it anew.</summary>
+    /// <summary>
+    /// Returns the output that is due, or null if there is none. The output stays buffered until <see cref="Settle"/>. Drops the output of partitions
+    /// that are no longer assigned, because their new owner reprocesses the records.
+    /// </summary>
     internal Round? Next(IEnumerable<OwnedPartition> owned)
     {
         OwnedPartition[] due = [.. owned.Where(IsDue)];
@@ -51,13 +54,15 @@ internal sealed class Backlog
         }
     }
 
-    /// <summary>A round has failed. It may have been too large for a transaction's time, as under a quota, so the next ones are smaller.</summary>
+    /// <summary>
+    /// Halves the round size after a failure. The round may have been too large for the transaction timeout, for example under a quota.
+    /// </summary>
     internal void Shrink()
     {
         lock (_gate) _roundBytes = Math.Max(_roundBytes / 2, 1);
     }
 
-    /// <summary>A round is committed.</summary>
+    /// <summary>Removes a committed round's output and records its offsets.</summary>
     internal void Settle(Round round)
     {
         lock (_gate)
@@ -68,7 +73,7 @@ internal sealed class Backlog
         }
     }
 
-    /// <returns>The offset that goes with what was taken.</returns>
+    /// <returns>The offset to commit with the records taken.</returns>
     private long Take(OwnedPartition partition, long room, List<HandledRecord> taken)
     {
         var proven = partition.Passage.Proven;

@@ -8,15 +8,15 @@ using RaftLog.Protocol;
 namespace RaftLog.Client.Hosting.ExactlyOnce;
 
 /// <summary>
-/// Writes a handler's output with its offsets, one transaction after the other: each has what became due during the last. One that is aborted is made again
-/// from the <see cref="Backlog"/>, without the handler. Thread-safe.
+/// Commits a handler's output and offsets in consecutive transactions. Each transaction contains the output that became due during the previous one.
+/// An aborted transaction is retried from the <see cref="Backlog"/> without calling the handler again. Thread-safe.
 /// </summary>
 internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, ProducerOptions<byte[], byte[]> options, HandlerStatus status, ILogger log)
 {
-    /// <summary>So many failures in a row are more than a rebalance or an election.</summary>
+    /// <summary>A rebalance or leader election alone does not explain this many consecutive failures.</summary>
     private const int FailuresMax = 5;
 
-    /// <summary>Offsets also move without a record: at the start, and over the markers of other transactions.</summary>
+    /// <summary>The idle poll interval. Offsets also advance without a record: at startup, and past transaction markers.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeMax = TimeSpan.FromSeconds(10);
 
@@ -25,7 +25,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     private readonly AsyncSignal _progress = new();
     private Producer<byte[], byte[]> _producer = client.CreateProducer(options);
 
-    /// <summary>The last round with its transaction, until it is known what became of that.</summary>
+    /// <summary>The last round and its transaction, kept until the outcome is known.</summary>
     private (Round Round, Transaction<byte[], byte[]> Transaction)? _unsettled;
     private volatile int _failures;
 
@@ -35,7 +35,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
 
     internal bool IsFull => _backlog.IsFull;
 
-    /// <summary>True while handlers have to wait. Not when nothing is due: the record that all output waits for has to be worked on.</summary>
+    /// <summary>True while handlers must wait. False if nothing is due, so that the record that blocks all output can be processed.</summary>
     internal bool IsBehind => _backlog.IsFull && flow.Owned.Values.Any(Backlog.IsDue);
 
     private TimeProvider Time => client.Options.TimeProvider;
@@ -47,12 +47,12 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
             _backlog.Put(new HandledRecord(partition, record, output, isDeadLetter));
     }
 
-    /// <summary>More may be due.</summary>
+    /// <summary>Signals that more output may be due.</summary>
     internal void Wake() => _due.Set();
 
     internal Task CatchUpAsync(CancellationToken ct) => WhileAsync(() => IsBehind, ct);
 
-    /// <summary>Waits a while until all that is done of some partitions is committed. The rest is worked on again where they go.</summary>
+    /// <summary>Waits, with a timeout, until the partitions' processed records are committed. The next owner reprocesses the rest.</summary>
     internal async ValueTask DrainAsync(PartitionsChange change, CancellationToken ct)
     {
         using var limit = new CancellationTokenSource(client.Options.WithinCall(DrainTimeMax), Time);
@@ -61,7 +61,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Ends only by the token, and does not throw.</summary>
+    /// <summary>Runs until cancelled. Does not throw.</summary>
     internal async Task RunAsync(CancellationToken ct)
     {
         using var ending = ct.Register(Wake);
@@ -78,7 +78,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
             }
             catch (Exception e)
             {
-                // The seam: nobody else would try again.
+                // Error boundary: only this loop can retry.
                 if (ct.IsCancellationRequested) break;
                 _backlog.Shrink();
                 if (++_failures >= FailuresMax) status.CannotCommit(e.Message);
@@ -92,7 +92,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
         await _producer.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>True for what is wrong with a record itself, so that no later transaction would take it either.</summary>
+    /// <summary>Returns true if the record itself is invalid, so that retrying in another transaction cannot succeed.</summary>
     private static bool IsRefusal(Exception e) =>
         e is ArgumentException || (e is RaftLogException { ErrorCode: var code } && (Judgement.IsAboutRecords(code) || code == ErrorCode.InvalidTopicException));
 
@@ -125,14 +125,14 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
         }
         catch (RaftLogException e) when (e.IsFatal)
         {
-            // Nobody else has its id, so a transaction has run out of time. It is the group that fences instances (KIP-447).
+            // The transactional id is unique, so the cause is a transaction timeout. Instances are fenced by the group (KIP-447).
             await _producer.DisposeAsync().ConfigureAwait(false);
             _producer = client.CreateProducer(options);
             return await _producer.BeginTransactionAsync(ct).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Commits a round, unless a record of it turns out to be a dead letter: that goes with the next.</summary>
+    /// <summary>Commits a round. If a record's output is rejected, aborts and queues the record's dead letter for the next round.</summary>
     private async Task WriteAsync(Round round, Transaction<byte[], byte[]> transaction, CancellationToken ct)
     {
         var deliveries = new List<(HandledRecord Record, Delivery Delivery)>(round.Records.Count);
@@ -188,17 +188,17 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
         HandlerLog.BecomesDeadLetter(log, reason, status.Handler, partition, offset, DeadLetters.Topic);
     }
 
-    /// <summary>Finds out what became of the last round. Nothing is written before that is known.</summary>
+    /// <summary>Resolves the outcome of the last round. Nothing is written until the outcome is known.</summary>
     private async Task SettleAsync(CancellationToken ct)
     {
         if (_unsettled is not var (round, transaction)) return;
 
-        // The producer still asks. Waiting for the same commit again tells why it gets no answer.
+        // The producer is still retrying the commit. Awaiting it again surfaces the reason that it gets no response.
         if (transaction.Outcome == TransactionOutcome.Unknown && !transaction.Work.Ended.IsCompleted) await transaction.CommitAsync(ct).ConfigureAwait(false);
         var isCommitted = transaction.Outcome == TransactionOutcome.Committed;
         if (transaction.Outcome == TransactionOutcome.Unknown)
         {
-            // The group's offsets tell, in those partitions where nobody else has committed since. The others no longer matter.
+            // Infer the outcome from the committed offsets of partitions that are still assigned. The other partitions no longer matter.
             var stored = await flow.Offsets.FetchAsync([.. round.Offsets.Select(static o => o.Partition.Id)], ct).ConfigureAwait(false);
             isCommitted = round.Offsets.TrueForAll(o => o.Partition.IsGone || stored.GetValueOrDefault(o.Partition.Id.Name, -1) == o.Offset);
         }

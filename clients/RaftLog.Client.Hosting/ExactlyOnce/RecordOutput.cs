@@ -7,7 +7,7 @@ using RaftLog.Records;
 namespace RaftLog.Client.Hosting.ExactlyOnce;
 
 /// <summary>Collects the output of one attempt.</summary>
-/// <param name="services">Has the formats.</param>
+/// <param name="services">Provides the serializers.</param>
 /// <param name="cluster">The application's name for the cluster.</param>
 internal sealed class RecordOutput(IServiceProvider services, string cluster) : IRecordOutput
 {
@@ -25,7 +25,7 @@ internal sealed class RecordOutput(IServiceProvider services, string cluster) : 
         record.Write(topic, key, keys, value, isTombstone: false, values);
         options = options with { Headers = record.Headers, Partitioner = formats.CreatePartitioner() };
 
-        // By the time it is written the handler may have changed its headers, and its span is over.
+        // Capture now: by the time the record is written, the handler may have changed the headers and its span has ended.
         if (options.Headers is { } headers) options = options with { Headers = [.. headers.Select(static h => new RecordHeader(h.Key, h.Value?.ToArray()))] };
         if (ProducerTelemetry.IsTraced) options = TraceContext.AddTo(options, span: null);
         lock (_gate)
@@ -35,7 +35,7 @@ internal sealed class RecordOutput(IServiceProvider services, string cluster) : 
         }
     }
 
-    /// <summary>Takes no more, and says what it has.</summary>
+    /// <summary>Stops accepting records and returns those collected.</summary>
     internal IReadOnlyList<OutputRecord> Close()
     {
         lock (_gate) _isClosed = true;

@@ -2,7 +2,7 @@ using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client.Hosting.ExactlyOnce;
 
-/// <summary>What goes into one transaction.</summary>
-/// <param name="Offsets">How far it takes the group.</param>
-/// <param name="Records">All before these offsets whose output is not committed, each partition's in order.</param>
+/// <summary>The contents of one transaction.</summary>
+/// <param name="Offsets">The offsets to commit for the group.</param>
+/// <param name="Records">All records before these offsets whose output is uncommitted, in offset order per partition.</param>
 internal sealed record Round(List<(OwnedPartition Partition, long Offset)> Offsets, List<HandledRecord> Records);

@@ -22,7 +22,7 @@ internal sealed class BatchWorker<TKey, TValue>(
 
     private Consumer<byte[], byte[]> Consumer => worker.Consumer;
 
-    /// <summary>Ends only by the token or an exception. The next call continues at the records that are not acknowledged.</summary>
+    /// <summary>Runs until cancelled or until an exception occurs. The next call resumes at the unacknowledged records.</summary>
     internal async Task RunAsync(BatchOptions options, CancellationToken stopping)
     {
         using var run = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -65,7 +65,7 @@ internal sealed class BatchWorker<TKey, TValue>(
         }
     }
 
-    /// <summary>Pauses a record's partition until some work in the background has ended.</summary>
+    /// <summary>Pauses a record's partition until the given background work completes.</summary>
     private void Recover(in RawRecord first, CancellationTokenSource run, Func<CancellationToken, Task> work)
     {
         var (partition, ending) = (PartitionOf(first), Consumer.EndingOf(first));
@@ -84,11 +84,11 @@ internal sealed class BatchWorker<TKey, TValue>(
             }
             catch (OperationCanceledException) when (leaving.IsCancellationRequested)
             {
-                // The records that are not acknowledged come again.
+                // Unacknowledged records are redelivered.
             }
             catch (Exception e)
             {
-                // The seam: later records of the partition must not overtake these, so the reading starts again.
+                // Error boundary: later records of the partition must not overtake these, so restart consumption.
                 Interlocked.CompareExchange(ref _recoveryFailure, e, null);
                 await run.CancelAsync().ConfigureAwait(false);
             }
@@ -141,7 +141,7 @@ internal sealed class BatchWorker<TKey, TValue>(
         }
         catch (Exception e)
         {
-            // The seam: whatever the application throws is about these records.
+            // Error boundary: any application exception counts as a failure of these records.
             return e;
         }
         finally

@@ -6,34 +6,34 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
-/// <summary>Writes records that a handler fails on to another topic.</summary>
-/// <param name="producer">Writes bytes as they are.</param>
-/// <param name="compressing">The same with compression, for a record that is too large otherwise.</param>
-/// <param name="topic">The other topic.</param>
-/// <param name="group">Whose handler it is.</param>
+/// <summary>Writes failed records to the dead-letter topic.</summary>
+/// <param name="producer">A producer without compression.</param>
+/// <param name="compressing">A producer with compression, for records that are otherwise too large.</param>
+/// <param name="topic">The dead-letter topic.</param>
+/// <param name="group">The handler's consumer group.</param>
 internal sealed class DeadLetters(Producer<byte[], byte[]> producer, Producer<byte[], byte[]> compressing, string topic, string group)
 {
-    /// <summary>A long one could make the record larger than a topic takes.</summary>
+    /// <summary>A longer exception message could push the record over the topic's size limit.</summary>
     private const int MessageLengthMax = 1000;
 
     internal string Topic => topic;
 
-    /// <exception cref="RaftLogException">It could not be written, or nobody knows.</exception>
+    /// <exception cref="RaftLogException">The write failed, or its outcome is unknown.</exception>
     internal async Task WriteAsync(ConsumedRecord<byte[], byte[]> record, Exception reason, int attempts, CancellationToken ct)
     {
         var letter = Of(record, reason, attempts);
         try
         {
-            await producer.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false); // it writes null as null
+            await producer.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false); // the producer accepts null
         }
         catch (RaftLogException e) when (e.ErrorCode is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge)
         {
             // The original may have fitted its topic only because it was compressed.
-            await compressing.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false); // likewise
+            await compressing.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false); // the producer accepts null
         }
     }
 
-    /// <summary>A record's dead letter.</summary>
+    /// <summary>Builds a record's dead letter.</summary>
     internal OutputRecord Of(in ConsumedRecord<byte[], byte[]> record, Exception reason, int attempts)
     {
         var message = reason.Message.Length > MessageLengthMax ? reason.Message[..MessageLengthMax] : reason.Message;
@@ -50,7 +50,7 @@ internal sealed class DeadLetters(Producer<byte[], byte[]> producer, Producer<by
             Header(DeadLetterHeaders.Message, message),
         ];
 
-        // With the record's own time, a topic's retention could delete it at once.
+        // Do not keep the original timestamp: retention could delete the dead letter immediately.
         return new OutputRecord(topic, record.Key, record.Value, new RecordOptions { Headers = headers });
     }
 

@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>A failed attempt at one record.</summary>
-/// <param name="Reason">What was thrown.</param>
-/// <param name="IsFormat">True when the record cannot be deserialized. It would be the same the next time.</param>
+/// <param name="Reason">The exception.</param>
+/// <param name="IsFormat">True if the record cannot be deserialized, so a retry would fail the same way.</param>
 internal sealed record HandlerFailure(Exception Reason, bool IsFormat);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
-/// <summary>What handlers write to the log. Event ids 200-299.</summary>
+/// <summary>Log messages of handlers. Event ids 200-299.</summary>
 internal static partial class HandlerLog
 {
     [LoggerMessage(200, LogLevel.Warning, "{Handler}: {Partition} at offset {Offset} failed in attempt {Attempt} and is tried again")]

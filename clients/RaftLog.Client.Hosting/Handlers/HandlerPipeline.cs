@@ -17,7 +17,7 @@ internal sealed class HandlerPipeline(Type handler, string group, Type[] middlew
         foreach (var type in middleware) scope.GetRequiredService(type);
     }
 
-    /// <returns>The output of the handler's last call; nothing if that call failed or the middleware made none.</returns>
+    /// <returns>The output of the last handler call; empty if that call failed or the middleware never called the handler.</returns>
     internal async ValueTask<IReadOnlyList<OutputRecord>> RunAsync<TInput, TKey, TValue>(
         IServiceProvider scope, HandlerCall<TInput> call, TInput input, IReadOnlyList<ConsumedRecord<TKey, TValue>> records, int attempt, CancellationToken ct)
     {

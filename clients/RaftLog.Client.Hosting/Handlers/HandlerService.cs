@@ -9,12 +9,12 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
-/// <summary>Reads for a handler while the application runs. At its end it begins no more records, and waits for those that are being worked on.</summary>
+/// <summary>Consumes for a handler while the application runs. At shutdown, stops dispatching records and waits for those in progress.</summary>
 internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler, TKey, TValue>(
     RaftLogClient client, HandlerOptions<TKey, TValue> options, HandlerStatus status, IServiceScopeFactory scopes, ILogger log) : IHostedLifecycleService, IDisposable
     where THandler : class
 {
-    /// <summary>When the application has no more time: for handlers to notice, and for offsets to be committed.</summary>
+    /// <summary>The grace period after the shutdown timeout, for handlers to observe cancellation and offsets to be committed.</summary>
     private static readonly TimeSpan LastWordsTimeMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan DeliveryTimeMax = TimeSpan.FromSeconds(30);
 
@@ -31,7 +31,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
 
     internal required HandlerPipeline Pipeline { get; init; }
 
-    /// <summary>Null for a handler that is at least once.</summary>
+    /// <summary>Null for an at-least-once handler.</summary>
     internal required ExactlyOnceOptions? Transactions { get; init; }
 
     /// <summary>Null unless it is a batch handler.</summary>
@@ -39,7 +39,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
 
     private TimeProvider Time => client.Options.TimeProvider;
 
-    /// <summary>Makes everything that a wrong option, or a service that is missing, can prevent.</summary>
+    /// <summary>Creates all components up front, so that an invalid option or a missing service fails startup.</summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         try
@@ -95,7 +95,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             throw new InvalidOperationException($"{call}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>: {Reason.Of(e)}", e);
         }
 
-        // Otherwise each record would fail, and go to the dead-letter topic.
+        // Resolve the handler now. Otherwise a missing service would fail and dead-letter every record.
         var scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
@@ -114,14 +114,14 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Begins to read, now that everything that a handler may need has started.</summary>
+    /// <summary>Starts consuming, now that all services that a handler may need have started.</summary>
     public Task StartedAsync(CancellationToken cancellationToken)
     {
         _running = Task.Run(RunAsync, CancellationToken.None);
         return Task.CompletedTask;
     }
 
-    /// <summary>All handlers of an application stop reading at once, so that they share the time that it has.</summary>
+    /// <summary>Stops consuming. All handlers stop together, so they drain in parallel within the shutdown timeout.</summary>
     public Task StoppingAsync(CancellationToken cancellationToken) => _stopping.CancelAsync();
 
     public async Task StopAsync(CancellationToken cancellationToken)
@@ -133,9 +133,9 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
         await running.WaitAsync(LastWordsTimeMax, Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (running.IsCompleted) return;
 
-        // A handler that does not look at its token. The group gets the partitions all the same.
+        // The handler ignores its cancellation token. Leave the group anyway to release the partitions.
         HandlerLog.OutOfTime(log, status.Handler);
-        await _consumer!.LeaveAsync().WaitAsync(LastWordsTimeMax, Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // it runs
+        await _consumer!.LeaveAsync().WaitAsync(LastWordsTimeMax, Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // started
     }
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -146,14 +146,14 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
         _stopping.Cancel();
         _outOfTime.Cancel();
 
-        // Who still has their tokens may go on to look at them.
+        // Tokens that were already handed out remain usable.
         _stopping.Dispose();
         _outOfTime.Dispose();
     }
 
     private async Task RunAsync()
     {
-        // Started, so both are there.
+        // StartingAsync has set both fields.
         var (consumer, worker, stopping) = (_consumer!, _worker!, _stopping.Token);
         var search = new TopicSearch(client, status, log).RunAsync(options.Topics, options.DeadLetterTopic, stopping);
         using var left = CancellationTokenSource.CreateLinkedTokenSource(worker.OutOfTime);
@@ -165,18 +165,18 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
                 try
                 {
                     if (Batching is null) await consumer.RunAsync(worker.HandleAsync, options.Processing, stopping).ConfigureAwait(false);
-                    else await _batchWorker!.RunAsync(Batching.Options, stopping).ConfigureAwait(false); // made with the worker
+                    else await _batchWorker!.RunAsync(Batching.Options, stopping).ConfigureAwait(false); // created with the worker
                 }
                 catch (Exception e) when (!stopping.IsCancellationRequested)
                 {
-                    // The seam: the client has tried for long. Nobody else would begin again.
+                    // Error boundary: the client has exhausted its retries, and only this loop can restart consumption.
                     status.ReadsNothing(e.Message);
                     HandlerLog.CannotRead(log, e, status.Handler);
                     await Task.Delay(client.Options.RetryBackoffMax, Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
                 catch (Exception)
                 {
-                    // The application ends. What is not done comes again.
+                    // The application is stopping. Unprocessed records are redelivered.
                 }
             }
         }
@@ -202,7 +202,10 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
         return committer;
     }
 
-    /// <summary>It gives up early, because the record is written again until it is there, also by the next application, and somebody should hear of the trouble.</summary>
+    /// <summary>
+    /// Creates a dead-letter producer. Its timeouts are short so that failures are reported early. This is safe because the write is retried until it
+    /// succeeds, even after a restart.
+    /// </summary>
     private Producer<byte[], byte[]> CreateProducer(CompressionCodec compression) => client.CreateProducer(
         new ProducerOptions<byte[], byte[]> { Linger = TimeSpan.Zero, Compression = compression, DeliveryTimeout = DeliveryTimeMax, DisposeTimeout = LastWordsTimeMax });
 }

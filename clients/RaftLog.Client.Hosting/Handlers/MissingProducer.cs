@@ -4,10 +4,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
-/// <summary>Explains why a handler cannot be made that asks for a producer. The container names the type, and not the call that adds it.</summary>
+/// <summary>Builds the error for a handler that needs an unregistered producer. The container's error does not name the missing call.</summary>
 internal static class MissingProducer
 {
-    /// <summary>Which call is missing; null when it is none for a producer.</summary>
+    /// <summary>Returns a message that names the missing registration call, or null if no producer is missing.</summary>
     internal static string? Of([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] Type handler, IServiceProvider services)
     {
         if (services.GetService<IServiceProviderIsKeyedService>() is not { } known) return null;

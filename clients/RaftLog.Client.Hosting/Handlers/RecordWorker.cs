@@ -9,8 +9,8 @@ using RaftLog.Client.Telemetry;
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
-/// Has a handler work on one record until it succeeds, the record is in the dead-letter topic, or a <see cref="RetryRule"/> skips it. Until then the
-/// record is not done.
+/// Runs a handler on one record until it succeeds, the record is dead-lettered, or a <see cref="RetryRule"/> skips it. Only then does the record
+/// count as processed.
 /// </summary>
 internal sealed class RecordWorker<TKey, TValue>
 {
@@ -23,7 +23,7 @@ internal sealed class RecordWorker<TKey, TValue>
 
     internal required HandlerPipeline Pipeline { get; init; }
 
-    /// <summary>Takes the output and the dead letters of a handler that is exactly once; null for another.</summary>
+    /// <summary>Commits the output and dead letters of an exactly-once handler; null for other handlers.</summary>
     internal required OutputCommitter? Committer { get; init; }
 
     internal required IDeserializer<TKey> Keys { get; init; }
@@ -47,12 +47,12 @@ internal sealed class RecordWorker<TKey, TValue>
     /// <summary>Held during each attempt of a batch handler, which gets one call at a time; null for other handlers.</summary>
     internal required SemaphoreSlim? Turn { get; init; }
 
-    /// <summary>Cancelled when the application has no more time.</summary>
+    /// <summary>Cancelled when the application's shutdown timeout expires.</summary>
     internal required CancellationToken OutOfTime { get; init; }
 
     /// <param name="record">The record.</param>
-    /// <param name="stopping">Cancelled when the reading ends, as with the application: no more attempts then.</param>
-    /// <exception cref="OperationCanceledException">The record is not done.</exception>
+    /// <param name="stopping">Cancelled when consumption stops, for example at shutdown. Prevents further attempts.</param>
+    /// <exception cref="OperationCanceledException">The record was not processed.</exception>
     internal async ValueTask HandleAsync(ConsumedRecord<byte[], byte[]> record, CancellationToken stopping)
     {
         if (Committer is { IsBehind: true })
@@ -87,8 +87,8 @@ internal sealed class RecordWorker<TKey, TValue>
                     var givesUp = rule.FinalAction == FinalAction.Skip || (rule.FinalAction == FinalAction.DeadLetter && DeadLetters is not null);
                     if (givesUp && MayGiveUp(failure))
                     {
-                        // In an application that is disposed without having been stopped everything fails, and no scope can be made. That says nothing
-                        // about the record.
+                        // Throws if the application was disposed without being stopped. Every attempt fails in that state, so the record is not at
+                        // fault.
                         Scopes.CreateScope().Dispose();
                         if (rule.FinalAction == FinalAction.Skip) Skip(record, failure.Reason, attempt);
                         else await BuryAsync(record, failure.Reason, attempt, leaving.Token).ConfigureAwait(false);
@@ -128,7 +128,7 @@ internal sealed class RecordWorker<TKey, TValue>
             }
             catch (Exception e)
             {
-                // The seam: as with an exception filter of C#, a predicate that throws does not match.
+                // Error boundary: as in a C# exception filter, a predicate that throws does not match.
                 HandlerLog.PredicateFailed(Log, e, Status.Handler, i);
             }
         }
@@ -136,7 +136,9 @@ internal sealed class RecordWorker<TKey, TValue>
         return failure.IsFormat ? RetryRule.Unreadable : RetryRule.Default;
     }
 
-    /// <summary>False for a record that cannot be deserialized when none before it could, either: with a wrong type all of the topic would go.</summary>
+    /// <summary>
+    /// Returns false once UnreadableMax is exceeded and no record has deserialized yet. A wrong type would otherwise discard the whole topic.
+    /// </summary>
     private bool MayGiveUp(HandlerFailure failure) => !failure.IsFormat || _hasRead || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
 
     private void Skip(in ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt)
@@ -150,7 +152,7 @@ internal sealed class RecordWorker<TKey, TValue>
         var partition = new TopicPartition(record.Topic, record.Partition);
         if (Committer is not null)
         {
-            Committer.Put(record, [DeadLetters!.Of(record, reason, attempt)], isDeadLetter: true); // the caller looked
+            Committer.Put(record, [DeadLetters!.Of(record, reason, attempt)], isDeadLetter: true); // checked by the caller
             HandlerLog.BecomesDeadLetter(Log, reason, Status.Handler, partition, record.Offset, DeadLetters.Topic);
             return;
         }
@@ -160,7 +162,7 @@ internal sealed class RecordWorker<TKey, TValue>
         {
             try
             {
-                await DeadLetters!.WriteAsync(record, reason, attempt, OutOfTime).ConfigureAwait(false); // the caller looked
+                await DeadLetters!.WriteAsync(record, reason, attempt, OutOfTime).ConfigureAwait(false); // checked by the caller
                 HandlerLog.IsDeadLetter(Log, reason, Status.Handler, partition, record.Offset, attempt, DeadLetters.Topic);
                 return;
             }
@@ -173,8 +175,8 @@ internal sealed class RecordWorker<TKey, TValue>
         }
     }
 
-    /// <summary>Makes one attempt. The token ends only the wait for <see cref="Turn"/>.</summary>
-    /// <returns>Null when the record is done.</returns>
+    /// <summary>Makes one attempt. The token cancels only the wait for <see cref="Turn"/>.</summary>
+    /// <returns>Null on success.</returns>
     internal async ValueTask<HandlerFailure?> TryAsync(ConsumedRecord<byte[], byte[]> record, int attempt, CancellationToken leaving)
     {
         if (Turn is not null) await Turn.WaitAsync(leaving).ConfigureAwait(false);
@@ -193,7 +195,7 @@ internal sealed class RecordWorker<TKey, TValue>
         }
         catch (Exception e)
         {
-            // The seam: whatever the application throws is about this record.
+            // Error boundary: any application exception counts as a failure of this record.
             return new HandlerFailure(e, IsFormat: !isRead && !Outage.IsBehind(e));
         }
         finally

@@ -5,17 +5,17 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
-/// <summary>Tells of topics that a handler needs and that do not exist. The consumer waits for them without a word.</summary>
+/// <summary>Reports missing topics that a handler needs. The consumer itself waits for them silently.</summary>
 internal sealed class TopicSearch(RaftLogClient client, HandlerStatus status, ILogger log)
 {
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
 
     private TimeProvider Time => client.Options.TimeProvider;
 
-    /// <summary>Watches the topics until the token is cancelled: one that exists may be deleted later.</summary>
-    /// <param name="topics">What the handler reads.</param>
-    /// <param name="deadLetterTopic">Where records go that it fails on. One that is missing is told once: a broker may create it for the first record.</param>
-    /// <param name="ct">Ends the search.</param>
+    /// <summary>Monitors the topics until cancelled, because an existing topic may be deleted later.</summary>
+    /// <param name="topics">The handler's topics.</param>
+    /// <param name="deadLetterTopic">If missing, it is logged only once, because a broker may auto-create it.</param>
+    /// <param name="ct">Stops monitoring.</param>
     internal Task RunAsync(IEnumerable<string> topics, string? deadLetterTopic, CancellationToken ct)
     {
         var searches = topics.Distinct(StringComparer.Ordinal).Select(t => WatchAsync(t, ct));
@@ -47,7 +47,7 @@ internal sealed class TopicSearch(RaftLogClient client, HandlerStatus status, IL
         if (!await IsThereSoonAsync(topic, ct).ConfigureAwait(false)) HandlerLog.NoDeadLetterTopic(log, status.Handler, topic);
     }
 
-    /// <summary>False when brokers say for a while that there is no such topic. One that was created a moment ago may not be known to all of them.</summary>
+    /// <summary>Returns false if brokers keep reporting the topic as unknown. A new topic may not have propagated to all brokers yet.</summary>
     private async Task<bool> IsThereSoonAsync(string topic, CancellationToken ct)
     {
         var pauses = new Backoff(client.Options.RetryBackoff, client.Options.RetryBackoffMax);
@@ -68,7 +68,7 @@ internal sealed class TopicSearch(RaftLogClient client, HandlerStatus status, IL
         }
     }
 
-    /// <returns>Null when no broker answers, which the health check tells.</returns>
+    /// <returns>Null if no broker responds. The health check reports that separately.</returns>
     private async Task<bool?> IsMissingAsync(string topic, CancellationToken ct)
     {
         try

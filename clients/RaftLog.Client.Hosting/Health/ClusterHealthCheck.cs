@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace RaftLog.Client.Hosting.Health;
 
-/// <summary>Asks whether a broker answers, and no handler is stuck.</summary>
+/// <summary>Checks that a broker responds and that no handler is stuck.</summary>
 internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<HandlerStatus> handlers) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -20,7 +20,7 @@ internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<Handl
         string[] doubts = [.. handlers.SelectMany(static h => new[] { h.DescribeMissing(), h.DescribeSlow() }).OfType<string>()];
         if (troubles.Length + doubts.Length == 0) return HealthCheckResult.Healthy($"Cluster {client.ClusterId} answers.");
 
-        // Slow work and a topic that is yet to come prove nothing, and other records go on: no reason to take the application out of service.
+        // A slow record or a missing topic may be harmless and does not stop other records, so report only Degraded.
         var status = troubles.Length > 0 ? context.Registration.FailureStatus : HealthStatus.Degraded;
         return new HealthCheckResult(status, string.Join('\n', [.. troubles, .. doubts]));
     }

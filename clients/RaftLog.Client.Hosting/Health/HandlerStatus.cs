@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 
 namespace RaftLog.Client.Hosting.Health;
 
-/// <summary>What is wrong with one handler. Thread-safe.</summary>
-/// <param name="handler">The name of its type.</param>
-/// <param name="client">Its cluster.</param>
+/// <summary>Tracks one handler's problems for the health check. Thread-safe.</summary>
+/// <param name="handler">The handler's type name.</param>
+/// <param name="client">The client for the handler's cluster.</param>
 internal sealed class HandlerStatus(string handler, RaftLogClient client)
 {
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), string> _waiting = new();
@@ -15,41 +15,41 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
 
     internal string Handler => handler;
 
-    /// <summary>How long one attempt may take before it is told.</summary>
+    /// <summary>The duration after which an attempt is reported as possibly stuck.</summary>
     internal TimeSpan StuckAfter { get; set; } = TimeSpan.MaxValue;
 
-    /// <summary>An attempt at a record begins.</summary>
+    /// <summary>Records the start of an attempt.</summary>
     internal void Begins(in ConsumedRecord<byte[], byte[]> record) =>
         _begun[KeyOf(record)] = client.Options.TimeProvider.GetTimestamp();
 
-    /// <summary>An attempt at a record has ended.</summary>
+    /// <summary>Records the end of an attempt.</summary>
     internal void Ends(in ConsumedRecord<byte[], byte[]> record) => _begun.TryRemove(KeyOf(record), out _);
 
-    /// <summary>A record keeps others waiting until somebody helps.</summary>
+    /// <summary>Marks a record as blocking later records until an operator intervenes.</summary>
     internal void Waits(TopicPartition partition, long offset, string reason) => _waiting[(partition, offset)] = reason;
 
-    /// <summary>A record is done, or goes to others.</summary>
+    /// <summary>Clears a record's blocking mark, because it was processed or its partition was released.</summary>
     internal void Goes(TopicPartition partition, long offset) => _waiting.TryRemove((partition, offset), out _);
 
-    /// <summary>No records came for as long as the client tries, which does so again.</summary>
+    /// <summary>Records that consumption failed after the client's retries. The caller restarts it.</summary>
     internal void ReadsNothing(string reason) => _silence = new Silence(reason, client.Options.TimeProvider.GetTimestamp());
 
-    /// <summary>Transactions keep failing; null when they work again.</summary>
+    /// <summary>Records why transactions keep failing; null clears the failure.</summary>
     internal void CannotCommit(string? reason) => _uncommitted = reason;
 
-    /// <summary>A topic that the handler reads does not exist.</summary>
+    /// <summary>Marks a subscribed topic as missing.</summary>
     internal void Lacks(string topic) => _missing[topic] = true;
 
-    /// <summary>It does now.</summary>
+    /// <summary>Marks a topic as no longer missing.</summary>
     internal void Finds(string topic) => _missing.TryRemove(topic, out _);
 
-    /// <summary>A record has come.</summary>
+    /// <summary>Clears the consumption failure, because a record has arrived.</summary>
     internal void Reads()
     {
         if (_silence is not null) _silence = null;
     }
 
-    /// <summary>What is wrong, in a sentence; null when nothing is.</summary>
+    /// <summary>Describes the current problem, or returns null if there is none.</summary>
     internal string? Describe()
     {
         foreach (var ((partition, offset), reason) in _waiting)
@@ -60,7 +60,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
 
         if (_uncommitted is { } failure) return $"{handler}: nothing can be committed. {failure}";
 
-        // If it lasted, the client would have said so again by now.
+        // Ignore an old failure: if it had persisted, the client would have reported it again by now.
         var options = client.Options;
         return _silence is { } silence && options.TimeProvider.GetElapsedTime(silence.Since) < (options.CallTimeout + options.RetryBackoffMax) * 2
             ? $"{handler}: no records come. {silence.Reason}"
