@@ -1,6 +1,6 @@
 namespace RaftLog.Client;
 
-/// <summary>What a person can do about an error that trying again did not cure.</summary>
+/// <summary>Suggested fixes for errors that retries did not resolve.</summary>
 internal static class Advice
 {
     internal static string For(ErrorCode code) => code switch

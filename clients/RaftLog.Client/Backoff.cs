@@ -1,11 +1,11 @@
 namespace RaftLog.Client;
 
-/// <summary>The pauses between attempts: each is twice as long as the last one, up to a limit. One user at a time.</summary>
+/// <summary>Exponential backoff: each delay is twice the previous delay, up to a limit. Not thread-safe.</summary>
 internal sealed class Backoff(TimeSpan first, TimeSpan max)
 {
     private TimeSpan _next = first < max ? first : max;
 
-    /// <summary>The next pause. Spread, so that those who failed for the same reason do not all come back at once.</summary>
+    /// <summary>Returns the next delay, with jitter so that callers that failed together do not retry together.</summary>
     internal TimeSpan Next()
     {
         var pause = _next * (0.8 + (0.4 * Random.Shared.NextDouble()));

@@ -2,15 +2,15 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RaftLog.Client;
 
-/// <summary>What those get who use a producer or a consumer after its end.</summary>
+/// <summary>Creates the exception for using a disposed producer or consumer.</summary>
 internal static class Disposal
 {
-    /// <exception cref="ObjectDisposedException">It has ended.</exception>
+    /// <exception cref="ObjectDisposedException">The object is disposed.</exception>
     internal static void ThrowIf([DoesNotReturnIf(true)] bool isDisposed, Type type)
     {
         if (isDisposed) throw Of(type);
     }
 
-    /// <summary>A client disposes what it has made, and who meets that may have disposed only the client.</summary>
+    /// <summary>The message mentions the client, because disposing a client also disposes its producers and consumers.</summary>
     internal static ObjectDisposedException Of(Type type) => new(type.FullName, "It was disposed, or the RaftLogClient that made it.");
 }

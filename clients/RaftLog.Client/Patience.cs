@@ -1,12 +1,12 @@
 namespace RaftLog.Client;
 
-/// <summary>How long one call is tried, with a pause between attempts that grows. Made when the call begins; one user at a time.</summary>
-/// <param name="what">The call, as the subject of "… failed": <c>Creating topic orders</c>.</param>
-/// <param name="limit">How long from now.</param>
-/// <param name="options">The clock and the pauses.</param>
+/// <summary>The retry deadline and exponential backoff of one call. Create it when the call starts. Not thread-safe.</summary>
+/// <param name="what">The operation, worded to precede "failed", such as <c>Creating topic orders</c>.</param>
+/// <param name="limit">The time until the deadline.</param>
+/// <param name="options">The clock and the backoff settings.</param>
 internal sealed class Patience(string what, TimeSpan limit, RaftLogClientOptions options)
 {
-    /// <summary>A timer may be early by nearly as much, so that this little is left when a wait for the rest of the time is over.</summary>
+    /// <summary>A timer can fire almost this early, so a shorter remainder counts as expired.</summary>
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(5);
 
     private readonly long _start = options.TimeProvider.GetTimestamp();
@@ -17,7 +17,7 @@ internal sealed class Patience(string what, TimeSpan limit, RaftLogClientOptions
     /// <summary>False when there is no time for another request.</summary>
     internal bool HasTime => limit - Elapsed > Shortest;
 
-    /// <summary>How long the next request may take: as long as any, or what is left.</summary>
+    /// <summary>Caps a request timeout at the remaining time.</summary>
     internal TimeSpan Limit(TimeSpan timeout)
     {
         var left = limit - Elapsed;
@@ -25,11 +25,11 @@ internal sealed class Patience(string what, TimeSpan limit, RaftLogClientOptions
         return left > Shortest ? left : Shortest;
     }
 
-    /// <summary>What there is to tell the caller if this was the last attempt.</summary>
+    /// <summary>Creates the exception for the final failed attempt.</summary>
     internal RaftLogException Failure(Problem problem) => new(what, problem, Elapsed);
 
     /// <summary>Waits before the next attempt.</summary>
-    /// <exception cref="RaftLogException">There is no time for another one, or no sense in it.</exception>
+    /// <exception cref="RaftLogException">The deadline allows no further attempt, or the error is permanent.</exception>
     internal async Task PauseAsync(Problem problem, CancellationToken ct)
     {
         var pause = _pauses.Next();

@@ -1,22 +1,22 @@
 namespace RaftLog.Client;
 
-/// <summary>Why one attempt failed.</summary>
-/// <param name="Code">What the broker answered, or what fits best when it did not.</param>
-/// <param name="Where">The broker; null when none was asked.</param>
-/// <param name="Detail">A sentence that says more than the code.</param>
-/// <param name="Cause">The exception behind it.</param>
-/// <param name="Remedy">What somebody has to do, because trying again does not help; null when the code says all.</param>
+/// <summary>The error of one failed attempt.</summary>
+/// <param name="Code">The broker's error code, or the closest match if there was no response.</param>
+/// <param name="Where">The broker's address; null if no broker was contacted.</param>
+/// <param name="Detail">An optional sentence with more detail.</param>
+/// <param name="Cause">The underlying exception.</param>
+/// <param name="Remedy">The fix that the user must apply, which makes the error non-retriable; null to go by the error code.</param>
 internal sealed record Problem(ErrorCode Code, string? Where = null, string? Detail = null, Exception? Cause = null, string? Remedy = null)
 {
-    /// <summary>What happened, in words.</summary>
+    /// <summary>The error message.</summary>
     internal string Sentence => Detail ?? Code.DefaultMessage();
 
     internal bool IsRetriable => Remedy is null && Code.IsRetriable();
 
-    /// <summary>True when somebody who only reads should try again: also after an error that the broker itself did not expect.</summary>
+    /// <summary>True if a read-only request should be retried, which includes UNKNOWN_SERVER_ERROR.</summary>
     internal bool MayPass => IsRetriable || (Remedy is null && Code == ErrorCode.UnknownServerError);
 
-    /// <summary>What to tell when any broker would do and several failed: there is hope while one of them may get better by itself.</summary>
+    /// <summary>Combines the errors of interchangeable brokers. The result is retriable if either error is.</summary>
     internal static Problem OfBrokers(Problem? earlier, Problem later)
     {
         if (earlier is null) return later;
@@ -26,13 +26,13 @@ internal sealed record Problem(ErrorCode Code, string? Where = null, string? Det
         return passing with { Detail = $"{passing.Sentence} And at {lasting.Where}: {lasting.Sentence} {remedy}" };
     }
 
-    /// <summary>What to tell when each partition is needed and several failed: one that cannot get better by itself is enough.</summary>
+    /// <summary>Selects the error to report when all partitions must succeed. A non-retriable error takes precedence.</summary>
     internal static Problem? OfPartitions(Problem? earlier, Problem? later) => later is null || earlier is { IsRetriable: false } ? earlier : later;
 
     /// <summary>Programs get one code for an unknown topic, whether the request had its name or its id.</summary>
     internal static ErrorCode ByName(ErrorCode code) => code is ErrorCode.UnknownTopicId or ErrorCode.InconsistentTopicId ? ErrorCode.UnknownTopicOrPartition : code;
 
-    /// <summary>What a leader says about one partition.</summary>
+    /// <summary>Creates the error that a leader returned for one partition.</summary>
     internal static Problem At(TopicPartition partition, ErrorCode code, string leader) =>
         new(code, leader, $"Partition {partition.Topic}-{partition.Partition}: {code.DefaultMessage()}");
 }

@@ -7,8 +7,8 @@ using RaftLog.Client.Transactions;
 namespace RaftLog.Client;
 
 /// <summary>
-/// A client of one cluster, RaftLog's or Apache Kafka's. Make one for each cluster and keep it: it owns the connections, the memory and what is known
-/// of the cluster. Thread-safe.
+/// A client for one RaftLog or Apache Kafka cluster. Create one per cluster and reuse it, because it owns the connections, buffer memory and metadata
+/// cache. Thread-safe.
 /// </summary>
 public sealed class RaftLogClient : IAsyncDisposable
 {
@@ -18,17 +18,17 @@ public sealed class RaftLogClient : IAsyncDisposable
     private readonly HashSet<IAsyncDisposable> _children = [];
     private bool _isDisposed;
 
-    /// <summary>A client of the cluster that one of these brokers belongs to. Connects when it is first used.</summary>
+    /// <summary>Creates a client from a list of bootstrap servers. Connects on first use.</summary>
     /// <param name="bootstrapServers">See <see cref="RaftLogClientOptions.BootstrapServers"/>.</param>
-    /// <exception cref="ArgumentException">That is no list of brokers.</exception>
+    /// <exception cref="ArgumentException">The list is empty or malformed.</exception>
     public RaftLogClient(string bootstrapServers)
         : this(new RaftLogClientOptions { BootstrapServers = bootstrapServers })
     {
     }
 
-    /// <summary>A client with options. Connects when it is first used.</summary>
-    /// <param name="options">Copied; null for a broker on this machine.</param>
-    /// <exception cref="ArgumentException">An option is wrong.</exception>
+    /// <summary>Creates a client from options. Connects on first use.</summary>
+    /// <param name="options">The options, which are copied; null to connect to <c>localhost:9092</c>.</param>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     public RaftLogClient(RaftLogClientOptions? options = null)
     {
         Options = (options ?? new RaftLogClientOptions()).Copy();
@@ -45,10 +45,10 @@ public sealed class RaftLogClient : IAsyncDisposable
         Admin = new AdminClient(this);
     }
 
-    /// <summary>The cluster's id; null until a broker has answered.</summary>
+    /// <summary>The cluster id; null until a broker has responded.</summary>
     public string? ClusterId => Metadata.View.ClusterId;
 
-    /// <summary>Looks after topics, groups, transactions, brokers and permissions.</summary>
+    /// <summary>Manages topics, groups, transactions, brokers and ACLs.</summary>
     public AdminClient Admin { get; }
 
     internal RaftLogClientOptions Options { get; }
@@ -63,14 +63,14 @@ public sealed class RaftLogClient : IAsyncDisposable
 
     internal ClusterMetadata Metadata { get; }
 
-    /// <summary>Those of all producers without transactions: nothing on them waits at the broker for longer than a write takes.</summary>
+    /// <summary>Connections shared by all non-transactional producers. They carry no requests that a broker holds for longer than a write.</summary>
     internal ConnectionSet ProduceConnections { get; }
 
     internal MemoryBudget Memory { get; }
 
-    /// <summary>A producer. Make one for each pair of types and keep it.</summary>
+    /// <summary>Creates a producer. Create one per pair of key and value types, and reuse it.</summary>
     /// <param name="options">Null for the defaults, which are safe.</param>
-    /// <exception cref="ArgumentException">An option is wrong, or a type needs a serializer.</exception>
+    /// <exception cref="ArgumentException">An option is invalid, or a type has no serializer.</exception>
     public Producer<TKey, TValue> CreateProducer<TKey, TValue>(ProducerOptions<TKey, TValue>? options = null)
     {
         options ??= new ProducerOptions<TKey, TValue>();
@@ -89,10 +89,10 @@ public sealed class RaftLogClient : IAsyncDisposable
         return new Producer<TKey, TValue>(records, keys, values);
     }
 
-    /// <summary>A reader of one topic, without a group.</summary>
+    /// <summary>Creates a reader, which reads one topic without a consumer group.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="options">Null for the defaults.</param>
-    /// <exception cref="ArgumentException">An option is wrong, or a type needs a deserializer.</exception>
+    /// <exception cref="ArgumentException">An option is invalid, or a type has no deserializer.</exception>
     public Reader<TKey, TValue> CreateReader<TKey, TValue>(string topic, ReaderOptions<TKey, TValue>? options = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
@@ -106,9 +106,9 @@ public sealed class RaftLogClient : IAsyncDisposable
         return reader;
     }
 
-    /// <summary>A consumer that shares topics with the others of its group.</summary>
+    /// <summary>Creates a consumer that shares partitions with the other members of its group.</summary>
     /// <param name="options">At least <see cref="ConsumerOptions{TKey,TValue}.GroupId"/> and <see cref="ConsumerOptions{TKey,TValue}.Topics"/>.</param>
-    /// <exception cref="ArgumentException">An option is wrong, or a type needs a deserializer.</exception>
+    /// <exception cref="ArgumentException">An option is invalid, or a type has no deserializer.</exception>
     public Consumer<TKey, TValue> CreateConsumer<TKey, TValue>(ConsumerOptions<TKey, TValue> options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -121,10 +121,10 @@ public sealed class RaftLogClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// Connects, to find out early whether the cluster can be reached: asks each broker of the list once, and does not try again. One that is silent is
-    /// left for the next after two seconds; the last one has <see cref="RaftLogClientOptions.ConnectTimeout"/>.
+    /// Checks early that the cluster is reachable. Tries each broker once, without retries. An unresponsive broker is skipped after two seconds,
+    /// except the last, which gets <see cref="RaftLogClientOptions.ConnectTimeout"/>.
     /// </summary>
-    /// <exception cref="RaftLogException">No broker answers.</exception>
+    /// <exception cref="RaftLogException">No broker responds.</exception>
     public async Task ConnectAsync(CancellationToken ct = default)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -139,7 +139,9 @@ public sealed class RaftLogClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Disposes the producers, which send what they have, and the consumers, which leave their groups; then closes all connections. A second call does nothing.</summary>
+    /// <summary>
+    /// Disposes the producers, which flush, and the consumers, which leave their groups. Then closes all connections. Later calls do nothing.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         IAsyncDisposable[] children;
@@ -156,19 +158,21 @@ public sealed class RaftLogClient : IAsyncDisposable
         }
         finally
         {
-            // The program's callbacks may throw.
+            // The application's callbacks may throw.
             CloseAfterAll();
         }
     }
 
-    /// <summary>Lets go of one that was disposed.</summary>
+    /// <summary>Stops tracking a disposed producer, consumer or reader.</summary>
     internal void Forget(IAsyncDisposable child)
     {
         lock (_gate) _children.Remove(child);
         CloseAfterAll();
     }
 
-    /// <summary>A consumer that is disposed in a callback of its own ends later than the call, and still has to commit.</summary>
+    /// <summary>
+    /// Closes the connections after the last child has closed. A consumer disposed from its own callback closes later and must still commit.
+    /// </summary>
     private void CloseAfterAll()
     {
         lock (_gate)

@@ -3,70 +3,75 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace RaftLog.Client;
 
-/// <summary>How a <see cref="RaftLogClient"/> finds its cluster, and what it may spend. A client copies them when it is made.</summary>
+/// <summary>Connection, security, timeout and memory options for a <see cref="RaftLogClient"/>. The client copies them when it is created.</summary>
 public sealed record RaftLogClientOptions
 {
-    /// <summary>Some brokers of the cluster as <c>host:port</c>, separated by commas; one that answers is enough. Without a port it is 9092. By default <c>localhost:9092</c>.</summary>
+    /// <summary>
+    /// A comma-separated list of brokers as <c>host:port</c>. One reachable broker is enough. An omitted port means 9092. Defaults to
+    /// <c>localhost:9092</c>.
+    /// </summary>
     public string BootstrapServers { get; set; } = "localhost:9092";
 
-    /// <summary>What the brokers' logs and metrics call this client.</summary>
+    /// <summary>The <c>client.id</c>, which identifies this client in broker logs and metrics.</summary>
     public string ClientId { get; set; } = "raftlog";
 
-    /// <summary>How connections are encrypted; null for not at all.</summary>
+    /// <summary>The TLS options; null for plaintext.</summary>
     public TlsOptions? Tls { get; set; }
 
-    /// <summary>How the client logs in; null when the brokers ask for nothing.</summary>
+    /// <summary>The SASL authentication options; null for no SASL.</summary>
     public SaslOptions? Sasl { get; set; }
 
-    /// <summary>How long a broker may take to accept a connection, and again to answer the first request on it. By default 10 seconds.</summary>
+    /// <summary>The timeout for establishing a connection, applied again to the first request on it. Defaults to 10 seconds.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The client closes a connection that has had no request for this time, and reconnects when it needs to. Keep it below the idle timeout of
-    /// any load balancer or NAT on the way. By default three minutes; <see cref="Timeout.InfiniteTimeSpan"/> keeps idle connections open.
+    /// The client closes a connection that has had no request for this time, and reconnects when it needs to. Keep it below the idle timeout of any
+    /// load balancer or NAT on the way. Defaults to three minutes; <see cref="Timeout.InfiniteTimeSpan"/> keeps idle connections open.
     /// </summary>
     public TimeSpan ConnectionIdleMax { get; set; } = TimeSpan.FromMinutes(3);
 
     /// <summary>
-    /// The silence on a connection after which TCP sends keep-alive probes, in whole seconds. Three unanswered probes, at most 10 seconds apart, close the
-    /// connection. By default one minute; <see cref="Timeout.InfiniteTimeSpan"/> disables keep-alive.
+    /// The idle time before TCP keep-alive probes start, in whole seconds. Three failed probes, at most 10 seconds apart, close the connection.
+    /// Defaults to one minute; <see cref="Timeout.InfiniteTimeSpan"/> disables keep-alive.
     /// </summary>
     public TimeSpan TcpKeepAlive { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long a broker may take to answer one request. After that its connection is closed, and the request is sent again. By default 30 seconds.</summary>
+    /// <summary>The timeout for one request. On expiry the client closes the connection and retries the request. Defaults to 30 seconds.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a call is tried, with all its attempts, before it fails. Producers have a time of their own for records. By default one minute.</summary>
+    /// <summary>The time limit for a call, including retries. Produced records use <c>DeliveryTimeout</c> instead. Defaults to one minute.</summary>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The wait before the second attempt; it doubles with each further one. By default 50 milliseconds.</summary>
+    /// <summary>The delay before the first retry. Doubles with each further retry. Defaults to 50 milliseconds.</summary>
     public TimeSpan RetryBackoff { get; set; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The longest wait between two attempts. By default one second.</summary>
+    /// <summary>The maximum delay between attempts. Defaults to one second.</summary>
     public TimeSpan RetryBackoffMax { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>After this time the client looks for new partitions and brokers, although nothing went wrong. By default five minutes.</summary>
+    /// <summary>
+    /// The age at which metadata is refreshed even without errors, to discover new partitions and brokers. Defaults to five minutes.
+    /// </summary>
     public TimeSpan MetadataAgeMax { get; set; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Bytes of records, over all producers, that may wait for their answers. Who enqueues more waits for room. By default 64 MiB.</summary>
+    /// <summary>The maximum bytes of unacknowledged records across all producers. Further sends wait for free memory. Defaults to 64 MiB.</summary>
     public long MemoryBytesMax { get; set; } = 64L << 20;
 
-    /// <summary>Where the client's log goes; by default nowhere.</summary>
+    /// <summary>The logger factory. By default nothing is logged.</summary>
     public ILoggerFactory LoggerFactory { get; set; } = NullLoggerFactory.Instance;
 
-    /// <summary>The clock of timeouts, pauses and timestamps.</summary>
+    /// <summary>The clock for timeouts, backoff and timestamps.</summary>
     public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
 
-    /// <summary>What a broker is told when the client waits for so long. The broker gives up first: its answer says more than a silent connection.</summary>
+    /// <summary>Returns a broker-side timeout below the client's, because an error response is more informative than a client timeout.</summary>
     internal static int BrokerTimeoutMs(TimeSpan wait) => Math.Max(1, (int)(wait.TotalMilliseconds * 0.8));
 
-    /// <summary>A bound of the client's own, unless the program gives a call less.</summary>
+    /// <summary>Caps an internal time limit at <c>CallTimeout</c>.</summary>
     internal TimeSpan WithinCall(TimeSpan bound) => bound < CallTimeout ? bound : CallTimeout;
 
-    /// <summary>Options that nobody else can change.</summary>
+    /// <summary>Returns a copy that later changes to these options do not affect.</summary>
     internal RaftLogClientOptions Copy() => this with { Tls = Tls?.Copy(), Sasl = Sasl is null ? null : Sasl with { Oidc = Sasl.Oidc?.Copy() } };
 
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check()
     {
         Tls?.Check();
@@ -94,7 +99,7 @@ public sealed record RaftLogClientOptions
 
     internal static void CheckPositive(TimeSpan value, string name)
     {
-        // Timers take no more milliseconds than an int holds.
+        // Timers accept at most int.MaxValue milliseconds.
         if (value <= TimeSpan.Zero || value.TotalMilliseconds > int.MaxValue)
             throw new ArgumentOutOfRangeException(name, value, $"{name} must be above zero and at most 24 days.");
     }

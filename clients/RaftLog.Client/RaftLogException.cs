@@ -1,9 +1,9 @@
 namespace RaftLog.Client;
 
 /// <summary>
-/// Something that the client gave up on: after it tried again for as long as it was told to, or at once where only a person can help, as with a wrong
-/// password. The message says what failed, where, how long it was tried, why, and what to do. The client and all that belongs to it stay usable,
-/// unless it <see cref="IsFatal"/>.
+/// An operation failed, either after its retries timed out, or immediately with a non-retriable error such as a wrong password. The message gives the
+/// operation, broker, duration, cause and suggested fix. The client and its producers and consumers remain usable unless <see cref="IsFatal"/> is
+/// true.
 /// </summary>
 public sealed class RaftLogException : Exception
 {
@@ -32,31 +32,33 @@ public sealed class RaftLogException : Exception
         (IsFatal, What, Problem) = (original.IsFatal, original.What, original.Problem);
     }
 
-    /// <summary>What the broker said, or <see cref="ErrorCode.NetworkException"/> when no broker could be reached.</summary>
+    /// <summary>The broker's error code, or <see cref="ErrorCode.NetworkException"/> if no broker was reachable.</summary>
     public ErrorCode ErrorCode { get; }
 
     /// <summary>True when the same call may succeed later.</summary>
     public bool IsRetriable { get; init; }
 
-    /// <summary>True when a producer with transactions is fenced: it can begin no more, and has to be disposed. Nothing else is ever fatal.</summary>
+    /// <summary>
+    /// True if a transactional producer is fenced. It cannot begin more transactions and must be disposed. No other error is fatal.
+    /// </summary>
     public bool IsFatal { get; init; }
 
-    /// <summary>The broker where it failed, or one of them; null when none was asked.</summary>
+    /// <summary>The address of a broker at which the operation failed; null if no broker was contacted.</summary>
     public string? Where { get; init; }
 
-    /// <summary>How long it was tried.</summary>
+    /// <summary>The time spent on the operation, including retries.</summary>
     public TimeSpan Elapsed { get; init; }
 
     /// <summary>The call that failed: <c>Creating topic orders</c>.</summary>
     internal string What { get; }
 
-    /// <summary>Why its last attempt failed.</summary>
+    /// <summary>The error of the last attempt.</summary>
     internal Problem Problem { get; }
 
-    /// <summary>The same failure for another caller who waited for it: each throws an exception of his own.</summary>
+    /// <summary>Copies the exception for another waiter, so that each waiter throws its own instance.</summary>
     internal RaftLogException ForAnother() => new(this, Message);
 
-    /// <summary>The same failure with one more sentence.</summary>
+    /// <summary>Copies the exception and appends a sentence to its message.</summary>
     internal RaftLogException And(string sentence) => new(this, $"{Message} {sentence}");
 
     private static string Describe(string what, Problem problem, TimeSpan elapsed)

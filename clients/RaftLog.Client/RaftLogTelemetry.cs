@@ -1,8 +1,8 @@
 namespace RaftLog.Client;
 
 /// <summary>
-/// The names under which clients tell what they do, for OpenTelemetry's <c>AddSource</c> and <c>AddMeter</c> and their like. Spans, metrics and attributes
-/// follow OpenTelemetry's messaging conventions, which are not final. While nobody listens they cost next to nothing.
+/// The client's instrumentation names, for OpenTelemetry's <c>AddSource</c> and <c>AddMeter</c>. Spans, metrics and attributes follow the
+/// OpenTelemetry messaging conventions, which are not yet stable. The overhead without listeners is negligible.
 /// </summary>
 public static class RaftLogTelemetry
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Admin;
 
-/// <summary>What an <see cref="AdminClient"/> does with the rules of who may do what.</summary>
+/// <summary>Implements the ACL operations of <see cref="AdminClient"/>.</summary>
 internal sealed class AclAdmin(AdminCalls calls)
 {
     internal async Task<IEnumerable<AclRule>> ListAsync(AclFilter filter, CancellationToken ct)

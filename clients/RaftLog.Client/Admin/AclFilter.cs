@@ -1,30 +1,30 @@
 namespace RaftLog.Client;
 
-/// <summary>Chooses rules: those that agree with all that is set here. A new one chooses every rule.</summary>
+/// <summary>Matches the ACLs that satisfy all properties set here. A default instance matches every ACL.</summary>
 public sealed record AclFilter
 {
-    /// <summary>The principal as the rule writes it.</summary>
+    /// <summary>The principal exactly as written in the ACL; null for any.</summary>
     public string? Principal { get; init; }
 
     /// <summary>The operation.</summary>
     public AclOperation Operation { get; init; } = AclOperation.Any;
 
-    /// <summary>The kind of resource.</summary>
+    /// <summary>The resource type.</summary>
     public AclResource Resource { get; init; } = AclResource.Any;
 
     /// <summary>The resource's name.</summary>
     public string? Name { get; init; }
 
-    /// <summary>The pattern; <see cref="AclPattern.Match"/> for all rules that apply to a resource called <see cref="Name"/>.</summary>
+    /// <summary>The pattern type. <see cref="AclPattern.Match"/> selects all ACLs that apply to the resource named <see cref="Name"/>.</summary>
     public AclPattern Pattern { get; init; } = AclPattern.Any;
 
-    /// <summary>The address as the rule writes it.</summary>
+    /// <summary>The host exactly as written in the ACL; null for any.</summary>
     public string? Host { get; init; }
 
-    /// <summary>Whether the rule allows or denies.</summary>
+    /// <summary>Whether the ACL allows or denies.</summary>
     public AclPermission Permission { get; init; } = AclPermission.Any;
 
-    /// <summary>Chooses one rule and no other.</summary>
+    /// <summary>Creates a filter that matches exactly one ACL.</summary>
     public static AclFilter Of(AclRule rule)
     {
         ArgumentNullException.ThrowIfNull(rule);

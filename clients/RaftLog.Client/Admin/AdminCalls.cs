@@ -3,38 +3,40 @@ using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client.Admin;
 
-/// <summary>Sends an admin's requests, again if need be, to whoever has to answer them.</summary>
+/// <summary>Routes admin requests to the responsible broker and retries them.</summary>
 internal sealed class AdminCalls(RaftLogClient client)
 {
-    /// <summary>How long a broker is told to try.</summary>
+    /// <summary>The timeout sent to the broker in requests.</summary>
     internal int TimeoutMs { get; } = RaftLogClientOptions.BrokerTimeoutMs(
         client.Options.RequestTimeout < client.Options.CallTimeout ? client.Options.RequestTimeout : client.Options.CallTimeout);
 
     internal static Problem? ProblemOf(ErrorCode code, string? message = null, string? remedy = null) =>
         code == ErrorCode.None ? null : new Problem(code, null, message, Remedy: remedy);
 
-    /// <summary>The problem with the first row that has one.</summary>
+    /// <summary>Returns the first error in the results, or null.</summary>
     internal static Problem? FirstProblem(IEnumerable<(ErrorCode Code, string? Message)> results) =>
         results.Select(static r => ProblemOf(r.Code, r.Message)).FirstOrDefault(static p => p is not null);
 
-    /// <summary>The problem with the first partition that has one.</summary>
+    /// <summary>Returns the first partition error in the results, or null.</summary>
     internal static Problem? FirstProblem(IEnumerable<(string Topic, int Partition, ErrorCode Code, string? Message)> results, Func<ErrorCode, string?>? remedyFor = null)
     {
         var (topic, partition, code, message) = results.FirstOrDefault(static r => r.Code != ErrorCode.None);
         return code == ErrorCode.None ? null : ProblemOf(code, $"Partition {topic}-{partition}: {message ?? code.DefaultMessage()}", remedyFor?.Invoke(code));
     }
 
-    /// <summary>Null for a number that is no date: brokers say so that they do not know, and producers choose their timestamps.</summary>
+    /// <summary>
+    /// Converts Unix milliseconds, or returns null if out of range. Brokers send -1 for unknown, and producers can set any timestamp.
+    /// </summary>
     internal static DateTimeOffset? TimeOf(long ms) =>
         ms < 0 || ms > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms);
 
     internal Patience Begin(string what) => new(what, client.Options.CallTimeout, client.Options);
 
-    /// <summary>Asks any broker.</summary>
-    /// <param name="patience">How long.</param>
-    /// <param name="request">What.</param>
-    /// <param name="judge">Finds the problem in an answer. Its second argument is true when an earlier attempt may have done the work.</param>
-    /// <param name="ct">Ends the wait.</param>
+    /// <summary>Sends a request to any broker.</summary>
+    /// <param name="patience">The retry deadline.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="judge">Returns a response's error, or null. Its second argument is true if an earlier attempt may have taken effect.</param>
+    /// <param name="ct">Cancels the wait.</param>
     internal async Task AskAnyAsync<TRequest, TResponse>(
         Patience patience, TRequest request, Func<TResponse, bool, Problem?> judge, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
@@ -63,24 +65,26 @@ internal sealed class AdminCalls(RaftLogClient client)
                 }
             }
 
-            // An unknown topic is retriable where it may be about to appear, and not here.
+            // An unknown topic is normally retriable because it may be about to appear, but admin calls fail immediately.
             Invariant.Check(problem is not null);
             if (!problem.IsRetriable || problem.Code == ErrorCode.UnknownTopicOrPartition) throw patience.Failure(problem);
             await patience.PauseAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Asks any broker for an answer in which there is no problem. It must have no bytes in it: these go with its frame.</summary>
+    /// <summary>
+    /// Returns a successful response from any broker. The response must have no bytes fields, because its frame is already released.
+    /// </summary>
     internal async Task<TResponse> ReadAnyAsync<TRequest, TResponse>(Patience patience, TRequest request, Func<TResponse, Problem?> judge, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         TResponse? last = null;
         await AskAnyAsync<TRequest, TResponse>(patience, request, (response, _) => judge(last = response), ct).ConfigureAwait(false);
-        return last!; // no problem: an answer
+        return last!; // set on success
     }
 
-    /// <summary>As <see cref="ReadAnyAsync"/>, from one broker.</summary>
+    /// <summary>Like <see cref="ReadAnyAsync"/>, for a specific broker.</summary>
     internal async Task<TResponse> ReadBrokerAsync<TRequest, TResponse>(
         string what, int broker, TRequest request, Func<TResponse, Problem?> judge, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
@@ -95,7 +99,7 @@ internal sealed class AdminCalls(RaftLogClient client)
                 if (!isFirst || !client.Metadata.View.Brokers.ContainsKey(broker)) await client.Metadata.AskAsync([], mayCreate: false, ct, patience).ConfigureAwait(false);
                 if (!client.Metadata.View.Brokers.TryGetValue(broker, out var address))
                 {
-                    // One that has just joined is known to the others a moment later.
+                    // A broker that has just joined takes a moment to appear in other brokers' metadata.
                     problem = new Problem(ErrorCode.BrokerNotAvailable, Detail: $"The cluster has no broker {broker} that runs.");
                     if (patience.Elapsed > client.Calls.LookTimeout) throw patience.Failure(problem);
                 }
@@ -118,7 +122,7 @@ internal sealed class AdminCalls(RaftLogClient client)
         }
     }
 
-    /// <summary>Asks the broker that coordinates a group or a transactional id.</summary>
+    /// <summary>Sends a request to a group or transaction coordinator.</summary>
     /// <inheritdoc cref="AskAnyAsync"/>
     internal async Task AskCoordinatorAsync<TRequest, TResponse>(
         Patience patience, Coordinator coordinator, TRequest request, Func<TResponse, bool, Problem?> judge, CancellationToken ct)
@@ -148,7 +152,7 @@ internal sealed class AdminCalls(RaftLogClient client)
         }
     }
 
-    /// <summary>Asks each broker for what it coordinates, and sorts all of that by its ids.</summary>
+    /// <summary>Lists the groups or transactions of every broker, sorted by id.</summary>
     internal async Task<List<TRow>> ListAsync<TRequest, TResponse, TRow>(
         Patience patience, TRequest request, Func<TResponse, (ErrorCode Code, IEnumerable<TRow> Rows)> read, Func<TRow, string> idOf, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
@@ -175,7 +179,7 @@ internal sealed class AdminCalls(RaftLogClient client)
                 problem = e.Problem;
             }
 
-            // One may move to another broker between two answers.
+            // Deduplicate, because a coordinator may move to another broker between two responses.
             if (problem is null) return [.. found.DistinctBy(idOf).OrderBy(idOf, StringComparer.Ordinal)];
             if (!problem.IsRetriable) throw patience.Failure(problem);
             await patience.PauseAsync(problem, ct).ConfigureAwait(false);

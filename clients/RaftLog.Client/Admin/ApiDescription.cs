@@ -1,12 +1,12 @@
 namespace RaftLog.Client;
 
-/// <summary>A kind of request that a broker serves.</summary>
+/// <summary>A Kafka API that a broker supports.</summary>
 public sealed record ApiDescription
 {
-    /// <summary>Its number in Kafka's protocol.</summary>
+    /// <summary>The API key.</summary>
     public short Key { get; init; }
 
-    /// <summary>Its name there, such as <c>Produce</c>; null when this client does not know it.</summary>
+    /// <summary>The API name, such as <c>Produce</c>; null if unknown to this client.</summary>
     public string? Name { get; init; }
 
     /// <summary>The lowest version.</summary>

@@ -3,18 +3,18 @@ namespace RaftLog.Client;
 /// <summary>A broker of a cluster.</summary>
 public sealed record BrokerDescription
 {
-    /// <summary>Its number.</summary>
+    /// <summary>The broker id.</summary>
     public int Id { get; init; }
 
-    /// <summary>Where clients reach it.</summary>
+    /// <summary>The advertised host.</summary>
     public string Host { get; init; } = "";
 
-    /// <summary>Its port there.</summary>
+    /// <summary>The advertised port.</summary>
     public int Port { get; init; }
 
-    /// <summary>Its rack; null when it has none.</summary>
+    /// <summary>The rack, or null if none is set.</summary>
     public string? Rack { get; init; }
 
-    /// <summary>True when it has stopped, or the cluster has not heard from it for some seconds.</summary>
+    /// <summary>True if the broker has stopped or has missed heartbeats for several seconds.</summary>
     public bool IsFenced { get; init; }
 }

@@ -2,7 +2,7 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Admin;
 
-/// <summary>What an <see cref="AdminClient"/> does with brokers, their metadata quorum and their features.</summary>
+/// <summary>Implements the broker, metadata quorum and feature operations of <see cref="AdminClient"/>.</summary>
 internal sealed class ClusterAdmin(AdminCalls calls)
 {
     private const string MetadataTopic = "__cluster_metadata";
@@ -17,7 +17,7 @@ internal sealed class ClusterAdmin(AdminCalls calls)
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.InvalidRequest)
         {
-            // The version that the broker speaks has no field for that (KIP-1073).
+            // The broker's API version lacks IncludeFencedBrokers (KIP-1073).
             response = await AskAsync(withFenced: false).ConfigureAwait(false);
         }
 
@@ -116,7 +116,7 @@ internal sealed class ClusterAdmin(AdminCalls calls)
     {
         var patience = calls.Begin("Upgrading features");
 
-        // RaftLog would take a lower level, too.
+        // Reject downgrades here, because RaftLog would accept a lower level.
         foreach (var (name, feature) in await DescribeFeaturesAsync(ct).ConfigureAwait(false))
         {
             if (levels.TryGetValue(name, out var level) && level < feature.Level)

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Client.Admin;
 
-/// <summary>What an <see cref="AdminClient"/> does with the configs of topics and brokers.</summary>
+/// <summary>Implements the topic and broker config operations of <see cref="AdminClient"/>.</summary>
 internal sealed class ConfigAdmin(AdminCalls calls)
 {
     private const sbyte TopicResource = 2;
@@ -29,7 +29,7 @@ internal sealed class ConfigAdmin(AdminCalls calls)
         calls.AskAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
             calls.Begin($"Changing the config of topic {topic}"), RequestFor(TopicResource, topic, changes), static (response, _) => Judge(response), ct);
 
-    /// <summary>Apache Kafka has a broker check its own configs.</summary>
+    /// <summary>Sends a per-broker change to that broker, because Apache Kafka validates it there.</summary>
     internal Task AlterBrokerAsync(int? broker, IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
     {
         var request = RequestFor(BrokerResource, broker?.ToString(CultureInfo.InvariantCulture) ?? "", changes);

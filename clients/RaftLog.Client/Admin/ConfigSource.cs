@@ -1,23 +1,23 @@
 namespace RaftLog.Client;
 
-/// <summary>Where a config has its value from. Of those that set it, the first one counts.</summary>
+/// <summary>The source of a config value, listed from highest to lowest precedence.</summary>
 public enum ConfigSource
 {
-    /// <summary>The broker does not say, or names a source that this client does not know.</summary>
+    /// <summary>The broker reported no source, or a source unknown to this client.</summary>
     Unknown = 0,
 
-    /// <summary>It was set for the topic.</summary>
+    /// <summary>A topic-level override.</summary>
     Topic = 1,
 
-    /// <summary>It was set for the broker that answered, while it ran.</summary>
+    /// <summary>A dynamic config of the responding broker.</summary>
     Broker = 2,
 
-    /// <summary>It was set for all brokers, while they ran.</summary>
+    /// <summary>A dynamic default for all brokers.</summary>
     Cluster = 3,
 
-    /// <summary>The broker was started with it.</summary>
+    /// <summary>The broker's static startup configuration.</summary>
     BrokerFile = 4,
 
-    /// <summary>Nobody has set it.</summary>
+    /// <summary>The built-in default.</summary>
     Default = 5,
 }

@@ -1,22 +1,24 @@
 namespace RaftLog.Client;
 
-/// <summary>What one config of a topic or a broker is.</summary>
-/// <remarks>Two are equal when <see cref="Value"/> and <see cref="IsOverridden"/> are: the rest depends on which broker was asked.</remarks>
+/// <summary>The value of one topic or broker config.</summary>
+/// <remarks>
+/// Equality compares only <see cref="Value"/> and <see cref="IsOverridden"/>, because the other properties depend on the responding broker.
+/// </remarks>
 public readonly record struct ConfigValue
 {
-    /// <summary>The value; null when it is secret, or there is none.</summary>
+    /// <summary>The value; null if sensitive or unset.</summary>
     public string? Value { get; init; }
 
-    /// <summary>True when it was set for this topic or broker, and not for the cluster or not at all.</summary>
+    /// <summary>True if the value is set on this topic or broker rather than inherited.</summary>
     public bool IsOverridden { get; init; }
 
-    /// <summary>Where the value comes from.</summary>
+    /// <summary>The source of the value.</summary>
     public ConfigSource Source { get; init; }
 
-    /// <summary>True for a secret, whose value no broker tells.</summary>
+    /// <summary>True for a secret, whose value brokers never return.</summary>
     public bool IsSensitive { get; init; }
 
-    /// <summary>True when it cannot be changed while the broker runs.</summary>
+    /// <summary>True if the config cannot be changed at runtime.</summary>
     public bool IsReadOnly { get; init; }
 
     /// <inheritdoc/>

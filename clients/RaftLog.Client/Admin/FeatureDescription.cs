@@ -1,14 +1,14 @@
 namespace RaftLog.Client;
 
-/// <summary>A feature that is switched on for a whole cluster, level by level (KIP-584).</summary>
+/// <summary>A versioned, cluster-wide feature (KIP-584).</summary>
 public sealed record FeatureDescription
 {
-    /// <summary>The level that is in force; 0 when the feature is off.</summary>
+    /// <summary>The finalized level; 0 if the feature is disabled.</summary>
     public short Level { get; init; }
 
-    /// <summary>The lowest level that the broker that was asked can run.</summary>
+    /// <summary>The lowest level that the responding broker supports.</summary>
     public short LevelMin { get; init; }
 
-    /// <summary>The highest one.</summary>
+    /// <summary>The highest level that the responding broker supports.</summary>
     public short LevelMax { get; init; }
 }

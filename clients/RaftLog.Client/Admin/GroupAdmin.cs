@@ -2,7 +2,7 @@ using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client.Admin;
 
-/// <summary>What an <see cref="AdminClient"/> does with consumer groups.</summary>
+/// <summary>Implements the consumer group operations of <see cref="AdminClient"/>.</summary>
 internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
 {
     private const string StopFirst = "Stop the group's consumers first.";
@@ -14,7 +14,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         static g => g.GroupId,
         ct);
 
-    /// <summary>Asks for a group of the consumer protocol (KIP-848) first, and then for a classic one.</summary>
+    /// <summary>Describes a group, trying the consumer protocol (KIP-848) first and then the classic protocol.</summary>
     internal async Task<GroupDescription> DescribeAsync(string groupId, CancellationToken ct)
     {
         var patience = calls.Begin($"Describing group {groupId}");
@@ -35,7 +35,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && hasConsumers)
         {
-            // It may have been made between the two questions.
+            // A KIP-848 group may have been created between the two requests.
             if (await DescribeConsumersAsync(groupId, patience, ct).ConfigureAwait(false) is { } made) return made;
             throw;
         }
@@ -102,7 +102,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
 
     internal Task AlterOffsetsAsync(string groupId, IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken ct)
     {
-        // As a consumer without a group's protocol would commit: only a group without members takes that.
+        // Commit as a standalone consumer, which the coordinator accepts only for an empty group.
         var request = new OffsetCommitRequest { GroupId = groupId, GenerationIdOrMemberEpoch = -1, MemberId = "" };
         foreach (var topic in offsets.GroupBy(static o => o.Key.Topic))
         {
@@ -169,14 +169,14 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
             {
                 var group = response.Groups[0];
 
-                // So older brokers say that there is none.
+                // Older brokers report a nonexistent group as Dead.
                 if (group is { ErrorCode: ErrorCode.None, GroupState: "Dead" }) return new Problem(ErrorCode.GroupIdNotFound);
                 found = new GroupDescription
                 { GroupId = groupId, State = group.GroupState, Assignor = group.ProtocolData, Members = [.. group.Members.Select(MemberOf)] };
                 return AdminCalls.ProblemOf(group.ErrorCode, group.ErrorMessage);
             },
             ct).ConfigureAwait(false);
-        return found!; // no problem: a group
+        return found!; // set on success
     }
 
     private static Problem? FirstProblem(IEnumerable<(string Topic, int Partition, ErrorCode Code)> results) =>
@@ -196,7 +196,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
 
     private static GroupMember MemberOf(DescribeGroupsResponse.DescribedGroupMember member)
     {
-        // Groups of other protocols, such as Kafka Connect's, have something else here.
+        // Other protocol types, such as Kafka Connect's, use a different assignment format.
         var hasPartitions = WireFormat.TryReadPrefix(member.MemberAssignment, out var version, out var rest) & version >= 0;
         var highest = ConsumerProtocolAssignment.Versions.Highest;
         var assigned = hasPartitions && WireFormat.TryDecode<ConsumerProtocolAssignment>(rest, Math.Min(version, highest), out var assignment)

@@ -3,15 +3,15 @@ namespace RaftLog.Client;
 /// <summary>A consumer group and its members.</summary>
 public sealed record GroupDescription
 {
-    /// <summary>Its id.</summary>
+    /// <summary>The group id.</summary>
     public string GroupId { get; init; } = "";
 
-    /// <summary>Kafka's name of its state, such as <c>Stable</c> or <c>Empty</c>.</summary>
+    /// <summary>The group state, such as <c>Stable</c> or <c>Empty</c>.</summary>
     public string State { get; init; } = "";
 
-    /// <summary>Who gives partitions to members; empty while there are none.</summary>
+    /// <summary>The name of the partition assignor; empty if the group has no members.</summary>
     public string Assignor { get; init; } = "";
 
-    /// <summary>The consumers in it.</summary>
+    /// <summary>The group's members.</summary>
     public IReadOnlyList<GroupMember> Members { get; init; } = [];
 }

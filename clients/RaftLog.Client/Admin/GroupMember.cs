@@ -3,18 +3,18 @@ namespace RaftLog.Client;
 /// <summary>A consumer in a group.</summary>
 public sealed record GroupMember
 {
-    /// <summary>Its id in the group.</summary>
+    /// <summary>The member id.</summary>
     public string MemberId { get; init; } = "";
 
-    /// <summary>The name that it keeps when it starts again; null when it has none.</summary>
+    /// <summary>The <c>group.instance.id</c> of a static member; null for a dynamic member.</summary>
     public string? InstanceId { get; init; }
 
-    /// <summary>What its client calls itself.</summary>
+    /// <summary>The client id.</summary>
     public string ClientId { get; init; } = "";
 
-    /// <summary>Where it connects from.</summary>
+    /// <summary>The host that the member connects from.</summary>
     public string Host { get; init; } = "";
 
-    /// <summary>What it has to read.</summary>
+    /// <summary>The assigned partitions.</summary>
     public IReadOnlyList<TopicPartition> Partitions { get; init; } = [];
 }

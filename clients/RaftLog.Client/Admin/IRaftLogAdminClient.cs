@@ -1,241 +1,263 @@
 namespace RaftLog.Client;
 
-/// <summary>Manages topics, consumer groups, transactions, brokers, ACLs, users and quotas. Thread-safe; found at <see cref="RaftLogClient.Admin"/>.</summary>
+/// <summary>
+/// Manages topics, consumer groups, transactions, brokers, ACLs, users and quotas. Thread-safe. Available as <see cref="RaftLogClient.Admin"/>.
+/// </summary>
 /// <remarks>
-/// Cancelling a call ends only the wait: the cluster may still apply the change. Brokers learn of a change one after the other, so a description may
-/// briefly lack it. The interface exists for mocks and decorators; later releases may add members that have default implementations.
+/// Cancelling a call cancels only the wait: the cluster may still apply the change. Changes propagate to brokers asynchronously, so a describe call
+/// may briefly return stale data. The interface exists for mocks and decorators; later releases may add members with default implementations.
 /// </remarks>
 public interface IRaftLogAdminClient
 {
-    /// <summary>Lists the topics by name, as one broker knows them.</summary>
-    /// <exception cref="RaftLogException">No broker answers.</exception>
+    /// <summary>Lists the topics in one broker's metadata, sorted by name.</summary>
+    /// <exception cref="RaftLogException">No broker responds.</exception>
     IAsyncEnumerable<TopicListing> ListTopicsAsync(CancellationToken ct = default);
 
-    /// <summary>Creates a topic, and waits until it can be written. A user who may not describe it waits only until it is created.</summary>
+    /// <summary>Creates a topic and waits until it is writable. Without Describe authorization, waits only until it is created.</summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="ifNotExists">True to take one that exists already as it is.</param>
-    /// <param name="ct">Ends the wait; the topic may be created all the same.</param>
-    /// <exception cref="RaftLogException">The cluster refuses, or did not get there in time.</exception>
+    /// <param name="ifNotExists">True to succeed without changes if the topic already exists.</param>
+    /// <param name="ct">Cancels the wait; the topic may still be created.</param>
+    /// <exception cref="RaftLogException">The cluster rejected the request, or the call timed out.</exception>
     Task CreateTopicAsync(NewTopic topic, bool ifNotExists = false, CancellationToken ct = default);
 
     /// <summary>Deletes a topic with all its records.</summary>
-    /// <exception cref="RaftLogException">There is no such topic, or the cluster refuses.</exception>
+    /// <exception cref="RaftLogException">The topic does not exist, or the cluster rejected the request.</exception>
     Task DeleteTopicAsync(string topic, CancellationToken ct = default);
 
-    /// <summary>Says where a topic's partitions are.</summary>
-    /// <exception cref="RaftLogException">There is no such topic.</exception>
+    /// <summary>Describes a topic's partitions and their replicas.</summary>
+    /// <exception cref="RaftLogException">The topic does not exist.</exception>
     Task<TopicDescription> DescribeTopicAsync(string topic, CancellationToken ct = default);
 
-    /// <summary>Says where the partitions of all topics are, by the topics' names, as one broker knows it.</summary>
-    /// <exception cref="RaftLogException">No broker answers.</exception>
+    /// <summary>Describes all topics in one broker's metadata, sorted by name.</summary>
+    /// <exception cref="RaftLogException">No broker responds.</exception>
     IAsyncEnumerable<TopicDescription> DescribeTopicsAsync(CancellationToken ct = default);
 
     /// <summary>
-    /// Gives a topic more partitions, and waits until they can be written. Most keys belong to another partition from then on; records stay where they are.
+    /// Adds partitions to a topic and waits until they are writable. Most keys then map to a different partition; existing records do not move.
     /// </summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="total">How many it is to have in all, more than it has.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">There is no such topic, or it has as many.</exception>
+    /// <param name="total">The new total partition count, which must exceed the current count.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">The topic does not exist, or already has at least that many partitions.</exception>
     Task CreatePartitionsAsync(string topic, int total, CancellationToken ct = default);
 
-    /// <summary>Reads all of a topic's configs, by Kafka's names: <c>cleanup.policy</c>.</summary>
-    /// <exception cref="RaftLogException">There is no such topic.</exception>
+    /// <summary>Returns all of a topic's configs, keyed by Kafka name, such as <c>cleanup.policy</c>.</summary>
+    /// <exception cref="RaftLogException">The topic does not exist.</exception>
     Task<IReadOnlyDictionary<string, ConfigValue>> DescribeTopicConfigAsync(string topic, CancellationToken ct = default);
 
-    /// <summary>Changes some of a topic's configs; the others stay.</summary>
+    /// <summary>Changes the given topic configs and leaves the others unchanged.</summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="changes">The new values by name; null for the cluster's.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">There is no such topic or config, or a value is wrong. Nothing is changed then.</exception>
+    /// <param name="changes">The new values by name. A null value reverts to the cluster default.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">The topic or config does not exist, or a value is invalid. No change is applied.</exception>
     Task AlterTopicConfigAsync(string topic, IReadOnlyDictionary<string, string?> changes, CancellationToken ct = default);
 
-    /// <summary>The offset that a position has in each partition.</summary>
-    /// <exception cref="RaftLogException">There is no such topic, or a partition has no leader.</exception>
+    /// <summary>Resolves a position to an offset in each partition.</summary>
+    /// <exception cref="RaftLogException">The topic does not exist, or a partition has no leader.</exception>
     Task<IReadOnlyDictionary<int, long>> ListOffsetsAsync(string topic, Position position, CancellationToken ct = default);
 
     /// <summary>Deletes the records before a position permanently.</summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="before">The first record that stays; <see cref="Position.End"/> to empty the topic.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <returns>The first offset of each partition.</returns>
+    /// <param name="before">The first record to keep; <see cref="Position.End"/> to empty the topic.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <returns>The new log start offset of each partition.</returns>
     /// <exception cref="RaftLogException">
-    /// There is no such topic or offset, or the topic is only compacted. The message names the partition; records of others may be deleted.
+    /// The topic or offset does not exist, or the cleanup policy is only <c>compact</c>. The message names the failed partition; records of other
+    /// partitions may have been deleted.
     /// </exception>
     Task<IReadOnlyDictionary<int, long>> DeleteRecordsAsync(string topic, Position before, CancellationToken ct = default);
 
-    /// <summary>Lists the groups of all brokers by their ids.</summary>
-    /// <exception cref="RaftLogException">A broker does not answer.</exception>
+    /// <summary>Lists the groups of all brokers, sorted by id.</summary>
+    /// <exception cref="RaftLogException">A broker does not respond.</exception>
     IAsyncEnumerable<GroupListing> ListGroupsAsync(CancellationToken ct = default);
 
-    /// <summary>Says who is in a group, and what each member reads.</summary>
-    /// <exception cref="RaftLogException">There is no such group.</exception>
+    /// <summary>Describes a group's members and their assignments.</summary>
+    /// <exception cref="RaftLogException">The group does not exist.</exception>
     Task<GroupDescription> DescribeGroupAsync(string groupId, CancellationToken ct = default);
 
     /// <summary>Deletes a group that has no members, with its offsets.</summary>
-    /// <exception cref="RaftLogException">There is no such group, or it has members.</exception>
+    /// <exception cref="RaftLogException">The group does not exist, or it has members.</exception>
     Task DeleteGroupAsync(string groupId, CancellationToken ct = default);
 
-    /// <summary>Takes members out of a group, so that others get their partitions without waiting for a timeout. One that still runs joins again.</summary>
+    /// <summary>
+    /// Removes members from a group, so that it rebalances without waiting for a session timeout. A member that is still running rejoins.
+    /// </summary>
     /// <param name="groupId">The group.</param>
-    /// <param name="members">Each is known by its <see cref="GroupMember.InstanceId"/>, or without one by its <see cref="GroupMember.MemberId"/>.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">One is not in the group. Others may be removed.</exception>
+    /// <param name="members">
+    /// The members, identified by <see cref="GroupMember.InstanceId"/> if set, otherwise by <see cref="GroupMember.MemberId"/>.
+    /// </param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">A member is not in the group. Other members may have been removed.</exception>
     Task RemoveGroupMembersAsync(string groupId, IReadOnlyCollection<GroupMember> members, CancellationToken ct = default);
 
-    /// <summary>How far a group is: the offset of the next record in each partition where it has committed one.</summary>
-    /// <exception cref="RaftLogException">The group's coordinator does not answer.</exception>
+    /// <summary>Returns a group's committed offsets. Each is the offset of the next record to consume.</summary>
+    /// <exception cref="RaftLogException">The group coordinator does not respond.</exception>
     Task<IReadOnlyDictionary<TopicPartition, long>> ListGroupOffsetsAsync(string groupId, CancellationToken ct = default);
 
-    /// <summary>Has a group without members go on somewhere else; makes the group if there is none.</summary>
+    /// <summary>Resets the offsets of a group that has no members. Creates the group if it does not exist.</summary>
     /// <param name="groupId">The group.</param>
-    /// <param name="offsets">The next record of each partition; others stay as they are.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">The group has members, or there is no such partition. Others may be changed.</exception>
+    /// <param name="offsets">The next offset to consume in each partition. Other partitions are unchanged.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">The group has members, or a partition does not exist. Other offsets may have changed.</exception>
     Task AlterGroupOffsetsAsync(string groupId, IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken ct = default);
 
-    /// <summary>Forgets how far a group is in some partitions, of topics that no member reads.</summary>
-    /// <exception cref="RaftLogException">There is no such group, or it reads such a topic. Others may be forgotten.</exception>
+    /// <summary>Deletes a group's committed offsets for the given partitions. No member may be subscribed to their topics.</summary>
+    /// <exception cref="RaftLogException">
+    /// The group does not exist or is subscribed to one of the topics. Other offsets may have been deleted.
+    /// </exception>
     Task DeleteGroupOffsetsAsync(string groupId, IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct = default);
 
     /// <summary>Lists the transactional ids of all brokers, each with the state of its last transaction.</summary>
-    /// <exception cref="RaftLogException">A broker does not answer.</exception>
+    /// <exception cref="RaftLogException">A broker does not respond.</exception>
     IAsyncEnumerable<TransactionListing> ListTransactionsAsync(CancellationToken ct = default);
 
-    /// <summary>Says how far the last transaction of a transactional id is, and in which partitions.</summary>
-    /// <exception cref="RaftLogException">There is no such id.</exception>
+    /// <summary>Describes the state and partitions of a transactional id's latest transaction.</summary>
+    /// <exception cref="RaftLogException">The transactional id does not exist.</exception>
     Task<TransactionDescription> DescribeTransactionAsync(string transactionalId, CancellationToken ct = default);
 
-    /// <summary>The producers that each partition of a topic remembers, and so whose open transaction keeps its readers waiting.</summary>
-    /// <exception cref="RaftLogException">There is no such topic, or a partition has no leader.</exception>
+    /// <summary>
+    /// Returns the producer state of each partition of a topic, including open transactions that block <c>read_committed</c> consumers.
+    /// </summary>
+    /// <exception cref="RaftLogException">The topic does not exist, or a partition has no leader.</exception>
     Task<IReadOnlyDictionary<int, IReadOnlyList<ProducerDescription>>> DescribeProducersAsync(string topic, CancellationToken ct = default);
 
-    /// <summary>Aborts the open transaction of a transactional id, in all its partitions, and fences its producer: that one can write no more.</summary>
-    /// <exception cref="RaftLogException">There is no such id.</exception>
+    /// <summary>Aborts a transactional id's open transaction in all partitions and fences its producer, which can then no longer write.</summary>
+    /// <exception cref="RaftLogException">The transactional id does not exist.</exception>
     Task FenceProducerAsync(string transactionalId, CancellationToken ct = default);
 
     /// <summary>
     /// Aborts a hanging transaction in one partition: a transaction that no coordinator tracks (KIP-664). For an ongoing transaction call
     /// <see cref="FenceProducerAsync"/> instead, because its other partitions could still commit without this partition's records.
     /// </summary>
-    /// <param name="partition">Where it hangs.</param>
-    /// <param name="producer">Whose it is, from <see cref="DescribeProducersAsync"/>.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">There is no such partition, or the producer has gone on since.</exception>
+    /// <param name="partition">The partition with the hanging transaction.</param>
+    /// <param name="producer">The transaction's producer, from <see cref="DescribeProducersAsync"/>.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">The partition does not exist, or the producer description is stale.</exception>
     Task AbortTransactionAsync(TopicPartition partition, ProducerDescription producer, CancellationToken ct = default);
 
-    /// <summary>Says which brokers the cluster has.</summary>
-    /// <exception cref="RaftLogException">No broker answers.</exception>
+    /// <summary>Describes the cluster and its brokers.</summary>
+    /// <exception cref="RaftLogException">No broker responds.</exception>
     Task<ClusterDescription> DescribeClusterAsync(CancellationToken ct = default);
 
-    /// <summary>Reads all of a broker's configs, by Kafka's names: <c>log.retention.ms</c>.</summary>
-    /// <exception cref="RaftLogException">There is no such broker, or it does not answer.</exception>
+    /// <summary>Returns all of a broker's configs, keyed by Kafka name, such as <c>log.retention.ms</c>.</summary>
+    /// <exception cref="RaftLogException">The broker does not exist or does not respond.</exception>
     Task<IReadOnlyDictionary<string, ConfigValue>> DescribeBrokerConfigAsync(int broker, CancellationToken ct = default);
 
-    /// <summary>Changes configs that brokers take while they run, and leaves the others as they are.</summary>
-    /// <param name="broker">One broker; null for the values of all that have none of their own.</param>
-    /// <param name="changes">The new values by Kafka's names; null takes one back.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">There is no such broker or config, or a value is wrong. Nothing is changed then.</exception>
+    /// <summary>Changes the given dynamic broker configs and leaves the others unchanged.</summary>
+    /// <param name="broker">The broker id; null to change the cluster-wide defaults.</param>
+    /// <param name="changes">The new values by Kafka name. A null value removes the override.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">The broker or config does not exist, or a value is invalid. No change is applied.</exception>
     Task AlterBrokerConfigAsync(int? broker, IReadOnlyDictionary<string, string?> changes, CancellationToken ct = default);
 
-    /// <summary>Says what a broker's replicas take on its disks, and what is free there.</summary>
-    /// <exception cref="RaftLogException">There is no such broker, or it does not answer.</exception>
+    /// <summary>Describes a broker's log directories, with replica sizes and free space.</summary>
+    /// <exception cref="RaftLogException">The broker does not exist or does not respond.</exception>
     Task<IReadOnlyList<LogDirDescription>> DescribeLogDirsAsync(int broker, CancellationToken ct = default);
 
-    /// <summary>Says which requests a broker serves, by their keys.</summary>
-    /// <exception cref="RaftLogException">There is no such broker, or it does not answer.</exception>
+    /// <summary>Lists the APIs that a broker supports, sorted by API key.</summary>
+    /// <exception cref="RaftLogException">The broker does not exist or does not respond.</exception>
     Task<IReadOnlyList<ApiDescription>> DescribeApisAsync(int broker, CancellationToken ct = default);
 
-    /// <summary>Unregisters a broker that is permanently gone. Reassign its replicas and remove its vote first.</summary>
-    /// <exception cref="RaftLogException">There is no such broker.</exception>
+    /// <summary>Unregisters a broker that is permanently gone. First reassign its replicas and remove it from the metadata voters.</summary>
+    /// <exception cref="RaftLogException">The broker does not exist.</exception>
     Task UnregisterBrokerAsync(int broker, CancellationToken ct = default);
 
-    /// <summary>Says who leads the cluster's metadata, who votes on it, and how far each member is.</summary>
-    /// <exception cref="RaftLogException">The metadata has no leader.</exception>
+    /// <summary>Describes the metadata quorum: its leader, its voters and each member's replication progress.</summary>
+    /// <exception cref="RaftLogException">The metadata quorum has no leader.</exception>
     Task<QuorumDescription> DescribeQuorumAsync(CancellationToken ct = default);
 
-    /// <summary>Gives one of the <see cref="QuorumDescription.Observers"/> a vote on the metadata.</summary>
-    /// <exception cref="RaftLogException">It has one, is not known, or the cluster's voters are fixed.</exception>
+    /// <summary>Promotes one of the <see cref="QuorumDescription.Observers"/> to a metadata voter.</summary>
+    /// <exception cref="RaftLogException">The node is already a voter or is unknown, or the quorum is static.</exception>
     Task AddVoterAsync(NewVoter voter, CancellationToken ct = default);
 
-    /// <summary>Takes the vote on the metadata from one of the <see cref="QuorumDescription.Voters"/>.</summary>
-    /// <param name="voter">Its number.</param>
-    /// <param name="directoryId">Its <see cref="QuorumMember.DirectoryId"/>.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">It has none, is the only voter, or the cluster's voters are fixed.</exception>
+    /// <summary>Removes a node from the metadata quorum's <see cref="QuorumDescription.Voters"/>.</summary>
+    /// <param name="voter">The voter's node id.</param>
+    /// <param name="directoryId">The voter's <see cref="QuorumMember.DirectoryId"/>.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">The node is not a voter or is the only voter, or the quorum is static.</exception>
     Task RemoveVoterAsync(int voter, Guid directoryId, CancellationToken ct = default);
 
-    /// <summary>The cluster's features by name, such as <c>group.version</c>, as one broker knows them.</summary>
-    /// <exception cref="RaftLogException">No broker answers.</exception>
+    /// <summary>Returns the cluster's features as reported by one broker, keyed by name, such as <c>group.version</c>.</summary>
+    /// <exception cref="RaftLogException">No broker responds.</exception>
     Task<IReadOnlyDictionary<string, FeatureDescription>> DescribeFeaturesAsync(CancellationToken ct = default);
 
-    /// <summary>Raises features. Brokers that cannot run the new levels cannot join the cluster from then on.</summary>
+    /// <summary>Upgrades feature levels. Brokers that do not support the new levels can no longer join the cluster.</summary>
     /// <param name="levels">The new levels by name.</param>
-    /// <param name="validateOnly">True to find out whether the cluster would do it, and to change nothing.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">A level is below the one in force, or a broker cannot run it.</exception>
+    /// <param name="validateOnly">True to validate the upgrade without applying it.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">A level is below the finalized level, or a broker does not support it.</exception>
     Task UpgradeFeaturesAsync(IReadOnlyDictionary<string, short> levels, bool validateOnly = false, CancellationToken ct = default);
 
-    /// <summary>The partitions that are on their way to other brokers.</summary>
-    /// <exception cref="RaftLogException">The metadata has no leader.</exception>
+    /// <summary>Lists the partition reassignments in progress.</summary>
+    /// <exception cref="RaftLogException">The metadata quorum has no leader.</exception>
     Task<IReadOnlyDictionary<TopicPartition, Reassignment>> ListReassignmentsAsync(CancellationToken ct = default);
 
-    /// <summary>Begins to move partitions. They are there when <see cref="ListReassignmentsAsync"/> no longer has them; clients go on meanwhile.</summary>
-    /// <param name="replicas">The brokers that each is to be on, the preferred leader first.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">There is no such partition or broker. The message names the partition; others may move.</exception>
+    /// <summary>
+    /// Starts partition reassignments. Each is complete when <see cref="ListReassignmentsAsync"/> no longer lists it. The partitions remain
+    /// available.
+    /// </summary>
+    /// <param name="replicas">The target brokers of each partition, with the preferred leader first.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">
+    /// A partition or broker does not exist. The message names the partition; other reassignments may have started.
+    /// </exception>
     Task ReassignPartitionsAsync(IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> replicas, CancellationToken ct = default);
 
-    /// <summary>Has partitions that are moving stay on the brokers that they came from.</summary>
-    /// <exception cref="RaftLogException">One is not moving. The message names it; the moves of others may be cancelled.</exception>
+    /// <summary>Cancels partition reassignments. The partitions keep their original replicas.</summary>
+    /// <exception cref="RaftLogException">
+    /// A partition is not being reassigned. The message names it; other reassignments may have been cancelled.
+    /// </exception>
     Task CancelReassignmentsAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct = default);
 
-    /// <summary>Has the first of each partition's replicas lead it, and waits for those that have to catch up for that. No record is lost.</summary>
-    /// <exception cref="RaftLogException">There is no such partition, or its first replica is away. The message names it; others may have changed.</exception>
+    /// <summary>Elects each partition's preferred (first) replica as leader, waiting for it to catch up if necessary. No records are lost.</summary>
+    /// <exception cref="RaftLogException">
+    /// A partition does not exist, or its preferred replica is unavailable. The message names the partition; other leaders may have changed.
+    /// </exception>
     Task ElectPreferredLeadersAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct = default);
 
-    /// <summary>Lists rules by principal and resource.</summary>
-    /// <param name="filter">Which; null for all.</param>
-    /// <param name="ct">Ends the wait.</param>
+    /// <summary>Lists ACLs, sorted by principal and resource.</summary>
+    /// <param name="filter">The filter; null for all ACLs.</param>
+    /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="RaftLogException">The brokers have no authorizer.</exception>
     IAsyncEnumerable<AclRule> ListAclsAsync(AclFilter? filter = null, CancellationToken ct = default);
 
-    /// <summary>Adds rules. Those that exist stay as they are.</summary>
-    /// <exception cref="RaftLogException">The brokers have no authorizer, or a rule is wrong. Others may be added.</exception>
+    /// <summary>Creates ACLs. ACLs that already exist are unchanged.</summary>
+    /// <exception cref="RaftLogException">The brokers have no authorizer, or an ACL is invalid. Other ACLs may have been created.</exception>
     Task CreateAclsAsync(IReadOnlyCollection<AclRule> rules, CancellationToken ct = default);
 
-    /// <summary>Deletes every rule that one of the filters chooses, if there is any. <see cref="ListAclsAsync"/> shows which these are.</summary>
-    /// <exception cref="RaftLogException">The brokers have no authorizer, or a filter is wrong. Rules of others may be deleted.</exception>
+    /// <summary>Deletes all ACLs, if any, that match one of the filters. Use <see cref="ListAclsAsync"/> to preview the matches.</summary>
+    /// <exception cref="RaftLogException">The brokers have no authorizer, or a filter is invalid. Other filters may have been applied.</exception>
     Task DeleteAclsAsync(IReadOnlyCollection<AclFilter> filters, CancellationToken ct = default);
 
-    /// <summary>Lists the users that have a password in the cluster, by name.</summary>
-    /// <exception cref="RaftLogException">No broker answers.</exception>
+    /// <summary>Lists the users that have SCRAM credentials, sorted by name.</summary>
+    /// <exception cref="RaftLogException">No broker responds.</exception>
     IAsyncEnumerable<UserListing> ListUsersAsync(CancellationToken ct = default);
 
-    /// <summary>Sets a user's password for one mechanism; makes the user if there is none.</summary>
-    /// <remarks>The broker is sent a salted hash, not the password. Who overhears that can log in with it: use TLS.</remarks>
-    /// <param name="user">The name.</param>
+    /// <summary>Sets a user's password for one mechanism. Creates the user if necessary.</summary>
+    /// <remarks>The client sends a salted hash, not the password. Use TLS, because an eavesdropper could authenticate with the hash.</remarks>
+    /// <param name="user">The user name.</param>
     /// <param name="password">The password.</param>
-    /// <param name="mechanism">One of the two of SCRAM. A password for the other one stays as it is.</param>
-    /// <param name="iterations">How often it is hashed, from 4,096 to 16,384; null for the client's choice.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">The cluster refuses.</exception>
+    /// <param name="mechanism">SCRAM-SHA-256 or SCRAM-SHA-512. The password for the other mechanism is unchanged.</param>
+    /// <param name="iterations">The hash iteration count, from 4,096 to 16,384; null for the client's default.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">The cluster rejected the request.</exception>
     Task SetUserPasswordAsync(
         string user, string password, SaslMechanism mechanism = SaslMechanism.ScramSha512, int? iterations = null, CancellationToken ct = default);
 
-    /// <summary>Deletes a user's password for one mechanism. The user goes with the last one; rules and quotas that name it stay.</summary>
-    /// <exception cref="RaftLogException">There is no such password.</exception>
+    /// <summary>
+    /// Deletes a user's password for one mechanism. Deleting the last password deletes the user, but not the user's ACLs and quotas.
+    /// </summary>
+    /// <exception cref="RaftLogException">The password does not exist.</exception>
     Task DeleteUserPasswordAsync(string user, SaslMechanism mechanism, CancellationToken ct = default);
 
-    /// <summary>Lists all quotas: those of client ids, then of users, then of addresses.</summary>
-    /// <exception cref="RaftLogException">No broker answers.</exception>
+    /// <summary>Lists all quotas: client id quotas first, then user quotas, then IP address quotas.</summary>
+    /// <exception cref="RaftLogException">No broker responds.</exception>
     IAsyncEnumerable<QuotaListing> ListQuotasAsync(CancellationToken ct = default);
 
-    /// <summary>Changes some of an entity's quotas; the others stay.</summary>
-    /// <param name="entity">Whose.</param>
-    /// <param name="changes">The new bounds by Kafka's names, such as <c>producer_byte_rate</c>; null for none.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">The entity, a name or a bound is wrong.</exception>
+    /// <summary>Changes the given quotas of an entity and leaves the others unchanged.</summary>
+    /// <param name="entity">The entity that the quotas apply to.</param>
+    /// <param name="changes">The new limits by Kafka name, such as <c>producer_byte_rate</c>. A null value removes the quota.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">The entity, a quota name or a limit is invalid.</exception>
     Task AlterQuotasAsync(QuotaEntity entity, IReadOnlyDictionary<string, double?> changes, CancellationToken ct = default);
 }

@@ -1,20 +1,20 @@
 namespace RaftLog.Client;
 
-/// <summary>A directory in which a broker keeps records.</summary>
+/// <summary>A broker's log directory.</summary>
 public sealed record LogDirDescription
 {
-    /// <summary>Its path on the broker's machine.</summary>
+    /// <summary>The path on the broker's machine.</summary>
     public string Path { get; init; } = "";
 
-    /// <summary>True when the broker cannot use it.</summary>
+    /// <summary>True if the broker cannot use the directory.</summary>
     public bool IsOffline { get; init; }
 
-    /// <summary>The size of its volume; null when the broker does not say.</summary>
+    /// <summary>The size of the volume; null if the broker does not report it.</summary>
     public long? TotalBytes { get; init; }
 
-    /// <summary>What is free there; null when the broker does not say.</summary>
+    /// <summary>The free space on the volume; null if the broker does not report it.</summary>
     public long? UsableBytes { get; init; }
 
-    /// <summary>What is in it.</summary>
+    /// <summary>The replicas stored in the directory.</summary>
     public IReadOnlyDictionary<TopicPartition, ReplicaDescription> Replicas { get; init; } = new Dictionary<TopicPartition, ReplicaDescription>();
 }

@@ -2,11 +2,11 @@ using System.Net;
 
 namespace RaftLog.Client;
 
-/// <summary>A member that is to vote on a cluster's metadata.</summary>
-/// <param name="Id">Its number.</param>
-/// <param name="DirectoryId">Its <see cref="QuorumMember.DirectoryId"/>.</param>
+/// <summary>A node to add as a voter of the metadata quorum.</summary>
+/// <param name="Id">The node id.</param>
+/// <param name="DirectoryId">The node's <see cref="QuorumMember.DirectoryId"/>.</param>
 public sealed record NewVoter(int Id, Guid DirectoryId)
 {
-    /// <summary>Where other voters reach it, by the listener's name. Apache Kafka needs this; RaftLog knows it.</summary>
+    /// <summary>The endpoints for other voters, keyed by listener name. Required by Apache Kafka, but not by RaftLog.</summary>
     public IDictionary<string, DnsEndPoint> Listeners { get; init; } = new Dictionary<string, DnsEndPoint>();
 }

@@ -1,14 +1,14 @@
 namespace RaftLog.Client;
 
-/// <summary>Where a partition is.</summary>
+/// <summary>A partition's leader and replicas.</summary>
 public sealed record PartitionDescription
 {
-    /// <summary>The broker that serves it; -1 while there is none.</summary>
+    /// <summary>The leader's broker id, or -1 if there is no leader.</summary>
     public int Leader { get; init; } = -1;
 
-    /// <summary>The brokers that are to have its records.</summary>
+    /// <summary>The broker ids of the assigned replicas.</summary>
     public IReadOnlyList<int> Replicas { get; init; } = [];
 
-    /// <summary>Those that have them all.</summary>
+    /// <summary>The broker ids of the in-sync replicas (ISR).</summary>
     public IReadOnlyList<int> InSyncReplicas { get; init; } = [];
 }

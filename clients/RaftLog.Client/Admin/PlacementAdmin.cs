@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Admin;
 
-/// <summary>How an <see cref="AdminClient"/> moves replicas and leaders between brokers.</summary>
+/// <summary>Implements the reassignment and leader election operations of <see cref="AdminClient"/>.</summary>
 internal sealed class PlacementAdmin(AdminCalls calls)
 {
     internal async Task<Dictionary<TopicPartition, Reassignment>> ListAsync(CancellationToken ct)

@@ -1,23 +1,23 @@
 namespace RaftLog.Client;
 
-/// <summary>A producer, as one partition remembers it.</summary>
+/// <summary>A producer's state in one partition.</summary>
 public sealed record ProducerDescription
 {
-    /// <summary>The number that the cluster gave it. <see cref="TransactionListing"/> has it, too.</summary>
+    /// <summary>The producer id, which also appears in <see cref="TransactionListing"/>.</summary>
     public long ProducerId { get; init; }
 
     /// <summary>The latest epoch that the partition has seen.</summary>
     public int ProducerEpoch { get; init; }
 
-    /// <summary>The epoch of the coordinator that last ended a transaction of it here; -1 when none has.</summary>
+    /// <summary>The coordinator epoch of the producer's last transaction marker in this partition, or -1 if there is none.</summary>
     public int CoordinatorEpoch { get; init; }
 
-    /// <summary>The number of its last record in that epoch; -1 when there is none.</summary>
+    /// <summary>The last sequence number in the current producer epoch, or -1 if there is none.</summary>
     public int LastSequence { get; init; }
 
-    /// <summary>The time of what it wrote last; null when the partition does not know.</summary>
+    /// <summary>The timestamp of the producer's last write; null if unknown.</summary>
     public DateTimeOffset? LastTimestamp { get; init; }
 
-    /// <summary>Where its open transaction begins, and readers of committed records wait; null when it has none here.</summary>
+    /// <summary>The first offset of the producer's open transaction, where <c>read_committed</c> consumers stop; null if none is open here.</summary>
     public long? TransactionStartOffset { get; init; }
 }

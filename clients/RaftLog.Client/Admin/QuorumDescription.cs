@@ -1,20 +1,20 @@
 namespace RaftLog.Client;
 
-/// <summary>The Raft group that keeps a cluster's metadata, as its leader sees it.</summary>
+/// <summary>The state of the metadata quorum, as reported by its leader.</summary>
 public sealed record QuorumDescription
 {
-    /// <summary>The member that leads it.</summary>
+    /// <summary>The leader's node id.</summary>
     public int Leader { get; init; }
 
-    /// <summary>Raft's term.</summary>
+    /// <summary>The leader epoch (Raft term).</summary>
     public int LeaderEpoch { get; init; }
 
-    /// <summary>The exclusive end of what is committed.</summary>
+    /// <summary>The offset after the last committed record.</summary>
     public long HighWatermark { get; init; }
 
-    /// <summary>The members that vote, by their ids.</summary>
+    /// <summary>The voters, sorted by id.</summary>
     public IReadOnlyList<QuorumMember> Voters { get; init; } = [];
 
-    /// <summary>Those that only follow, by their ids.</summary>
+    /// <summary>The non-voting members, sorted by id.</summary>
     public IReadOnlyList<QuorumMember> Observers { get; init; } = [];
 }

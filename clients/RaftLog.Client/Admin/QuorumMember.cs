@@ -1,20 +1,22 @@
 namespace RaftLog.Client;
 
-/// <summary>A member of the Raft group that keeps a cluster's metadata.</summary>
+/// <summary>A member of the metadata quorum.</summary>
 public sealed record QuorumMember
 {
-    /// <summary>Its number.</summary>
+    /// <summary>The node id.</summary>
     public int Id { get; init; }
 
-    /// <summary>The id of its data directory; zero when the cluster does not say.</summary>
+    /// <summary>The id of the member's data directory; empty if the cluster does not report it.</summary>
     public Guid DirectoryId { get; init; }
 
-    /// <summary>The exclusive end of its log; -1 when the leader does not know.</summary>
+    /// <summary>The member's log end offset (exclusive); -1 if unknown to the leader.</summary>
     public long LogEndOffset { get; init; }
 
-    /// <summary>When the leader last heard from it; null when it does not know. RaftLog knows it only of members that answer now.</summary>
+    /// <summary>
+    /// The time of the member's last contact with the leader; null if unknown. RaftLog reports it only for members that currently respond.
+    /// </summary>
     public DateTimeOffset? LastHeardAt { get; init; }
 
-    /// <summary>When it last had everything; null when the leader does not know. RaftLog knows it only of members that keep up now.</summary>
+    /// <summary>The last time the member was caught up; null if unknown. RaftLog reports it only for members that are currently caught up.</summary>
     public DateTimeOffset? LastCaughtUpAt { get; init; }
 }

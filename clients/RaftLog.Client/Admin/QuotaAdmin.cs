@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Admin;
 
-/// <summary>What an <see cref="AdminClient"/> does with quotas (KIP-546).</summary>
+/// <summary>Implements the quota operations of <see cref="AdminClient"/> (KIP-546).</summary>
 internal sealed class QuotaAdmin(AdminCalls calls)
 {
     private const string User = "user";

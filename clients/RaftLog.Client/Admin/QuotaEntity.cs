@@ -1,14 +1,14 @@
 namespace RaftLog.Client;
 
-/// <summary>Whom quotas bound: a user, a client id, a client id of one user, or an address.</summary>
+/// <summary>The target of a quota: a user, a client id, a user and client id pair, or an IP address.</summary>
 public sealed record QuotaEntity
 {
-    /// <summary>The user; null for quotas that do not look at users.</summary>
+    /// <summary>The user; null if the quota is not per user.</summary>
     public QuotaName? User { get; init; }
 
-    /// <summary>The client id; null for quotas that do not look at it.</summary>
+    /// <summary>The client id; null if the quota is not per client id.</summary>
     public QuotaName? ClientId { get; init; }
 
-    /// <summary>The IP address. It goes with neither of the others.</summary>
+    /// <summary>The IP address. Cannot be combined with a user or client id.</summary>
     public QuotaName? Address { get; init; }
 }

@@ -3,7 +3,7 @@ namespace RaftLog.Client;
 /// <summary>A user, client id or address in a <see cref="QuotaEntity"/>, or the default for all of its kind.</summary>
 public sealed record QuotaName
 {
-    /// <summary>One by name.</summary>
+    /// <summary>Names a specific user, client id or IP address.</summary>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public QuotaName(string value)
     {
@@ -15,7 +15,7 @@ public sealed record QuotaName
     {
     }
 
-    /// <summary>Each one that has no quota of its own; not all of them together.</summary>
+    /// <summary>The default entity. Its quota applies separately to each entity that has no specific quota.</summary>
     public static QuotaName Default { get; } = new();
 
     /// <summary>The name; null for <see cref="Default"/>.</summary>

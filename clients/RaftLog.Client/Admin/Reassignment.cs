@@ -1,14 +1,14 @@
 namespace RaftLog.Client;
 
-/// <summary>A partition on its way to other brokers.</summary>
+/// <summary>A partition reassignment in progress.</summary>
 public sealed record Reassignment
 {
-    /// <summary>All brokers that have a replica meanwhile.</summary>
+    /// <summary>All brokers that host a replica during the reassignment.</summary>
     public IReadOnlyList<int> Replicas { get; init; } = [];
 
-    /// <summary>Those that are being filled.</summary>
+    /// <summary>The brokers whose replicas are being added.</summary>
     public IReadOnlyList<int> Adding { get; init; } = [];
 
-    /// <summary>Those that lose theirs at the end.</summary>
+    /// <summary>The brokers whose replicas are removed when the reassignment completes.</summary>
     public IReadOnlyList<int> Removing { get; init; } = [];
 }

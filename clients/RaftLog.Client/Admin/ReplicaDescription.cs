@@ -3,9 +3,9 @@ namespace RaftLog.Client;
 /// <summary>One broker's copy of a partition.</summary>
 public sealed record ReplicaDescription
 {
-    /// <summary>What it takes on disk.</summary>
+    /// <summary>The size on disk.</summary>
     public long Bytes { get; init; }
 
-    /// <summary>How many offsets it is behind the high watermark, as far as its broker knows.</summary>
+    /// <summary>The number of offsets by which the replica trails the high watermark known to its broker.</summary>
     public long OffsetLag { get; init; }
 }

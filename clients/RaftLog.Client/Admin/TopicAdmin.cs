@@ -4,7 +4,7 @@ using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Admin;
 
-/// <summary>What an <see cref="AdminClient"/> does with topics.</summary>
+/// <summary>Implements the topic operations of <see cref="AdminClient"/>.</summary>
 internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
 {
     internal async Task<IEnumerable<TopicListing>> ListAsync(CancellationToken ct) =>
@@ -70,7 +70,7 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
         var what = $"Describing topic {topic}";
         var patience = calls.Begin(what);
 
-        // One broker has created it, and another one that is asked may hear of it a moment later.
+        // Retry briefly, because a new topic may not have propagated to this broker yet.
         var hearsay = new Patience(what, client.Calls.LookTimeout, client.Options);
         var (view, code) = await LookAsync(topic, patience, ct).ConfigureAwait(false);
         while (view is null)
@@ -137,8 +137,8 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
     }
 
     /// <summary>
-    /// After a lost answer, what a broker refuses because it is there may be this call's own work, or somebody else's. It is as good as the own when the topic
-    /// has the partitions that were asked for. Who may not look at them is told the refusal.
+    /// Decides whether an "already exists" error after a lost response counts as success. This call or another client may have made the change, so it
+    /// succeeds if the topic has the requested partition count. Throws the error otherwise, or if the user may not describe the topic.
     /// </summary>
     private static void CheckIsDone(Problem? refusal, Metadata.TopicView? topic, int? partitions, Patience patience)
     {
@@ -147,8 +147,8 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
         throw patience.Failure(refusal with { Detail = $"{refusal.Sentence} It has {topic.Partitions.Length} partitions, not {asked}." });
     }
 
-    /// <summary>Waits until a topic has so many partitions, and each of them a leader.</summary>
-    /// <returns>Null when the user may not describe it: the permission to create a topic does not include that.</returns>
+    /// <summary>Waits until a topic has at least the given number of partitions, each with a leader.</summary>
+    /// <returns>Null if the user is not authorized to describe the topic; Create does not imply Describe.</returns>
     private async Task<Metadata.TopicView?> WaitAsync(string topic, int partitions, Patience patience, CancellationToken ct, Problem? refusal = null)
     {
         while (true)

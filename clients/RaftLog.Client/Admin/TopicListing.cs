@@ -3,15 +3,15 @@ namespace RaftLog.Client;
 /// <summary>A topic in a list.</summary>
 public sealed record TopicListing
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The topic name.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>Its id, which no other topic ever has; zero when the broker has no ids.</summary>
+    /// <summary>The unique topic id; empty if the broker does not support topic ids.</summary>
     public Guid Id { get; init; }
 
-    /// <summary>How many it has.</summary>
+    /// <summary>The number of partitions.</summary>
     public int Partitions { get; init; }
 
-    /// <summary>True when brokers keep their own state in it.</summary>
+    /// <summary>True for a topic that stores the brokers' internal state.</summary>
     public bool IsInternal { get; init; }
 }

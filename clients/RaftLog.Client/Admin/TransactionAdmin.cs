@@ -3,7 +3,7 @@ using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client.Admin;
 
-/// <summary>What an <see cref="AdminClient"/> does with transactions and their producers.</summary>
+/// <summary>Implements the transaction and producer operations of <see cref="AdminClient"/>.</summary>
 internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
 {
     internal Task<List<TransactionListing>> ListAsync(CancellationToken ct) => calls.ListAsync<ListTransactionsRequest, ListTransactionsResponse, TransactionListing>(
@@ -37,7 +37,7 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
                 return AdminCalls.ProblemOf(row.ErrorCode);
             },
             ct).ConfigureAwait(false);
-        return found!; // no problem: a transaction
+        return found!; // set on success
     }
 
     internal async Task<Dictionary<int, IReadOnlyList<ProducerDescription>>> DescribeProducersAsync(string topic, CancellationToken ct)
@@ -63,7 +63,7 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
         }
     }
 
-    /// <summary>Starts as a producer with the id would. The id is described first: else a misspelt one would be created.</summary>
+    /// <summary>Fences a producer with InitProducerId. Describes the transactional id first, so that a misspelled id is not created.</summary>
     internal async Task FenceAsync(string transactionalId, CancellationToken ct)
     {
         var last = await DescribeAsync(transactionalId, ct).ConfigureAwait(false);
@@ -86,7 +86,7 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
             ProducerId = producer.ProducerId,
             ProducerEpoch = (short)producer.ProducerEpoch,
 
-            // As Kafka's tool does: a partition that has had no marker of the producer knows no epoch.
+            // The epoch is -1 until the partition has a marker for this producer. Send 0 then, as Kafka's tool does.
             CoordinatorEpoch = Math.Max(0, producer.CoordinatorEpoch),
             Topics = [new() { Name = partition.Topic, PartitionIndexes = [partition.Partition] }],
         };

@@ -1,6 +1,6 @@
 namespace RaftLog.Client;
 
-/// <summary>The last transaction of a transactional id, as its coordinator knows it.</summary>
+/// <summary>The latest transaction of a transactional id, as reported by its coordinator.</summary>
 public sealed record TransactionDescription
 {
     /// <inheritdoc cref="TransactionListing.TransactionalId"/>
@@ -9,18 +9,18 @@ public sealed record TransactionDescription
     /// <inheritdoc cref="TransactionListing.ProducerId"/>
     public long ProducerId { get; init; }
 
-    /// <summary>Producers with a lower one are fenced.</summary>
+    /// <summary>The current producer epoch. Producers with a lower epoch are fenced.</summary>
     public int ProducerEpoch { get; init; }
 
     /// <inheritdoc cref="TransactionListing.State"/>
     public string State { get; init; } = "";
 
-    /// <summary>When it began; null when there was none yet.</summary>
+    /// <summary>The transaction's start time; null if no transaction has started yet.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 
-    /// <summary>How long after that the cluster aborts it.</summary>
+    /// <summary>The time from the start after which the coordinator aborts the transaction.</summary>
     public TimeSpan Timeout { get; init; }
 
-    /// <summary>The partitions in which it has not ended.</summary>
+    /// <summary>The partitions in which the transaction is still open.</summary>
     public IReadOnlyList<TopicPartition> Partitions { get; init; } = [];
 }

@@ -2,15 +2,15 @@ using System.Security.Cryptography;
 
 namespace RaftLog.Client.Admin;
 
-/// <summary>What an <see cref="AdminClient"/> does with users and their SCRAM credentials (KIP-554).</summary>
-/// <remarks>One mechanism in a request: Apache Kafka refuses a user that is named twice.</remarks>
+/// <summary>Implements the SCRAM credential operations of <see cref="AdminClient"/> (KIP-554).</summary>
+/// <remarks>Sends one mechanism per request, because Apache Kafka rejects a request that names a user twice.</remarks>
 internal sealed class UserAdmin(AdminCalls calls)
 {
     private const sbyte Sha256 = 1;
     private const sbyte Sha512 = 2;
     private const int SaltBytes = 32;
 
-    /// <summary>Brokers take 4,096 to 16,384.</summary>
+    /// <summary>Brokers accept 4,096 to 16,384.</summary>
     private const int IterationsDefault = 8192;
 
     internal async Task<IEnumerable<UserListing>> ListAsync(CancellationToken ct)

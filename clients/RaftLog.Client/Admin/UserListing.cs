@@ -1,11 +1,11 @@
 namespace RaftLog.Client;
 
-/// <summary>A user whose password the cluster can check.</summary>
+/// <summary>A user with SCRAM credentials.</summary>
 public sealed record UserListing
 {
-    /// <summary>The name to log in with.</summary>
+    /// <summary>The user name.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>The SCRAM mechanisms for which the user has a password, each with how often that was hashed.</summary>
+    /// <summary>The iteration count of each SCRAM mechanism for which the user has a password.</summary>
     public IReadOnlyDictionary<SaslMechanism, int> Iterations { get; init; } = new Dictionary<SaslMechanism, int>();
 }

@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Connections;
 
-/// <summary>A response with the frame it was read from, which holds its records. Dispose it when these are no longer needed.</summary>
+/// <summary>A response and the frame that backs its records. Dispose it when the records are no longer needed.</summary>
 internal sealed class Answer<TResponse>(TResponse body, Payload frame) : IDisposable
 {
     private Payload? _frame = frame;

@@ -1,11 +1,12 @@
 namespace RaftLog.Client.Connections;
 
 /// <summary>
-/// Who sees to a connection's answers while the thread that reads them runs a program. Only decides; the connection's lock guards it.
+/// Decides when a connection's reader thread may run application code inline, and when a new reader thread must take over. Starts no threads itself.
+/// Guarded by the connection's lock.
 /// </summary>
 internal sealed class Attendance
 {
-    /// <summary>For how many answers the thread stays at most, once others had to take its place time and again.</summary>
+    /// <summary>The maximum number of responses for which inline execution is disabled after repeated thread replacements.</summary>
     internal const int StaysMax = 1024;
 
     private int _awayThread;
@@ -15,7 +16,7 @@ internal sealed class Attendance
     private int _replacements;
     private int _stays;
 
-    /// <summary>True when the reading thread may run a program: <see cref="ComeBack"/> tells it afterwards whether it is still the one that reads.</summary>
+    /// <summary>Returns true if the reader thread may run application code. The thread must call <see cref="ComeBack"/> afterwards.</summary>
     internal bool TryLeave(int thread)
     {
         if (_stays > 0)
@@ -29,7 +30,7 @@ internal sealed class Attendance
         return true;
     }
 
-    /// <summary>False when another thread reads by now.</summary>
+    /// <summary>Returns false if another thread has taken over reading.</summary>
     internal bool ComeBack(int thread)
     {
         if (_awayThread != thread) return false;
@@ -39,7 +40,8 @@ internal sealed class Attendance
     }
 
     /// <summary>
-    /// Called by who needs an answer to be read. True when the reading thread is away, and is not the caller's: then another one has to be started.
+    /// Called when a response needs a reader. Returns true if the caller must start a new reader thread, because the current reader is running
+    /// application code and is not the calling thread.
     /// </summary>
     internal bool Replace(int thread)
     {
@@ -49,8 +51,8 @@ internal sealed class Attendance
         return true;
     }
 
-    /// <summary>To be called now and then while the thread leaves: a program may keep it, and even wait for an answer with it.</summary>
-    /// <returns>Whether another thread has to be started, and whether to call this again.</returns>
+    /// <summary>Periodic watchdog check. Application code may hold the reader thread indefinitely, or even block it on a response.</summary>
+    /// <returns>Whether to start a new reader thread, and whether to schedule another check.</returns>
     internal (bool IsOverdue, bool LookAgain) LookAround()
     {
         var isNew = _absences != _absencesSeen;

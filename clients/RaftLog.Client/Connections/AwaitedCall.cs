@@ -2,7 +2,7 @@ using System.Threading.Tasks.Sources;
 
 namespace RaftLog.Client.Connections;
 
-/// <summary>A request whose answer somebody awaits, once. Whoever does releases the frame.</summary>
+/// <summary>A request whose response is awaited once. The awaiter releases the frame.</summary>
 internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCall(api, request), ISequel, IValueTaskSource<Payload>, IDisposable
 {
     private ManualResetValueTaskSourceCore<Payload> _result;
@@ -13,7 +13,7 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
     /// <inheritdoc/>
     internal override bool IsOver => Volatile.Read(ref _isOver) != 0;
 
-    /// <summary>The answer. Cancelling stops the wait, not the request: its answer still has a place in the order.</summary>
+    /// <summary>Waits for the response. Cancellation ends only the wait: the request keeps its place in the response order.</summary>
     internal ValueTask<Payload> WaitAsync(CancellationToken ct)
     {
         _cancellation = ct.UnsafeRegister(static (state, token) => ((AwaitedCall)state!).End(new OperationCanceledException(token)), this);
@@ -38,7 +38,7 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
 
     void ISequel.Begin(bool mayRunPrograms)
     {
-        var frame = _frame!; // taken before
+        var frame = _frame!; // set by Take
         if (Interlocked.Exchange(ref _isOver, 1) != 0)
         {
             frame.Release();

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Client.Connections;
 
-/// <summary>Where a broker listens.</summary>
+/// <summary>A broker's host and port.</summary>
 internal readonly record struct BrokerAddress(string Host, int Port)
 {
     private const int DefaultPort = 9092;
@@ -10,8 +10,8 @@ internal readonly record struct BrokerAddress(string Host, int Port)
     /// <summary><c>host:port</c>, with brackets around an IPv6 address.</summary>
     public override string ToString() => Host.Contains(':') ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 
-    /// <summary>Reads a list separated by commas.</summary>
-    /// <exception cref="ArgumentException">It names no broker, or one that is not <c>host:port</c>.</exception>
+    /// <summary>Parses a comma-separated list.</summary>
+    /// <exception cref="ArgumentException">The list is empty, or an entry is not <c>host:port</c>.</exception>
     internal static BrokerAddress[] ParseList(string servers)
     {
         ArgumentNullException.ThrowIfNull(servers);

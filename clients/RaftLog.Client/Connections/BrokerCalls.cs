@@ -2,24 +2,24 @@ using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Connections;
 
-/// <summary>Requests that any broker answers.</summary>
+/// <summary>Sends requests that any broker can serve.</summary>
 internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet connections)
 {
     private static readonly TimeSpan LookTimeoutMax = TimeSpan.FromSeconds(2);
 
     private readonly BrokerAddress[] _bootstrap = BrokerAddress.ParseList(options.BootstrapServers);
 
-    /// <summary>How long a broker may take for what any other can answer at once, too.</summary>
+    /// <summary>The short timeout for requests that any other broker could also serve immediately.</summary>
     internal TimeSpan LookTimeout { get; } = options.RequestTimeout < LookTimeoutMax ? options.RequestTimeout : LookTimeoutMax;
 
-    /// <summary>Asks the brokers that are known, one after the other, until one answers; those to start from come last.</summary>
-    /// <param name="view">Who is known.</param>
-    /// <param name="request">What.</param>
-    /// <param name="timeout">How long each may take to accept a connection, and again to answer.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <param name="patience">How long the call that this belongs to is tried; null when it has no end.</param>
-    /// <param name="lastTimeout">The same for the last one, when it may take longer: nobody is left to turn to.</param>
-    /// <exception cref="CallFailedException">None did. Only when none of them can get better by itself does the problem say so.</exception>
+    /// <summary>Tries the known brokers in turn until one responds. The bootstrap servers are tried last.</summary>
+    /// <param name="view">The known brokers.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="timeout">The per-broker timeout, applied separately to connecting and to the response.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <param name="patience">The retry deadline of the enclosing call; null for none.</param>
+    /// <param name="lastTimeout">An optional longer timeout for the last broker, which has no fallback.</param>
+    /// <exception cref="CallFailedException">No broker responded. The error is non-retriable only if every broker's error was.</exception>
     internal async Task<Answer<TResponse>> AskAnyAsync<TRequest, TResponse>(
         ClusterView view, TRequest request, TimeSpan timeout, CancellationToken ct, Patience? patience = null, TimeSpan lastTimeout = default)
         where TRequest : class, IKafkaMessage<TRequest>
@@ -43,10 +43,10 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
             }
         }
 
-        throw new CallFailedException(problem!, mayHaveArrived); // there is at least one to start from
+        throw new CallFailedException(problem!, mayHaveArrived); // at least one bootstrap server was tried
     }
 
-    /// <summary>All brokers to try. Another one comes first each time, so that one that is frozen is not always in the way.</summary>
+    /// <summary>Returns the brokers to try, shuffled so that a frozen broker does not always come first.</summary>
     internal IEnumerable<BrokerAddress> Any(ClusterView view)
     {
         var known = view.Brokers.Values.ToArray();
@@ -54,9 +54,9 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
         return known.Concat(_bootstrap).Distinct();
     }
 
-    /// <summary>Asks one broker once.</summary>
+    /// <summary>Sends a request to one broker, without retries.</summary>
     /// <inheritdoc cref="AskAnyAsync"/>
-    /// <exception cref="CallFailedException">It did not answer.</exception>
+    /// <exception cref="CallFailedException">The broker did not respond.</exception>
     internal async Task<Answer<TResponse>> AskAsync<TRequest, TResponse>(
         BrokerAddress broker, TRequest request, TimeSpan timeout, CancellationToken ct, Patience? patience = null)
         where TRequest : class, IKafkaMessage<TRequest>
@@ -66,12 +66,12 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
         return await connection.CallAsync<TRequest, TResponse>(request, patience?.Limit(timeout) ?? timeout, ct).ConfigureAwait(false);
     }
 
-    /// <summary>The connection to one broker.</summary>
-    /// <param name="broker">Which.</param>
-    /// <param name="timeout">How long it may take to open. It goes on opening for who comes later.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <param name="patience">How long the call that this belongs to is tried; null when it has no end.</param>
-    /// <exception cref="CallFailedException">It is not open.</exception>
+    /// <summary>Returns the connection to a broker, opening it if necessary.</summary>
+    /// <param name="broker">The broker.</param>
+    /// <param name="timeout">The maximum wait. After a timeout, the connection attempt continues for later callers.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <param name="patience">The retry deadline of the enclosing call; null for none.</param>
+    /// <exception cref="CallFailedException">The connection attempt failed or timed out.</exception>
     internal async Task<BrokerConnection> ConnectAsync(BrokerAddress broker, TimeSpan timeout, CancellationToken ct, Patience? patience = null)
     {
         var limit = patience?.Limit(timeout) ?? timeout;

@@ -12,7 +12,7 @@ internal sealed partial class BrokerConnection
 
     private TimeSpan IdleMax => _services.Options.ConnectionIdleMax;
 
-    /// <summary>Under the lock.</summary>
+    /// <summary>The caller must hold the lock.</summary>
     private bool IsBusy => _isLoggingIn || Waiting.Any();
 
     /// <summary>Restarts the idle time, so that the caller's request does not race with the limit. False if the connection is closed.</summary>
@@ -28,7 +28,7 @@ internal sealed partial class BrokerConnection
         }
     }
 
-    /// <summary>Under the lock.</summary>
+    /// <summary>The caller must hold the lock.</summary>
     private bool IsIdle(long now) => IdleMax != Timeout.InfiniteTimeSpan && now - _usedAt >= Ticks(IdleMax) && !IsBusy;
 
     /// <summary>Closes the connection if it is idle for too long, or else sets the timer for the next check.</summary>

@@ -4,16 +4,16 @@ using System.Runtime.ExceptionServices;
 namespace RaftLog.Client.Connections;
 
 /// <content>
-/// The answers. A thread of the connection's own reads them, and runs the program that waited for one when no other is due. So a program that sends one request
-/// after the other needs no second thread: waking one costs more than most answers are worth. If somebody else asks for something while the program has the
-/// thread, or it keeps it for long, another thread reads on.
+/// Response handling. A dedicated thread reads responses and, if no other response is pending, runs the awaiting application code inline. Sequential
+/// requests thus avoid waking a second thread, which costs more than handling most responses. A new reader thread takes over if another thread sends
+/// a request in the meantime, or if the application code runs too long.
 /// </content>
 internal sealed partial class BrokerConnection
 {
-    /// <summary>A program may keep the thread for as long, or for twice that.</summary>
+    /// <summary>The watchdog interval. Application code may hold the reader thread for one to two intervals.</summary>
     private static readonly TimeSpan AbsenceMax = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>A program that has fetched more works on it while the next records arrive, so it gets another thread.</summary>
+    /// <summary>Larger fetch responses are processed on another thread, so that the next records can arrive meanwhile.</summary>
     private const int FewRecordsBytes = 16 << 10;
 
     private readonly FrameReceiver _frames;
@@ -51,7 +51,7 @@ internal sealed partial class BrokerConnection
                 }
 
                 RunProgram(sequel);
-                if (own is not null) ExecutionContext.Restore(own); // a program may leave something behind
+                if (own is not null) ExecutionContext.Restore(own); // application code may have changed the context
                 lock (_gate)
                 {
                     if (!_attendance.ComeBack(Environment.CurrentManagedThreadId)) return;
@@ -60,12 +60,12 @@ internal sealed partial class BrokerConnection
         }
         catch (Exception e)
         {
-            // The seam: nobody awaits this loop, and a call that it forgot would hang.
+            // Error boundary: this loop is not awaited, and pending calls would hang unless they are failed.
             Close(Broken(e));
         }
     }
 
-    /// <summary>The call that an answer belongs to.</summary>
+    /// <summary>Returns the call that a response belongs to.</summary>
     private PendingCall Match(Payload frame)
     {
         PendingCall? call;
@@ -87,7 +87,7 @@ internal sealed partial class BrokerConnection
         throw new IOException(problem.Detail);
     }
 
-    /// <summary>True when the thread may run a program before it reads on, since no answer is due.</summary>
+    /// <summary>Returns true if no response is pending and the reader thread may run application code inline.</summary>
     private bool TryLeave()
     {
         lock (_gate)
@@ -107,7 +107,8 @@ internal sealed partial class BrokerConnection
         }
         catch (Exception e)
         {
-            // The program's own, which nobody has caught. It ends the process from the pool's threads as well, and does not look like a broken connection.
+            // An unhandled application exception. Rethrow on the thread pool, so that it ends the process as usual and is not reported as a
+            // connection error.
             ThreadPool.UnsafeQueueUserWorkItem(static thrown => thrown.Throw(), ExceptionDispatchInfo.Capture(e), preferLocal: false);
         }
     }

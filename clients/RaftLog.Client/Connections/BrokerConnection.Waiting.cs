@@ -2,10 +2,10 @@ using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Connections;
 
-/// <content>The end of the wait for answers. One timer serves all calls and the idle limit.</content>
+/// <content>Request timeouts. One timer serves all calls and the idle limit.</content>
 internal sealed partial class BrokerConnection
 {
-    /// <summary>What is said of a broker that does not answer a connection's first request, as the beginning of a sentence.</summary>
+    /// <summary>The start of the error message for a broker that does not respond to a connection's first request.</summary>
     internal const string SilentOpening = "It accepted the connection, and did not answer on it";
 
     private readonly ITimer _clock;
@@ -15,7 +15,7 @@ internal sealed partial class BrokerConnection
 
     private IEnumerable<PendingCall> Waiting => _unanswered.Concat(_unsentLogin).Concat(_unsent).Where(static call => !call.IsOver);
 
-    /// <summary>Begins the wait; under the lock.</summary>
+    /// <summary>Starts a call's timeout. The caller must hold the lock.</summary>
     private void Limit(PendingCall call)
     {
         var now = Time.GetTimestamp();
@@ -29,7 +29,7 @@ internal sealed partial class BrokerConnection
         if (lookAt >= _looksAt || _end is not null) return;
         _looksAt = lookAt;
 
-        // Timers count whole milliseconds: rounded down, this one would fire again and again before the time.
+        // Round up: timers count whole milliseconds, and rounding down would fire repeatedly before the deadline.
         _clock.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(Time.GetElapsedTime(now, lookAt).TotalMilliseconds))), Timeout.InfiniteTimeSpan);
     }
 
@@ -45,7 +45,7 @@ internal sealed partial class BrokerConnection
 
         foreach (var call in due)
         {
-            // Without a watch there is nothing to see before the time is over.
+            // A call without a Watch is due only at its deadline.
             var isLate = call.Deadline <= now;
             if (isLate || call.Watch!.HasSuccessor())
             {

@@ -8,12 +8,10 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Connections;
 
 /// <summary>
-/// A connection to one broker. Requests leave in the order of the calls, without waiting for answers, and those that come while the socket is
-/// busy leave together. The broker answers in the same order. Thread-safe.
+/// A connection to one broker. Requests are pipelined in call order, and requests queued during a write are sent together. The broker responds in the
+/// same order. Thread-safe.
 /// </summary>
-/// <remarks>
-/// Whatever goes wrong closes the connection and fails every call on it: after a gap nobody knows which answer belongs to which request.
-/// </remarks>
+/// <remarks>Any connection error closes the connection and fails all its calls, because responses can no longer be matched to requests.</remarks>
 internal sealed partial class BrokerConnection : IDisposable
 {
     private const int SendBytesMax = 1 << 20;
@@ -43,21 +41,21 @@ internal sealed partial class BrokerConnection : IDisposable
         _frames = new FrameReceiver(stream, services.Frames);
         _clock = Time.CreateTimer(static state => ((BrokerConnection)state!).Look(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
-        // It is about threads, for which a test's clock does not count.
+        // The watchdog monitors real threads, so it must not use a test clock.
         _watch = TimeProvider.System.CreateTimer(static state => ((BrokerConnection)state!).WatchOver(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>False once a call on it can only fail.</summary>
+    /// <summary>False once the connection is closed and every call would fail.</summary>
     internal bool IsOpen => Volatile.Read(ref _end) is null;
 
-    /// <summary>What the broker can do.</summary>
-    internal OfferedVersions Versions => _versions!; // agreed before anybody gets the connection
+    /// <summary>The API versions and features that the broker supports.</summary>
+    internal OfferedVersions Versions => _versions!; // negotiated before OpenAsync returns
 
     internal BrokerAddress Address => _address;
 
-    /// <summary>Connects, agrees on versions, and logs in if the options say how.</summary>
+    /// <summary>Connects, negotiates API versions, and authenticates if SASL is configured.</summary>
     /// <inheritdoc cref="Dialler.ConnectAsync"/>
-    /// <exception cref="CallFailedException">The broker cannot be reached, or is none.</exception>
+    /// <exception cref="CallFailedException">The endpoint is unreachable or is not a Kafka broker.</exception>
     internal static async Task<BrokerConnection> OpenAsync(BrokerAddress address, ConnectionServices services, Action accepted, CancellationToken ct)
     {
         var stream = await Dialler.ConnectAsync(address, services.Options, accepted, ct).ConfigureAwait(false);
@@ -77,14 +75,14 @@ internal sealed partial class BrokerConnection : IDisposable
         }
     }
 
-    /// <summary>Sends a request in the newest version both sides know, and waits for its answer.</summary>
+    /// <summary>Sends a request in the highest version that both sides support, and waits for the response.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="timeout">How long the answer may take.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <param name="watch">Has the wait end when another broker leads; null when the request is not about partitions.</param>
+    /// <param name="timeout">The response timeout.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <param name="watch">Ends the wait early if the leader changes; null if the request is not for a partition leader.</param>
     /// <param name="versionMax">See <see cref="PendingCall.VersionMax"/>.</param>
-    /// <exception cref="CallFailedException">No answer came.</exception>
-    /// <exception cref="OperationCanceledException"><paramref name="ct"/> ended the wait. The broker may serve the request all the same.</exception>
+    /// <exception cref="CallFailedException">No response arrived.</exception>
+    /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled. The broker may still process the request.</exception>
     internal ValueTask<Answer<TResponse>> CallAsync<TRequest, TResponse>(
         TRequest request, TimeSpan timeout, CancellationToken ct, LeaderWatch? watch = null, short versionMax = short.MaxValue)
         where TRequest : class, IKafkaMessage<TRequest>
@@ -96,7 +94,7 @@ internal sealed partial class BrokerConnection : IDisposable
         return answer;
     }
 
-    /// <summary>Sends a request in the newest version both sides know. The call learns what becomes of it, perhaps before this returns.</summary>
+    /// <summary>Sends a request in the highest version that both sides support. The call may complete before this method returns.</summary>
     internal void Send(PendingCall call)
     {
         Invariant.Check(_versions is not null);
@@ -108,7 +106,7 @@ internal sealed partial class BrokerConnection : IDisposable
 
         try
         {
-            // Here it fails alone; once it is queued, it would take the connection along.
+            // Detect encoding errors now. Once the request is queued, such an error would close the connection.
             call.Request.ComputeSize(version);
         }
         catch (MessageNotEncodableException e)
@@ -121,8 +119,8 @@ internal sealed partial class BrokerConnection : IDisposable
         Enqueue(call);
     }
 
-    /// <summary>Decodes an answer. Closes the connection if the broker sent something else.</summary>
-    /// <exception cref="CallFailedException">It did.</exception>
+    /// <summary>Decodes a response. Closes the connection if the response is malformed.</summary>
+    /// <exception cref="CallFailedException">The response is malformed.</exception>
     internal TResponse Decode<TResponse>(Payload frame, ApiKey api, short version)
         where TResponse : class, IWireMessage
     {
@@ -141,7 +139,7 @@ internal sealed partial class BrokerConnection : IDisposable
         var response = await AskVersionsAsync(request, version, ct).ConfigureAwait(false);
         if (response.ErrorCode == ErrorCode.UnsupportedVersion)
         {
-            // An older broker says what it has (KIP-511), or nothing at all.
+            // An older broker returns its supported versions (KIP-511) or an empty list.
             var own = response.ApiKeys.Find(static a => a.ApiKey == (short)ApiKey.ApiVersions)?.MaxVersion ?? 0;
             response = await AskVersionsAsync(request, Math.Min(own, version), ct).ConfigureAwait(false);
         }
@@ -160,7 +158,7 @@ internal sealed partial class BrokerConnection : IDisposable
         var frame = await answer.ConfigureAwait(false);
         try
         {
-            // A refusal is version 0, whatever was asked.
+            // An UNSUPPORTED_VERSION response is always encoded as version 0.
             var isRefusal = frame.Length >= ErrorAt + sizeof(short)
                 && BinaryPrimitives.ReadInt16BigEndian(frame.Span[ErrorAt..]) == (short)ErrorCode.UnsupportedVersion;
             return Decode<ApiVersionsResponse>(frame, ApiKey.ApiVersions, isRefusal ? (short)0 : version);
@@ -224,11 +222,12 @@ internal sealed partial class BrokerConnection : IDisposable
     }
 
     /// <summary>
-    /// Logs in, and again before the session ends (KIP-368). Meanwhile nothing else may leave. What left before is still answered, so calls only wait a little.
+    /// Authenticates and schedules reauthentication before the session expires (KIP-368). New requests are held back during the exchange. In-flight
+    /// requests still complete, so calls are only briefly delayed.
     /// </summary>
     private async Task LogInAsync(CancellationToken ct)
     {
-        // Late enough to be rare, and not all connections at once.
+        // Reauthenticate late in the session, with jitter so that connections do not all do so at once.
         var part = 0.8 + (0.1 * Random.Shared.NextDouble());
         var options = _services.Options;
         lock (_gate) _isLoggingIn = true;
@@ -253,7 +252,7 @@ internal sealed partial class BrokerConnection : IDisposable
         }
         catch (Exception e)
         {
-            // The seam: a timer has nobody to tell. The calls that wait are told.
+            // Error boundary: a timer has no caller, so report the error to the pending calls.
             Close(e is CallFailedException call ? call.Problem : Broken(e));
         }
     }
@@ -266,12 +265,12 @@ internal sealed partial class BrokerConnection : IDisposable
         }
         catch (Exception e)
         {
-            // The seam: nobody awaits this loop, and a call that it forgot would hang.
+            // Error boundary: this loop is not awaited, and pending calls would hang unless they are failed.
             Close(Broken(e));
         }
     }
 
-    /// <summary>Encodes what waits; false when nothing does, and then the next call starts the sending again.</summary>
+    /// <summary>Encodes the queued requests. Returns false if there are none; the next call then restarts the send loop.</summary>
     private bool Collect()
     {
         if (_output.Capacity > KeptBytesMax) _output = new ArrayBufferWriter<byte>();
@@ -287,7 +286,7 @@ internal sealed partial class BrokerConnection : IDisposable
                     return _isSending;
                 }
 
-                // Before its first byte leaves, so that the answer finds it.
+                // Register the call before writing it, so that the reader thread can match the response.
                 call.CorrelationId = ++_lastCorrelationId;
                 _unanswered.Enqueue(call);
             }
@@ -301,7 +300,7 @@ internal sealed partial class BrokerConnection : IDisposable
 
     private Problem Broken(Exception cause)
     {
-        // Brokers close without a word where they were addressed in the wrong way.
+        // Brokers silently close connections that use the wrong security protocol, so suggest a likely cause.
         var guess = "";
         var isCut = cause is EndOfStreamException or IOException { InnerException: SocketException };
         if (_versions is null && _services.Options.Tls is { Enabled: true } tls) guess = $" {tls.AdviceOnClose()}";

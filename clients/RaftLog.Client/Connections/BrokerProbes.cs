@@ -2,7 +2,9 @@ using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Connections;
 
-/// <summary>Sends requests that any broker can serve at once, with a short timeout so that a frozen broker is soon passed over. Thread-safe.</summary>
+/// <summary>
+/// Sends requests that any broker can serve immediately, with a short timeout so that a frozen broker is skipped quickly. Thread-safe.
+/// </summary>
 /// <remarks>
 /// A timeout closes its connection, so probes have connections of their own. When no broker responds in time the cluster may just be slow: the timeout then
 /// doubles, up to <see cref="RaftLogClientOptions.RequestTimeout"/>, until responses are fast again.
@@ -11,14 +13,14 @@ internal sealed class BrokerProbes(RaftLogClientOptions options, BrokerCalls cal
 {
     private long _timeoutTicks = calls.LookTimeout.Ticks;
 
-    /// <summary>Asks the brokers one after the other until one responds.</summary>
+    /// <summary>Tries the brokers in turn until one responds.</summary>
     /// <inheritdoc cref="BrokerCalls.AskAnyAsync"/>
     internal async Task<Answer<TResponse>> AskAnyAsync<TRequest, TResponse>(
         ClusterView view, TRequest request, CancellationToken ct, Patience? patience = null, TimeSpan lastTimeout = default)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        // A caller with its own limit for the last broker is checking whether the cluster is reachable, and wants to know soon.
+        // A caller that sets lastTimeout is checking reachability and needs a quick result.
         if (lastTimeout > TimeSpan.Zero) return await calls.AskAnyAsync<TRequest, TResponse>(view, request, calls.LookTimeout, ct, patience, lastTimeout).ConfigureAwait(false);
         var (timeout, start) = (Timeout, options.TimeProvider.GetTimestamp());
         try
@@ -34,10 +36,10 @@ internal sealed class BrokerProbes(RaftLogClientOptions options, BrokerCalls cal
         }
     }
 
-    /// <summary>Asks the brokers one after the other until a response is accepted. Does not fail if no broker responds.</summary>
+    /// <summary>Tries the brokers in turn until a response is accepted. Does not fail if no broker responds.</summary>
     /// <param name="view">The known brokers.</param>
-    /// <param name="request">Makes the next request.</param>
-    /// <param name="accept">Takes a response; false to ask the next broker too.</param>
+    /// <param name="request">Creates the next request.</param>
+    /// <param name="accept">Handles a response. Returns false to try the next broker too.</param>
     internal async Task AskUntilAsync<TRequest, TResponse>(ClusterView view, Func<TRequest> request, Func<TResponse, bool> accept)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>

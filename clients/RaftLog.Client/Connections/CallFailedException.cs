@@ -1,10 +1,10 @@
 namespace RaftLog.Client.Connections;
 
-/// <summary>One request to one broker that got no answer. Never reaches the client's user.</summary>
+/// <summary>A single request to a single broker got no response. Never exposed to the application.</summary>
 internal sealed class CallFailedException(Problem problem, bool mayHaveArrived) : Exception(problem.Detail, problem.Cause)
 {
     internal Problem Problem => problem;
 
-    /// <summary>False when the broker certainly has not seen the request.</summary>
+    /// <summary>False if the broker definitely did not receive the request.</summary>
     internal bool MayHaveArrived => mayHaveArrived;
 }

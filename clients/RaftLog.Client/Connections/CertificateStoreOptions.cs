@@ -5,7 +5,7 @@ namespace RaftLog.Client;
 /// <summary>Selects a certificate in an <see cref="X509Store"/>, by either thumbprint or subject. The store is searched for each new connection.</summary>
 public sealed record CertificateStoreOptions
 {
-    /// <summary>The store's location. By default the current user's.</summary>
+    /// <summary>The store's location. Defaults to the current user's.</summary>
     public StoreLocation Location { get; set; } = StoreLocation.CurrentUser;
 
     /// <summary>The store's name; null for <c>My</c> with a client certificate, and for <c>Root</c> with a CA.</summary>

@@ -11,7 +11,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
     private readonly CancellationTokenSource _end = new();
     private bool _isDisposed;
 
-    /// <summary>The connection to a broker. Who comes while it is being opened waits for the same one.</summary>
+    /// <summary>Returns the connection to a broker. Concurrent callers share one connection attempt.</summary>
     /// <exception cref="CallFailedException">The broker cannot be reached.</exception>
     internal Task<BrokerConnection> GetAsync(BrokerAddress address, CancellationToken ct)
     {
@@ -24,10 +24,10 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
             if (!isUsable) _connections[address] = opening = OpenAsync(address, _end.Token);
         }
 
-        return opening!.WaitAsync(ct); // found or made
+        return opening!.WaitAsync(ct); // found or created above
     }
 
-    /// <summary>What to say of a broker whose connection takes too long to open, as the beginning of a sentence.</summary>
+    /// <summary>Returns the start of the error message for a connection that takes too long to open.</summary>
     internal string DescribeOpening(BrokerAddress address)
     {
         lock (_gate)
@@ -49,7 +49,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
             _connections.Clear();
         }
 
-        // One that is being opened sees the cancellation, or is closed when it is there.
+        // A connection that is still opening either observes the cancellation or is closed once it opens.
         _end.Cancel();
         foreach (var connection in connections)
         {

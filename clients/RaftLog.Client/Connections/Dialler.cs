@@ -5,17 +5,19 @@ using RaftLog.Client.Connections.Security;
 
 namespace RaftLog.Client.Connections;
 
-/// <summary>Makes the byte stream to a broker: TCP, and TLS if the options say so. What takes time has a thread of its own, see <see cref="SocketStream"/>.</summary>
+/// <summary>
+/// Opens a TCP stream to a broker, with TLS if configured. Blocking steps run on dedicated threads; see <see cref="SocketStream"/>.
+/// </summary>
 internal static class Dialler
 {
     private const int KeepAliveIntervalSecondsMax = 10;
     private const int KeepAliveProbes = 3;
 
     /// <param name="address">The broker.</param>
-    /// <param name="options">The client's.</param>
-    /// <param name="accepted">Called when the broker's port has taken the connection.</param>
-    /// <param name="ct">Gives it up.</param>
-    /// <exception cref="CallFailedException">The broker cannot be reached, or is not believed.</exception>
+    /// <param name="options">The client options.</param>
+    /// <param name="accepted">Called when the TCP connection is established.</param>
+    /// <param name="ct">Cancels the attempt.</param>
+    /// <exception cref="CallFailedException">The broker is unreachable, or its certificate is not trusted.</exception>
     internal static async Task<Stream> ConnectAsync(BrokerAddress address, RaftLogClientOptions options, Action accepted, CancellationToken ct)
     {
         using var limit = new CancellationTokenSource(options.ConnectTimeout, options.TimeProvider);
@@ -33,7 +35,7 @@ internal static class Dialler
         }
         catch (Exception e)
         {
-            // On some systems that waits for a connect that is under way, which may take minutes.
+            // On some systems Dispose blocks until a pending connect finishes, which can take minutes.
             _ = Task.Run(socket.Dispose, CancellationToken.None);
             if (e is CallFailedException) throw;
             ct.ThrowIfCancellationRequested();
@@ -43,7 +45,7 @@ internal static class Dialler
                     $"It {(isAccepted ? "accepted the connection, and did not answer the TLS handshake" : "did not accept the connection")} within {options.ConnectTimeout.TotalSeconds} s.",
                 IOException => $"It closed the connection during the TLS handshake: its port may speak no TLS. {options.Tls?.AdviceOnClose()}",
 
-                // Its own message ends with the address in the socket's form, such as [::ffff:127.0.0.1].
+                // Recreate the message without the raw socket address, such as [::ffff:127.0.0.1].
                 SocketException refusal => $"{new SocketException((int)refusal.SocketErrorCode).Message.TrimEnd('.')}.",
                 _ => $"{e.Message.TrimEnd('.')}.",
             };
@@ -114,7 +116,7 @@ internal static class Dialler
         }
         catch (OperationCanceledException)
         {
-            // It fails when the socket is closed, and nobody waits for that.
+            // The abandoned task faults when the socket closes. Observe its exception.
             _ = work.ContinueWith(static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
             throw;
         }
@@ -129,7 +131,7 @@ internal static class Dialler
         }
         catch (TlsFileException)
         {
-            // Somebody may be renewing them right now: the certificate is new, and its key is not there yet.
+            // Retry once: during a rotation, the new certificate may be written before its key.
             await Task.Delay(options.RetryBackoff, options.TimeProvider, ct).ConfigureAwait(false);
             return (TlsFiles.ReadTrust(tls), TlsFiles.ReadOwn(tls));
         }

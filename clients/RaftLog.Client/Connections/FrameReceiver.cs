@@ -2,20 +2,20 @@ using System.Buffers.Binary;
 
 namespace RaftLog.Client.Connections;
 
-/// <summary>Cuts what a broker sends into frames. The bytes of a large one go straight to their place.</summary>
+/// <summary>Splits a broker's byte stream into frames. Large frames are read directly into their destination buffer.</summary>
 internal sealed class FrameReceiver(Stream stream, PayloadPool pool)
 {
     private const int BufferBytes = 16 << 10;
 
-    /// <summary>Above every limit that a fetch asks for; more is not Kafka's protocol.</summary>
+    /// <summary>Exceeds every fetch size limit. A larger length means that the peer does not speak the Kafka protocol.</summary>
     private const int FrameBytesMax = 256 << 20;
 
     private readonly byte[] _buffer = new byte[BufferBytes];
     private int _start;
     private int _end;
 
-    /// <summary>The next frame without its size; the caller releases it.</summary>
-    /// <exception cref="IOException">The connection ended, or the bytes are no frame.</exception>
+    /// <summary>Returns the next frame without its size prefix. The caller must release it.</summary>
+    /// <exception cref="IOException">The connection closed, or the data is not a valid frame.</exception>
     internal Payload Receive()
     {
         while (_end - _start < sizeof(int)) Fill();

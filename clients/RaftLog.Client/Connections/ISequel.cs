@@ -1,12 +1,12 @@
 namespace RaftLog.Client.Connections;
 
-/// <summary>What is to be done once an answer is there.</summary>
+/// <summary>The continuation to run after a response arrives.</summary>
 internal interface ISequel
 {
-    /// <summary>Does it.</summary>
+    /// <summary>Runs the continuation.</summary>
     /// <param name="mayRunPrograms">
-    /// True when nobody needs this thread, so that the program which waited for the answer can go on here: waking another thread costs more than most answers
-    /// are worth. Otherwise it goes on elsewhere.
+    /// True if the current thread is free to run the awaiting application code inline, which avoids a costly thread wake-up. If false, that code must
+    /// run on another thread.
     /// </param>
     void Begin(bool mayRunPrograms);
 }

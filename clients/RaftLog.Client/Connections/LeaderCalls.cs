@@ -2,18 +2,18 @@ using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Connections;
 
-/// <summary>Requests that only the leader of some partitions answers. They end early when it is silent and another broker leads.</summary>
+/// <summary>Sends requests to partition leaders. A request fails early if the broker is unresponsive and another broker has become leader.</summary>
 internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata metadata, ConnectionSet connections)
 {
-    /// <summary>Asks a leader once.</summary>
-    /// <param name="leader">Who led the partitions a moment ago.</param>
-    /// <param name="partitions">What the request is about.</param>
+    /// <summary>Sends a request to a leader, without retries.</summary>
+    /// <param name="leader">The last known leader of the partitions.</param>
+    /// <param name="partitions">The partitions in the request.</param>
     /// <param name="request">The request.</param>
-    /// <param name="waitMax">How long the broker is asked to wait before it answers.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <param name="patience">How long the call that this belongs to is tried; null when it has no end.</param>
+    /// <param name="waitMax">The time for which the request allows the broker to delay its response.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <param name="patience">The retry deadline of the enclosing call; null for none.</param>
     /// <param name="versionMax">See <see cref="PendingCall.VersionMax"/>.</param>
-    /// <exception cref="CallFailedException">It did not answer.</exception>
+    /// <exception cref="CallFailedException">The broker did not respond.</exception>
     internal async Task<Answer<TResponse>> AskAsync<TRequest, TResponse>(
         BrokerAddress leader,
         IEnumerable<TopicPartition> partitions,
@@ -31,13 +31,13 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
         return await connection.CallAsync<TRequest, TResponse>(request, patience?.Limit(timeout) ?? timeout, ct, watch, versionMax).ConfigureAwait(false);
     }
 
-    /// <summary>Asks the leaders of a topic's partitions until each partition has its result.</summary>
+    /// <summary>Queries the leaders of a topic's partitions, retrying until each partition has a result.</summary>
     /// <param name="what">See <see cref="Patience"/>.</param>
     /// <param name="topic">The topic.</param>
-    /// <param name="partitions">Their numbers.</param>
-    /// <param name="ask">Asks one leader for its partitions, adds their results to the others, and returns the problem with one that has none.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">A partition had no result for as long as a call is tried, or cannot have one.</exception>
+    /// <param name="partitions">The partition numbers.</param>
+    /// <param name="ask">Queries one leader, adds its results to the dictionary, and returns the error of a failed partition, if any.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">A partition timed out, or failed with a non-retriable error.</exception>
     internal async Task<Dictionary<int, TResult>> AskEachAsync<TResult>(
         string what,
         string topic,

@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Connections;
 
-/// <summary>What answers is no broker, or none that speaks so.</summary>
-/// <param name="message">The rest of a sentence that begins with the connection.</param>
-/// <param name="remedy">What to do; null when it may cure itself.</param>
+/// <summary>The peer is not a Kafka broker, or expects a different security protocol.</summary>
+/// <param name="message">The reason, worded to follow "The connection broke:".</param>
+/// <param name="remedy">The suggested fix; null if the error may be transient.</param>
 internal sealed class NoBrokerException(string message, string? remedy = null) : IOException(message)
 {
     internal string? Remedy => remedy;

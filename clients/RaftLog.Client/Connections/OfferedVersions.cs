@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Connections;
 
-/// <summary>Which version of each API to use with one broker: the newest that both know.</summary>
+/// <summary>Selects the highest version of each API that both the client and one broker support.</summary>
 internal sealed class OfferedVersions
 {
     private readonly Dictionary<ApiKey, VersionRange> _offered = [];
@@ -8,18 +8,18 @@ internal sealed class OfferedVersions
 
     internal OfferedVersions(ApiVersionsResponse response)
     {
-        // A broker that names one twice is no reason to fail.
+        // Tolerate duplicate entries.
         foreach (var api in response.ApiKeys) _offered[(ApiKey)api.ApiKey] = new VersionRange(api.MinVersion, api.MaxVersion);
         foreach (var feature in response.FinalizedFeatures) _features[feature.Name] = feature.MaxVersionLevel;
     }
 
-    /// <summary>Asks a broker for its versions and features.</summary>
+    /// <summary>Creates the request for a broker's API versions and features.</summary>
     internal static ApiVersionsRequest NewRequest() => new() { ClientSoftwareName = "raftlog-dotnet", ClientSoftwareVersion = ConnectionServices.Version };
 
-    /// <summary>True when the cluster has switched a feature on (KIP-584).</summary>
+    /// <summary>Returns true if a feature is finalized at the given level or higher (KIP-584).</summary>
     internal bool HasFeature(string name, short level = 1) => _features.GetValueOrDefault(name) >= level;
 
-    /// <summary>Finds the version; false when there is none, with a sentence that says why.</summary>
+    /// <summary>Selects an API version. Returns false and an error message if there is no common version.</summary>
     internal bool TryChoose(ApiKey api, out short version, out string? problem, short versionMax = short.MaxValue)
     {
         var known = Known(api);
@@ -45,7 +45,9 @@ internal sealed class OfferedVersions
         _ => short.MaxValue,
     };
 
-    /// <summary>Later versions of some APIs name topics by their id, where this client has their names.</summary>
+    /// <summary>
+    /// Returns the versions that this client uses. Some APIs are capped because later versions identify topics by id instead of name.
+    /// </summary>
     private static VersionRange Known(ApiKey api)
     {
         var versions = MessageTable.Get(api).Versions;
@@ -55,11 +57,11 @@ internal sealed class OfferedVersions
             ApiKey.Fetch => versions with { Highest = 13 },
             ApiKey.DeleteTopics => versions with { Highest = 5 },
 
-            // Later ones take several groups at once, in other fields.
+            // Later versions batch several groups and use different fields.
             ApiKey.OffsetFetch => versions with { Highest = 7 },
             ApiKey.FindCoordinator => versions with { Highest = 3 },
 
-            // Later ones are for brokers.
+            // Later versions are for inter-broker use.
             ApiKey.AddPartitionsToTxn => versions with { Highest = 3 },
             _ => versions,
         };

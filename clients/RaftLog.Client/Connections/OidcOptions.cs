@@ -36,13 +36,13 @@ public sealed record OidcOptions
     internal string? EndpointName =>
         TokenEndpoint is { IsAbsoluteUri: true } url ? url.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped) : null;
 
-    /// <summary>Without secrets.</summary>
+    /// <summary>Describes the options without secrets.</summary>
     public override string ToString() => $"OIDC client {ClientId} at {EndpointName}";
 
     /// <summary>A copy that later changes to these options do not affect.</summary>
     internal OidcOptions Copy() => this with { Parameters = new Dictionary<string, string>(Parameters) };
 
-    /// <summary>An instance method, so that native AOT can drop the HTTP stack from programs that never create these options.</summary>
+    /// <summary>An instance method, so that native AOT can drop the HTTP stack from applications that never create these options.</summary>
     internal OidcTokenCache NewCache(RaftLogClientOptions client) => new(new OidcEndpoint(this, client), client);
 
     /// <exception cref="ArgumentException">An option is missing or invalid.</exception>

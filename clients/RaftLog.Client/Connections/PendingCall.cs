@@ -2,40 +2,42 @@ using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Connections;
 
-/// <summary>A request on its way. The connection tells it once what became of it: the answer, or that there will be none.</summary>
+/// <summary>A pending request. The connection completes it exactly once, with a response or a failure.</summary>
 internal abstract class PendingCall(ApiKey api, IWireMessage request)
 {
     internal ApiKey Api => api;
 
     internal IWireMessage Request => request;
 
-    /// <summary>The version it is written in, and answered.</summary>
+    /// <summary>The API version of the request and its response.</summary>
     internal short Version { get; set; }
 
-    /// <summary>The newest version that means what the caller does.</summary>
+    /// <summary>The highest version with the semantics that the caller expects.</summary>
     internal short VersionMax { get; set; } = short.MaxValue;
 
     internal int CorrelationId { get; set; }
 
-    /// <summary>How long the answer may take.</summary>
+    /// <summary>The response timeout.</summary>
     internal TimeSpan Timeout { get; init; }
 
-    /// <summary>Finds out whether it is worth waiting for so long; null when it is in any case.</summary>
+    /// <summary>Detects a leader change so that the wait can end early; null to wait for the full timeout.</summary>
     internal LeaderWatch? Watch { get; init; }
 
-    /// <summary>When the wait ends. The connection's own, as is <see cref="LookAt"/>.</summary>
+    /// <summary>The timestamp at which the call times out. Managed by the connection, like <see cref="LookAt"/>.</summary>
     internal long Deadline { get; set; }
 
-    /// <summary>When to look next whether the broker is still worth waiting for.</summary>
+    /// <summary>The timestamp of the next check for a timeout or leader change.</summary>
     internal long LookAt { get; set; }
 
-    /// <summary>True when nobody waits any more.</summary>
+    /// <summary>True if the caller is no longer waiting.</summary>
     internal virtual bool IsOver => false;
 
-    /// <summary>Takes the frame over that answers it, whose size is gone. No other answer is read meanwhile, so this is short and runs no program's code.</summary>
-    /// <returns>What follows from the answer, for the connection to begin when it reads on.</returns>
+    /// <summary>
+    /// Takes ownership of the response frame, which has no size prefix. Blocks the reader, so it must be fast and run no application code.
+    /// </summary>
+    /// <returns>The continuation for the connection to run.</returns>
     internal abstract ISequel Take(Payload frame);
 
-    /// <summary>There will be no answer.</summary>
+    /// <summary>Fails the call because no response will arrive.</summary>
     internal abstract void Fail(Problem problem, bool mayHaveArrived);
 }

@@ -1,41 +1,41 @@
 namespace RaftLog.Client;
 
-/// <summary>Who the client says it is, and how it proves that.</summary>
+/// <summary>SASL authentication options.</summary>
 public sealed record SaslOptions
 {
-    /// <summary>The mechanism; the broker has to offer it.</summary>
+    /// <summary>The mechanism, which must be enabled on the broker.</summary>
     public SaslMechanism Mechanism { get; set; }
 
-    /// <summary>The user; not for <see cref="SaslMechanism.OAuthBearer"/>.</summary>
+    /// <summary>The user name. Not used with <see cref="SaslMechanism.OAuthBearer"/>.</summary>
     public string? Username { get; set; }
 
     /// <summary>The user's password.</summary>
     public string? Password { get; set; }
 
     /// <summary>
-    /// Gets a token for <see cref="SaslMechanism.OAuthBearer"/>, each time one is needed: for new connections, and before a session ends. Who has to ask
-    /// somebody for it keeps it for as long as it is valid. It has <see cref="RaftLogClientOptions.ConnectTimeout"/> for that.
+    /// Provides a token for <see cref="SaslMechanism.OAuthBearer"/>. Called for each new connection and each reauthentication, so cache remotely
+    /// issued tokens while they are valid. Must return within <see cref="RaftLogClientOptions.ConnectTimeout"/>.
     /// </summary>
     public Func<CancellationToken, ValueTask<string>>? TokenProvider { get; set; }
 
     /// <summary>Gets the tokens for <see cref="SaslMechanism.OAuthBearer"/> from an OIDC issuer, instead of from <see cref="TokenProvider"/>.</summary>
     public OidcOptions? Oidc { get; set; }
 
-    /// <summary>What the broker is told besides the token, by name (KIP-342).</summary>
+    /// <summary>SASL extensions to send with the token, by name (KIP-342).</summary>
     public IDictionary<string, string> Extensions { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
-    /// True to send a password or token although the connection is not encrypted: anybody on the way can read it, and log in with it. Without this, a client
-    /// with <see cref="SaslMechanism.Plain"/> or <see cref="SaslMechanism.OAuthBearer"/> cannot be made without TLS.
+    /// True to allow sending a password or token over an unencrypted connection, where an eavesdropper can steal it. If false, creating a client with
+    /// <see cref="SaslMechanism.Plain"/> or <see cref="SaslMechanism.OAuthBearer"/> requires TLS.
     /// </summary>
     public bool AllowUnencryptedSecrets { get; set; }
 
     internal bool NeedsTls => Mechanism is SaslMechanism.Plain or SaslMechanism.OAuthBearer && !AllowUnencryptedSecrets;
 
-    /// <summary>Without secrets.</summary>
+    /// <summary>Describes the options without secrets.</summary>
     public override string ToString() => Username is null ? $"{Mechanism}" : $"{Mechanism} as {Username}";
 
-    /// <exception cref="ArgumentException">Something is missing, or cannot be sent.</exception>
+    /// <exception cref="ArgumentException">An option is missing or invalid.</exception>
     internal void Check()
     {
         if (!Enum.IsDefined(Mechanism)) throw new ArgumentOutOfRangeException(nameof(Mechanism), Mechanism, "There is no such mechanism.");

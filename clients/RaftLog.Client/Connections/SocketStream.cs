@@ -3,8 +3,8 @@ using System.Net.Sockets;
 namespace RaftLog.Client.Connections;
 
 /// <summary>
-/// The bytes of a TCP connection. Whoever reads waits with its own thread, and what arrives wakes nobody else: the runtime would have one thread see it and
-/// others handle it, which then look for more work before they sleep, and that costs more than a small answer. Writing does not wait while there is room.
+/// A TCP stream that blocks the reading thread instead of using the runtime's async socket I/O. Async I/O wakes an event thread and then pool threads
+/// that spin before sleeping, which costs more than a small response. Writes do not block while the send buffer has room.
 /// </summary>
 internal sealed class SocketStream : Stream
 {
@@ -13,7 +13,7 @@ internal sealed class SocketStream : Stream
     private Task _rest = Task.CompletedTask;
     private bool _isDrained;
 
-    /// <param name="socket">Connected, without the runtime's asynchronous calls. It ends with the stream.</param>
+    /// <param name="socket">A connected socket that has never been used asynchronously. The stream takes ownership.</param>
     internal SocketStream(Socket socket)
     {
         _socket = socket;
@@ -48,7 +48,7 @@ internal sealed class SocketStream : Stream
         {
             if (_isDrained) _socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead);
             var read = _socket.Receive(buffer, SocketFlags.None, out var error);
-            _isDrained = read < buffer.Length || error == SocketError.WouldBlock; // an empty buffer asks whether there is anything
+            _isDrained = read < buffer.Length || error == SocketError.WouldBlock; // a zero-byte read only waits for data
             if (error == SocketError.Success) return read;
             if (error != SocketError.WouldBlock) throw Broken(error);
         }
@@ -104,7 +104,7 @@ internal sealed class SocketStream : Stream
         return new IOException(cause.Message, cause);
     }
 
-    /// <summary>As much as there is room for.</summary>
+    /// <summary>Sends as many bytes as fit in the send buffer.</summary>
     private int Send(ReadOnlySpan<byte> buffer)
     {
         var sent = _socket.Send(buffer, SocketFlags.None, out var error);
@@ -116,7 +116,9 @@ internal sealed class SocketStream : Stream
         };
     }
 
-    /// <summary>On a thread of its own: once the runtime had to wait for room, it would look at everything that arrives, too.</summary>
+    /// <summary>
+    /// Uses a dedicated thread. An async write would register the socket with the runtime, which would then also wake for all incoming data.
+    /// </summary>
     private Task WriteRestAsync(ReadOnlyMemory<byte> rest) =>
         Task.Factory.StartNew(() => WriteAll(rest.Span), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

@@ -3,21 +3,21 @@ using System.Security.Cryptography.X509Certificates;
 namespace RaftLog.Client;
 
 /// <summary>
-/// How connections are encrypted, and whom the client believes. Files are read again for each new connection, so that renewed ones take effect by themselves.
-/// Nothing is fetched from addresses in certificates, and nobody is asked whether one was revoked.
+/// TLS encryption and trust options. Files are reloaded for each new connection, so renewed certificates take effect automatically. The client does
+/// not download from URLs in certificates and does not check revocation.
 /// </summary>
 /// <remarks>
-/// The trusted CAs and the client certificate each have at most one source: a file, PEM text, objects, a store or a callback. The client never disposes the
-/// program's certificate objects; keep them alive while it uses them.
+/// The trusted CAs and the client certificate each have at most one source: a file, PEM text, objects, a store or a callback. The client never
+/// disposes the application's certificate objects; keep them alive while it uses them.
 /// </remarks>
 public sealed record TlsOptions
 {
     internal const string PemStart = "-----BEGIN ";
 
-    /// <summary>False to connect without TLS although these options are there.</summary>
+    /// <summary>False to disable TLS while keeping these options.</summary>
     public bool Enabled { get; set; } = true;
 
-    /// <summary>The authorities that are believed, PEM; null for those of this machine. An intermediate one may stand here, too.</summary>
+    /// <summary>A PEM file with the trusted root or intermediate CAs; null for the system trust store.</summary>
     public string? CaFile { get; set; }
 
     /// <summary>The trusted CAs as PEM text.</summary>
@@ -32,10 +32,10 @@ public sealed record TlsOptions
     /// <summary>Returns the trusted CAs; called like <see cref="CertificateProvider"/>.</summary>
     public Func<CancellationToken, ValueTask<X509Certificate2Collection>>? CaProvider { get; set; }
 
-    /// <summary>The client's own certificate, for brokers that ask for one: PEM, followed by any intermediate ones, or PKCS#12 with its key.</summary>
+    /// <summary>The client certificate file for mutual TLS: either PEM, followed by any intermediate certificates, or PKCS#12 with its key.</summary>
     public string? CertificateFile { get; set; }
 
-    /// <summary>The certificate's private key, PEM; null when it is in <see cref="CertificateFile"/>.</summary>
+    /// <summary>A PEM file with the private key; null if the key is in <see cref="CertificateFile"/>.</summary>
     public string? KeyFile { get; set; }
 
     /// <summary>The client certificate as PEM text, followed by any intermediate certificates.</summary>
@@ -63,12 +63,12 @@ public sealed record TlsOptions
     public string? KeyPassword { get; set; }
 
     /// <summary>
-    /// The name that every broker's certificate must have; null for the host that the client connects to. For brokers behind a tunnel or a proxy, whose
-    /// certificates name something else.
+    /// The host name to verify in every broker's certificate; null for the host that the client connects to. Use it for brokers behind a tunnel or
+    /// proxy.
     /// </summary>
     public string? ServerName { get; set; }
 
-    /// <summary>Without the password and PEM text.</summary>
+    /// <summary>Describes the options without the password and PEM text.</summary>
     public override string ToString() => Enabled ? $"TLS (CaFile = {CaFile}, CertificateFile = {CertificateFile}, ServerName = {ServerName})" : "off";
 
     /// <summary>A copy that later changes to these options do not affect.</summary>
@@ -80,7 +80,7 @@ public sealed record TlsOptions
         IntermediateCertificates = IntermediateCertificates is null ? null : new X509Certificate2Collection(IntermediateCertificates),
     };
 
-    /// <exception cref="ArgumentException">Options do not fit together.</exception>
+    /// <exception cref="ArgumentException">The options are invalid or conflict.</exception>
     internal void Check()
     {
         CheckAtMostOne(
@@ -115,7 +115,7 @@ public sealed record TlsOptions
         return set.Length <= 1 ? set.Length == 1 : throw new ArgumentException($"{string.Join(" and ", set)} each set {what}: keep only one.");
     }
 
-    /// <summary>Errors quote a path, so a path must not be a key.</summary>
+    /// <summary>Rejects PEM text in a path option, because error messages quote paths and would leak a key.</summary>
     private static void CheckPath(string? path, string option, string pemOption)
     {
         if (path is not null && path.Contains(PemStart, StringComparison.Ordinal))

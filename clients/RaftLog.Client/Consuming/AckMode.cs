@@ -1,24 +1,31 @@
 namespace RaftLog.Client;
 
-/// <summary>What proves that a program is done with a record, and who commits it. A record that is not proven comes again, here or elsewhere.</summary>
+/// <summary>
+/// Controls when a record counts as acknowledged and how offsets are committed. An unacknowledged record is redelivered to this or another consumer.
+/// </summary>
 public enum AckMode
 {
-    /// <summary>Asking for the next record proves the last one. What is proven is committed now and then, and before a partition is given away.</summary>
+    /// <summary>
+    /// Requesting the next record acknowledges the previous record. Acknowledged offsets are committed periodically and on revocation.
+    /// </summary>
     OnNext,
 
-    /// <summary><see cref="Consumer{TKey,TValue}.Acknowledge"/> proves a record, in any order. What is proven is committed as above.</summary>
+    /// <summary>
+    /// The application calls <see cref="Consumer{TKey,TValue}.Acknowledge"/> for each record, in any order. Acknowledged offsets are committed
+    /// periodically and on revocation.
+    /// </summary>
     Explicit,
 
     /// <summary>
-    /// As <see cref="OnNext"/>, but nothing is committed without a call such as <see cref="Consumer{TKey,TValue}.CommitAsync"/>,
+    /// Like <see cref="OnNext"/>, but offsets are committed only by a call such as <see cref="Consumer{TKey,TValue}.CommitAsync"/>,
     /// <see cref="Consumer{TKey,TValue}.CommitThroughAsync"/> or <see cref="Consumer{TKey,TValue}.CommitRecordsAsync"/>.
     /// </summary>
     Manual,
 
     /// <summary>
-    /// A batch is done when a transaction that has its offsets is committed: see <see cref="Transaction{TKey,TValue}.SendOffsetsAsync"/>. It comes again if
-    /// the transaction is aborted, or if the program asks for the next batch without having sent them. The consumer itself commits only where it began, and is read with
-    /// <see cref="Consumer{TKey,TValue}.ReadBatchesAsync"/> only.
+    /// A batch is acknowledged when a transaction that contains its offsets commits; see <see cref="Transaction{TKey,TValue}.SendOffsetsAsync"/>. The
+    /// batch is redelivered if the transaction aborts, or if the application requests the next batch without sending the offsets. The consumer itself
+    /// commits only its start offsets, and supports only <see cref="Consumer{TKey,TValue}.ReadBatchesAsync"/>.
     /// </summary>
     Transactional,
 }

@@ -1,7 +1,7 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Wakes one who waits for something to change. He takes <see cref="Next"/>, then looks, then waits for it: what changes after his look wakes him. Thread-safe.
+/// An async change notification. To avoid missed wake-ups, read <see cref="Next"/>, check the condition, and then await the task. Thread-safe.
 /// </summary>
 internal sealed class AsyncSignal
 {
@@ -12,7 +12,7 @@ internal sealed class AsyncSignal
 
     internal void Set() => Interlocked.Exchange(ref _next, New()).SetResult();
 
-    /// <summary>Waits for a signal, but no longer than this.</summary>
+    /// <summary>Waits for a signal or a timeout.</summary>
     internal static async ValueTask WaitAsync(Task next, TimeSpan limit, TimeProvider time)
     {
         if (limit > TimeSpan.Zero) await next.WaitAsync(limit, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

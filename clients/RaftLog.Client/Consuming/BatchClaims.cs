@@ -3,8 +3,8 @@ using RaftLog.Client.Transactions;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Sees to it that each batch of a passage is in exactly one transaction that is committed. A transaction can claim only the batch that begins where the last
-/// claim ends, and what was handed out and is not claimed comes again. Thread-safe.
+/// Ensures that each batch of a <c>Passage</c> belongs to exactly one committed transaction. A transaction can claim only the batch that starts where
+/// the last claim ends. Delivered but unclaimed records are redelivered. Thread-safe.
 /// </summary>
 internal sealed class BatchClaims(Passage passage, long start)
 {
@@ -23,12 +23,12 @@ internal sealed class BatchClaims(Passage passage, long start)
 
     internal OwnedPartition Partition => passage.Partition;
 
-    /// <summary>True when a producer has given up on learning what became of its claim. The group's offset tells.</summary>
+    /// <summary>True if the claiming transaction ended with an unknown outcome. The group's committed offset resolves it.</summary>
     internal bool IsInDoubt => _isInDoubt;
 
     private long ClaimedEnd => _holder is null ? passage.Proven : _claimed.End;
 
-    /// <summary>The program gets a batch that ends before an offset.</summary>
+    /// <summary>Records the delivery of a batch with the given exclusive end offset.</summary>
     internal BatchOrigin HandOut(ConsumerFlow flow, long end)
     {
         lock (_gate)
@@ -39,8 +39,8 @@ internal sealed class BatchClaims(Passage passage, long start)
         }
     }
 
-    /// <exception cref="RaftLogException">The batch is not the next one any more.</exception>
-    /// <exception cref="InvalidOperationException">It is claimed or proven already.</exception>
+    /// <exception cref="RaftLogException">The partition is no longer assigned, or the batch is no longer next in order.</exception>
+    /// <exception cref="InvalidOperationException">The batch is already claimed or acknowledged.</exception>
     internal void Claim(TransactionWork transaction, in BatchOrigin batch)
     {
         lock (_gate)
@@ -58,7 +58,7 @@ internal sealed class BatchClaims(Passage passage, long start)
         }
     }
 
-    /// <summary>A transaction that has claimed something is over.</summary>
+    /// <summary>Applies a finished transaction's outcome to its claim.</summary>
     internal void Release(TransactionWork transaction, TransactionOutcome outcome)
     {
         lock (_gate)
@@ -70,15 +70,15 @@ internal sealed class BatchClaims(Passage passage, long start)
         }
     }
 
-    /// <summary>Ends a doubt by the group's stable offset.</summary>
+    /// <summary>Resolves an unknown outcome from the group's stable offset.</summary>
     internal void Resolve(long committed)
     {
         lock (_gate) Settle(committed == _claimed.End);
     }
 
-    /// <summary>Has the passage go on behind the last claim. Only for who reads.</summary>
-    /// <param name="isFetchLost">True when what was fetched and not handed out is gone.</param>
-    /// <returns>True when records come again.</returns>
+    /// <summary>Rewinds to the end of the last claim. Called only by the read loop.</summary>
+    /// <param name="isFetchLost">True if fetched but undelivered records were discarded.</param>
+    /// <returns>True if records will be redelivered.</returns>
     internal bool TakeBack(bool isFetchLost = false)
     {
         lock (_gate)

@@ -3,8 +3,8 @@ using RaftLog.Client.Telemetry;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Collects records of all partitions into batches by count and time. A collected record is not in the program's hands yet, so a rebalance drops it
-/// instead of waiting for it. One user at a time.
+/// Collects records of all partitions into batches by count and time. Collected records are not delivered yet, so a rebalance drops them instead of
+/// waiting. Not thread-safe.
 /// </summary>
 internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDecoder<TKey, TValue> decoder, ConsumerTelemetry telemetry, BatchOptions options)
 {
@@ -12,12 +12,12 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     private readonly bool _isExplicit = flow.Settings.AckMode == AckMode.Explicit;
     private int _count;
 
-    /// <summary>The last fetched batch. Its records from <see cref="_taken"/> on did not fit yet.</summary>
+    /// <summary>The last fetched batch. Its records starting at index <see cref="_taken"/> are not collected yet.</summary>
     private ReadyBatch _fetched;
     private IReadOnlyList<ConsumedRecord<TKey, TValue>> _decoded = [];
     private int _taken;
 
-    /// <summary>True if a partition of the delivered batch was revoked, lost or moved since.</summary>
+    /// <summary>True if a partition of the delivered batch has since been revoked, lost or repositioned by a seek.</summary>
     internal bool HasEndedPassage => _collected.Keys.Any(static p => p.IsOver);
 
     /// <summary>Delivers the next batch. Call <see cref="Complete"/> or <see cref="Redeliver"/> before the next call.</summary>
@@ -33,7 +33,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
         }
     }
 
-    /// <summary>The program has processed the batch.</summary>
+    /// <summary>Marks the batch as processed.</summary>
     internal void Complete()
     {
         foreach (var (passage, records) in _collected)
@@ -45,7 +45,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
         Clear();
     }
 
-    /// <summary>The program has not processed the batch: its records come again.</summary>
+    /// <summary>Rewinds so that the unprocessed batch is redelivered.</summary>
     internal void Redeliver()
     {
         foreach (var passage in _collected.Keys.Where(static p => !p.IsOver)) passage.Partition.MoveTo(passage.Proven);
@@ -59,11 +59,11 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
         flow.Pulse.Beat();
     }
 
-    /// <summary>Collects until the batch is full, its time is over, or the next record is undeserializable.</summary>
+    /// <summary>Collects until the batch is full, MaxWait expires, or the next record cannot be deserialized.</summary>
     private async ValueTask FillAsync(CancellationToken ct)
     {
         using var due = new CancellationTokenSource(Timeout.InfiniteTimeSpan, flow.Pulse.Time);
-        using var waking = due.Token.UnsafeRegister(static state => ((ConsumerFlow)state!).Wake(), flow); // passed here
+        using var waking = due.Token.UnsafeRegister(static state => ((ConsumerFlow)state!).Wake(), flow); // the state argument
         var isTimed = false;
         while (true)
         {

@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Where a batch in the program's hands comes from, for a transaction that takes its offset.</summary>
-/// <param name="Flow">Its consumer.</param>
-/// <param name="Claims">Those of its passage.</param>
-/// <param name="Start">Where the batch before it ended.</param>
-/// <param name="End">The offset behind its last record.</param>
+/// <summary>The origin of a delivered batch, which a transaction needs to commit its offset.</summary>
+/// <param name="Flow">The consumer that delivered the batch.</param>
+/// <param name="Claims">The claims of the batch's <c>Passage</c>.</param>
+/// <param name="Start">The end offset of the previous batch.</param>
+/// <param name="End">The offset after the batch's last record.</param>
 internal readonly record struct BatchOrigin(ConsumerFlow Flow, BatchClaims Claims, long Start, long End);

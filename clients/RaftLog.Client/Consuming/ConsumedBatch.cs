@@ -3,7 +3,10 @@ using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client;
 
-/// <summary>Records of one partition, in order and with none left out. Their offsets have gaps where there were transactions or compaction. All of it is the program's to keep.</summary>
+/// <summary>
+/// Consecutive records of one partition, in offset order. Transactions and compaction can leave gaps in the offsets. The application may retain the
+/// batch and its records.
+/// </summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<TKey, TValue>>
@@ -11,7 +14,7 @@ public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<T
     private readonly ConsumedRecord<TKey, TValue>[] _records;
     private readonly BatchOrigin? _origin;
 
-    /// <summary>Creates a batch, for example in a unit test. A transaction cannot take its offsets.</summary>
+    /// <summary>Creates a batch, for example in a unit test. Its offsets cannot be sent to a transaction.</summary>
     /// <param name="records">At least one record, all of the same partition.</param>
     /// <exception cref="ArgumentException">There is no record, or the records are of several partitions.</exception>
     public ConsumedBatch(IEnumerable<ConsumedRecord<TKey, TValue>> records)
@@ -32,16 +35,16 @@ public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<T
     /// <summary>The partition.</summary>
     public int Partition { get; }
 
-    /// <summary>How many records; at least one.</summary>
+    /// <summary>The number of records; at least one.</summary>
     public int Count => _records.Length;
 
     internal BatchOrigin Origin =>
         _origin ?? throw new InvalidOperationException("This batch was not read by a consumer. A transaction needs a batch of ReadBatchesAsync.");
 
-    /// <summary>One of the records.</summary>
+    /// <summary>Gets the record at an index.</summary>
     public ConsumedRecord<TKey, TValue> this[int index] => _records[index];
 
-    /// <summary>The records as memory that stays as it is.</summary>
+    /// <summary>The records as memory that the client never modifies or reuses.</summary>
     public ReadOnlyMemory<ConsumedRecord<TKey, TValue>> Memory => _records;
 
     /// <inheritdoc/>

@@ -13,13 +13,15 @@ public sealed partial class Consumer<TKey, TValue>
     public long? GetPosition(TopicPartition partition) =>
         _flow.Owned.TryGetValue(partition, out var owned) && _flow.HasPosition(owned) ? owned.Passage.Position : null;
 
-    /// <summary>The position and lag of each owned partition, paused or not. Asks the leaders for the end offsets. Empty before the first read.</summary>
-    /// <exception cref="RaftLogException">A partition had no leader for as long as a call is tried.</exception>
+    /// <summary>
+    /// Returns the position and lag of each owned partition, paused or not. Queries the leaders for end offsets. Empty before the first read.
+    /// </summary>
+    /// <exception cref="RaftLogException">A partition had no leader within the call timeout.</exception>
     public Task<IReadOnlyDictionary<TopicPartition, PartitionLag>> GetLagAsync(CancellationToken ct = default) => _flow.Lag.GetAsync(ct);
 
-    /// <summary>Commits the offset behind the last of these records in each of their partitions, as <see cref="CommitOffsetsAsync"/> does.</summary>
+    /// <summary>Commits the offset after the last given record of each partition, like <see cref="CommitOffsetsAsync"/>.</summary>
     /// <param name="records">Processed records, in any order. Earlier records of their partitions count as processed too.</param>
-    /// <param name="ct">Ends the wait.</param>
+    /// <param name="ct">Cancels the wait.</param>
     /// <inheritdoc cref="CommitOffsetsAsync" path="/returns|/exception"/>
     /// <remarks>In a <see cref="RunAsync"/> handler it marks these records as finished, and commits up to each partition's first unfinished record.</remarks>
     public async Task<IReadOnlyList<TopicPartition>> CommitRecordsAsync(IEnumerable<ConsumedRecord<TKey, TValue>> records, CancellationToken ct = default)
@@ -51,9 +53,9 @@ public sealed partial class Consumer<TKey, TValue>
     /// </summary>
     /// <remarks>With <see cref="RunAsync"/>, whose records finish in any order, no offset beyond the first unfinished record is committed.</remarks>
     /// <param name="offsets">For each partition the offset of the next record to process, which is the last processed offset plus one.</param>
-    /// <param name="ct">Ends the wait.</param>
+    /// <param name="ct">Cancels the wait.</param>
     /// <returns>The partitions that were not committed, because the consumer does not own them or has not delivered the records before the offset.</returns>
-    /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
+    /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the call timed out.</exception>
     /// <exception cref="InvalidOperationException">The mode is not <see cref="AckMode.Manual"/>.</exception>
     public async Task<IReadOnlyList<TopicPartition>> CommitOffsetsAsync(IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken ct = default)
     {
@@ -67,7 +69,7 @@ public sealed partial class Consumer<TKey, TValue>
         var (accepted, skipped) = (new Dictionary<OwnedPartition, long>(), new List<TopicPartition>());
         foreach (var (name, offset) in offsets)
         {
-            // A later CommitAsync commits what is proven, which must not be less.
+            // Acknowledge through the offset, so that a later CommitAsync does not commit a lower offset.
             var partition = _flow.Owned.GetValueOrDefault(name);
             partition?.Passage.ProveThrough(offset - 1);
             if (partition is not null && offset <= partition.Committable) accepted[partition] = offset;

@@ -7,18 +7,18 @@ using RaftLog.Client.Telemetry;
 namespace RaftLog.Client;
 
 /// <summary>
-/// Reads topics together with the other consumers of its group: each partition has one of them at a time. Made by
+/// Consumes topics as a member of a consumer group, in which each partition is assigned to one consumer at a time. Created by
 /// <see cref="RaftLogClient.CreateConsumer{TKey,TValue}"/>.
 /// </summary>
 /// <remarks>
-/// Each record comes at least once. Asking for the next record says that the program is done with the last one; a loop that ends otherwise, by an exception
-/// or by <c>break</c>, gets its last record again.
+/// Delivery is at least once. Requesting the next record acknowledges the previous record. If the loop exits through an exception or <c>break</c>,
+/// its last record is redelivered.
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TValue>
 {
-    /// <summary>An estimate of what a record in a lane takes besides its key and value.</summary>
+    /// <summary>The estimated memory overhead of a queued record, excluding its key and value.</summary>
     private const int QueuedRecordBytes = 128;
 
     private readonly ConsumerFlow _flow;
@@ -38,25 +38,27 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         (_isExplicit, _isHosted) = (settings.AckMode == AckMode.Explicit, settings.Group.IsHosted);
     }
 
-    /// <summary>The partitions that it has now, each from the time at which its start offset is known.</summary>
+    /// <summary>The currently assigned partitions. A partition appears once its start offset is known.</summary>
     public IReadOnlyCollection<TopicPartition> Partitions => [.. _flow.Owned.Values.Where(static p => p.IsVisible).Select(static p => p.Id.Name)];
 
-    /// <summary>For a host that commits the offsets in transactions of its own.</summary>
+    /// <summary>Exposed for exactly-once handlers, which commit offsets in their own transactions.</summary>
     internal ConsumerFlow Flow => _flow;
 
-    /// <summary>Tells such a host that another record of <see cref="RunAsync"/> is done.</summary>
+    /// <summary>Notifies an exactly-once host each time <see cref="RunAsync"/> finishes a record.</summary>
     internal Action? OnFinished { get; set; }
 
-    /// <summary>True while such a host has no room for what it makes of records behind one that is not done.</summary>
+    /// <summary>Returns true while an exactly-once host cannot buffer more output for records that follow an unfinished record.</summary>
     internal Func<bool>? IsCrowded { get; set; }
 
     /// <summary>
-    /// Reads record by record, and joins the group first if need be. Ends only by <paramref name="ct"/> or an exception. A later call goes on at the first
-    /// record that is not proven; two at once are an error.
+    /// Reads one record at a time, joining the group first if needed. Runs until <paramref name="ct"/> is cancelled or an exception occurs. A later
+    /// call resumes at the first unacknowledged record. Concurrent reads are not allowed.
     /// </summary>
-    /// <param name="ct">Ends the reading. The consumer stays in its group until it is disposed.</param>
-    /// <exception cref="RaftLogException">The group refuses this consumer, or nothing could be read for as long as a call is tried.</exception>
-    /// <exception cref="RecordFormatException">A record cannot be deserialized. All before it in its partition were delivered, and a later call stays at it.</exception>
+    /// <param name="ct">Stops reading. The consumer stays in its group until it is disposed.</param>
+    /// <exception cref="RaftLogException">The group rejected this consumer, or reading kept failing for the whole call timeout.</exception>
+    /// <exception cref="RecordFormatException">
+    /// A record cannot be deserialized. All earlier records of its partition were delivered, and a later call retries the same record.
+    /// </exception>
     /// <exception cref="InvalidOffsetException">An offset is missing or out of range, and the options forbid a reset.</exception>
     public async IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
@@ -83,7 +85,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
                 _telemetry.Consumed(passage.Partition.Id.Name, records: 1);
                 yield return records[i];
 
-                // The program is back, and has not failed.
+                // The application requested the next record, so this record was processed.
                 if (!_isExplicit) passage.Prove(offset + 1);
                 _flow.Pulse.Beat();
                 ct.ThrowIfCancellationRequested();
@@ -92,7 +94,10 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         }
     }
 
-    /// <summary>Reads as <see cref="ReadAsync"/> does, but as many records at a time as came together from one partition. Asking for the next batch proves the last.</summary>
+    /// <summary>
+    /// Like <see cref="ReadAsync"/>, but returns the records fetched together from one partition as a batch. Requesting the next batch acknowledges
+    /// the previous batch.
+    /// </summary>
     /// <inheritdoc cref="ReadAsync"/>
     public async IAsyncEnumerable<ConsumedBatch<TKey, TValue>> ReadBatchesAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
@@ -128,17 +133,19 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     }
 
     /// <summary>
-    /// Calls a handler for each record, for many at once. A record is proven when its handler has ended, or by <see cref="Acknowledge"/> with
-    /// <see cref="AckMode.Explicit"/>. Offsets are committed up to the first record that is not proven. Ends only by <paramref name="ct"/> or an exception.
+    /// Calls a handler for each record, concurrently. A record is acknowledged when the handler returns, or by <see cref="Acknowledge"/> with
+    /// <see cref="AckMode.Explicit"/>. Offsets are committed up to the first unacknowledged record. Runs until <paramref name="ct"/> is cancelled or
+    /// an exception occurs.
     /// </summary>
     /// <param name="handler">
-    /// Works on one record. If it throws, no more are begun, and those under way end; then the exception comes out here, and a later call gets the record
-    /// again.
+    /// Processes one record. If it throws, this method stops dispatching, waits for running calls, and rethrows. A later call redelivers the record.
     /// </param>
-    /// <param name="options">Order and concurrency; null for 16 at once, in order for each key.</param>
-    /// <param name="ct">Ends the reading, and is handed to the handler.</param>
-    /// <exception cref="RaftLogException">The group refuses this consumer, or nothing could be read for as long as a call is tried.</exception>
-    /// <exception cref="RecordFormatException">A record cannot be deserialized. All before it in its partition were delivered, and a later call stays at it.</exception>
+    /// <param name="options">Ordering and concurrency; null for 16 concurrent records, ordered per key.</param>
+    /// <param name="ct">Stops reading. Also passed to the handler.</param>
+    /// <exception cref="RaftLogException">The group rejected this consumer, or reading kept failing for the whole call timeout.</exception>
+    /// <exception cref="RecordFormatException">
+    /// A record cannot be deserialized. All earlier records of its partition were delivered, and a later call retries the same record.
+    /// </exception>
     /// <exception cref="InvalidOffsetException">An offset is missing or out of range, and the options forbid a reset.</exception>
     public async Task RunAsync(
         Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions? options = null, CancellationToken ct = default)
@@ -150,8 +157,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     }
 
     /// <summary>
-    /// Says that the program is done with a record, which <see cref="AckMode.Explicit"/> needs for each one, in any order. What is no longer this consumer's is
-    /// passed over.
+    /// Marks a record as processed. With <see cref="AckMode.Explicit"/>, call it for every record, in any order. Records of partitions that are no
+    /// longer assigned are ignored.
     /// </summary>
     public void Acknowledge(in ConsumedRecord<TKey, TValue> record)
     {
@@ -161,19 +168,19 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     }
 
     /// <summary>
-    /// Commits now what is proven, which is not the record that the program is working on: <see cref="CommitThroughAsync"/> includes that. What has gone to
-    /// others meanwhile is left out, and comes again there.
+    /// Commits the acknowledged offsets now. This excludes the record being processed; use <see cref="CommitThroughAsync"/> to include it. Partitions
+    /// that are no longer assigned are skipped, and their new owner receives the records again.
     /// </summary>
-    /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
+    /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the call timed out.</exception>
     public Task CommitAsync(CancellationToken ct = default) => _flow.CommitAsync([.. _flow.Owned.Values], ct);
 
     /// <summary>
-    /// Marks a record of <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/> as done, with all before it in its partition, and commits as
-    /// <see cref="CommitAsync"/> does. For a batch, pass its last record. Records that the loop has already moved past are committed too: to commit no
-    /// more than given records, call <see cref="CommitRecordsAsync"/>.
+    /// Acknowledges a record from <see cref="ReadAsync"/> or <see cref="ReadBatchesAsync"/> and all earlier records of its partition, then commits
+    /// like <see cref="CommitAsync"/>. For a batch, pass its last record. Records that the loop has already moved past are committed too; to commit
+    /// only up to specific records, call <see cref="CommitRecordsAsync"/>.
     /// </summary>
     /// <remarks>In a <see cref="RunAsync"/> handler it marks only this record, and commits up to the partition's first unfinished record.</remarks>
-    /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
+    /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the call timed out.</exception>
     /// <exception cref="InvalidOperationException">The mode is <see cref="AckMode.Explicit"/> or <see cref="AckMode.Transactional"/>.</exception>
     public Task CommitThroughAsync(ConsumedRecord<TKey, TValue> record, CancellationToken ct = default)
     {
@@ -186,17 +193,17 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     }
 
     /// <summary>
-    /// Moves the consumer in those partitions of a topic that it has now, or that <see cref="ConsumerOptions{TKey,TValue}.Partitions"/> names. The next record
-    /// comes from there. A group member has no partitions before its first read: seek in <see cref="ConsumerOptions{TKey,TValue}.OnPartitionsAssigned"/>.
+    /// Seeks in the partitions of a topic that are currently assigned or listed in <see cref="ConsumerOptions{TKey,TValue}.Partitions"/>. A group
+    /// member has no partitions before its first read, so seek in <see cref="ConsumerOptions{TKey,TValue}.OnPartitionsAssigned"/>.
     /// </summary>
     /// <remarks>
-    /// The new position is what is committed next. The exception is a seek to <see cref="RecordFormatException.Offset"/> + 1 with
-    /// <see cref="AckMode.Explicit"/>: the records before it still have to be acknowledged.
+    /// The next commit stores the new position, except after a seek to <see cref="RecordFormatException.Offset"/> + 1 with
+    /// <see cref="AckMode.Explicit"/>: the earlier records must still be acknowledged.
     /// </remarks>
     /// <param name="topic">The topic.</param>
-    /// <param name="position">Where; partitions that it does not name stay where they are.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">A partition has no leader to ask.</exception>
+    /// <param name="position">The new position. Partitions that it does not name are unchanged.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">A partition has no leader.</exception>
     public Task SeekAsync(string topic, Position position, CancellationToken ct = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
@@ -204,40 +211,40 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         return _flow.SeekAsync([.. _flow.Owned.Values], topic, only: null, position, ct);
     }
 
-    /// <summary>As <see cref="SeekAsync"/>, but for one partition. A partition that the consumer does not own is ignored.</summary>
+    /// <summary>Like <see cref="SeekAsync"/>, for one partition. A partition that the consumer does not own is ignored.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="position">The new position.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">The partition has no leader to ask.</exception>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">The partition has no leader.</exception>
     public Task SeekPartitionAsync(TopicPartition partition, Position position, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(position);
         return _flow.SeekAsync([.. _flow.Owned.Values], partition.Topic, partition.Partition, position, ct);
     }
 
-    /// <summary>Delivers no more records of some partitions, and keeps them. Those that it does not have are passed over.</summary>
+    /// <summary>Pauses delivery from the given partitions, which stay assigned. Unassigned partitions are ignored.</summary>
     public void Pause(IEnumerable<TopicPartition> partitions) => _flow.Pause(partitions, isPaused: true);
 
-    /// <summary>Goes on with partitions that were paused.</summary>
+    /// <summary>Resumes delivery from paused partitions.</summary>
     public void Resume(IEnumerable<TopicPartition> partitions) => _flow.Pause(partitions, isPaused: false);
 
     /// <summary>
-    /// Calls <see cref="ConsumerOptions{TKey,TValue}.OnPartitionsRevoked"/>, commits what is proven, and leaves the group. Who still reads gets an
-    /// <see cref="ObjectDisposedException"/>. Each call waits until that is done, but not one that comes from a callback of the consumer or from a handler of
-    /// <see cref="RunAsync"/>: the consumer ends after those.
+    /// Calls <see cref="ConsumerOptions{TKey,TValue}.OnPartitionsRevoked"/>, commits the acknowledged offsets, and leaves the group. An active read
+    /// throws <see cref="ObjectDisposedException"/>. Waits for the shutdown, unless called from a consumer callback or a <see cref="RunAsync"/>
+    /// handler; the shutdown then completes after that code returns.
     /// </summary>
     public ValueTask DisposeAsync() => _flow.DisposeAsync();
 
-    /// <summary>As <see cref="DisposeAsync"/>, but without waiting for records that are being worked on: they come again elsewhere.</summary>
+    /// <summary>Like <see cref="DisposeAsync"/>, but does not wait for records in progress. They are redelivered to the next owner.</summary>
     internal Task LeaveAsync() => _flow.LeaveAsync();
 
-    /// <summary>Cancelled when the partition of a record that is being worked on goes to others.</summary>
+    /// <summary>Returns a token that is cancelled when the record's partition is revoked or lost.</summary>
     internal CancellationToken EndingOf(in ConsumedRecord<TKey, TValue> record) =>
         _flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition)
             ? partition.Passage.Ending
             : new CancellationToken(canceled: true);
 
-    /// <summary>Ends without a word to the group, as the process may.</summary>
+    /// <summary>Stops without notifying the group, like a process crash.</summary>
     internal Task AbandonAsync() => _flow.AbandonAsync();
 
     /// <summary>Returns only if the lanes were drained for an undeserializable record that the consumer no longer has to report.</summary>
@@ -245,9 +252,9 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     {
         using var reading = _flow.Begin();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        using var call = _flow.BeginCall(); // the lanes take it along
+        using var call = _flow.BeginCall(); // the lane workers inherit this AsyncLocal
 
-        // A hosted record is tried until it succeeds. When the reading fails, the next run does that: this one would never end.
+        // A hosted handler retries until it succeeds. Cancel it when reading fails, or this run would never end; the next run retries.
         var lanes = _isHosted
             ? new WorkLanes<TKey, TValue>(handler, options, _flow.Pulse, stop, stop.Token) { OnRoom = _flow.Wake, OnFinished = OnFinished }
             : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, _flow.Pulse, stop, ct)
@@ -260,7 +267,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // A record has failed, or the program ends.
+            // A handler failed, or the caller cancelled.
         }
         finally
         {
@@ -289,7 +296,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             }
             catch (Exception e)
             {
-                // The program may go on behind this record, so those before it are worked on first. One of them may fail.
+                // The application may seek past this record, so finish the earlier records first. One of them may fail.
                 await _flow.WaitAsync(lanes.DrainAsync(passage), ct).ConfigureAwait(false);
                 ct.ThrowIfCancellationRequested();
 
@@ -299,7 +306,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             }
 
             var decoded = decoder.Of(passage.Partition.Id.Topic);
-            var keys = decoded.KeyHashes!; // asked for
+            var keys = decoded.KeyHashes!; // requested with hashesKeys
 
             // The partitions of a topic get consecutive lanes.
             var partitionLane = (passage.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue) + passage.Partition.Id.Partition;
@@ -333,7 +340,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         }
     }
 
-    /// <summary>Logs once for each passage: a program that acknowledges slowly reaches the limit again and again.</summary>
+    /// <summary>Logs once per <c>Passage</c>, because an application that acknowledges slowly hits the limit repeatedly.</summary>
     private void ReportStall(Passage passage)
     {
         if (passage.IsStallReported) return;

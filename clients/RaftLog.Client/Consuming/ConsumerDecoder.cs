@@ -21,14 +21,16 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
 
     /// <summary>The records before the first undeserializable one, valid until the next call. The rest of the batch becomes the flow's next batch.</summary>
     /// <param name="batch">The batch.</param>
-    /// <param name="failure">Null unless the first record is undeserializable. So the program gets all earlier records before the failure.</param>
+    /// <param name="failure">
+    /// Null unless the first record is undeserializable. So the application gets all earlier records before the failure.
+    /// </param>
     internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in ReadyBatch batch, out RecordFormatException? failure)
     {
         var records = For(batch).Decode(batch.Batch, out failure);
         if (failure is null) return records;
         if (!batch.IsWanted)
         {
-            // The consumer was moved or disposed during deserialization, and the batch's bytes may be released.
+            // A seek or disposal occurred during deserialization, so the batch's bytes may have been released.
             failure = null;
             return [];
         }
@@ -38,7 +40,9 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
         return records;
     }
 
-    /// <summary>Skips an undeserializable record if the program wants that; otherwise throws. The record is committed with those around it.</summary>
+    /// <summary>
+    /// Skips an undeserializable record if OnDeserializationError allows it; otherwise throws. Later commits cover the skipped offset.
+    /// </summary>
     internal async ValueTask SkipAsync(ReadyBatch batch, RecordFormatException failure, CancellationToken ct)
     {
         if (!batch.IsWanted) return;

@@ -7,8 +7,9 @@ using RaftLog.Client.Telemetry;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// What a consumer does between two records: it gives up and takes partitions as its group wants, calls the program back, and finds the next batch. So a
-/// callback never runs beside the program's own loop, and a partition is given up when no record of it is in the program's hands.
+/// The consumer's work between records: revokes and assigns partitions as the group directs, invokes callbacks, and finds the next batch. As a
+/// result, callbacks never run concurrently with the application's read loop, and a partition is revoked only while none of its records is being
+/// processed.
 /// </summary>
 internal sealed class ConsumerFlow : IAsyncDisposable
 {
@@ -25,14 +26,14 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private readonly GroupOffsets _offsets;
     private readonly PassageFetcher _fetcher;
 
-    /// <summary>Held while the consumer is at work, and not while the program is.</summary>
+    /// <summary>Held while the consumer works between records, and released while the application processes them.</summary>
     private readonly SemaphoreSlim _inside = new(1);
     private readonly SharedEnd _ending;
 
-    /// <summary>Seeks in partitions that the program chose, before the first read. Also the lock under which such partitions become owned.</summary>
+    /// <summary>Seeks in manually assigned partitions before the first read. Also the lock under which those partitions become owned.</summary>
     private readonly Dictionary<TopicPartition, long> _earlySeeks = [];
 
-    /// <summary>Replaced as a whole, by who is inside.</summary>
+    /// <summary>Copy-on-write. Replaced only while holding <c>_inside</c>.</summary>
     private volatile IReadOnlyDictionary<TopicPartition, OwnedPartition> _owned = new Dictionary<TopicPartition, OwnedPartition>();
     private GroupTarget? _reached;
     private ClusterView? _checkedView;
@@ -48,9 +49,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <summary>True while the start offsets of some partitions are looked up in the background.</summary>
     private bool _awaitsStarts;
 
-    /// <param name="client">The cluster.</param>
-    /// <param name="settings">The consumer's.</param>
-    /// <param name="forget">Called when the consumer has ended.</param>
+    /// <param name="client">The client.</param>
+    /// <param name="settings">The consumer settings.</param>
+    /// <param name="forget">Called when the consumer has closed.</param>
     internal ConsumerFlow(RaftLogClient client, ConsumerSettings settings, Action forget)
     {
         (_client, _settings, _ending, _log) = (client, settings, new SharedEnd(forget), ConsumerLog.Of(client));
@@ -67,7 +68,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     internal LagMonitor Lag { get; }
 
-    /// <summary>To be told of each record that the program asks for.</summary>
+    /// <summary>Must be notified each time the application requests a record.</summary>
     internal Pulse Pulse { get; }
 
     /// <summary>True when <see cref="TendAsync"/> has something to do.</summary>
@@ -81,14 +82,16 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     internal ILogger Log => _log;
 
-    /// <summary>Waits until no record of these partitions is at work any more; null where asking for the next record says so.</summary>
+    /// <summary>
+    /// Waits until no record of the given partitions is in progress. Null for read loops, where requesting the next record implies that.
+    /// </summary>
     internal Func<IReadOnlyCollection<OwnedPartition>, Task>? Settle { get; set; }
 
     /// <summary>Called after partitions were resumed; null unless handlers run.</summary>
     internal Action? OnResumed { get; set; }
 
-    /// <summary>Begins to read from the first record on that is not proven. Dispose the result at the end.</summary>
-    /// <exception cref="InvalidOperationException">Somebody reads already.</exception>
+    /// <summary>Starts reading at the first unacknowledged record. Dispose the result when the read ends.</summary>
+    /// <exception cref="InvalidOperationException">Another read is in progress.</exception>
     internal Reading Begin(bool inBatches = false)
     {
         Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
@@ -98,7 +101,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             throw new InvalidOperationException("This consumer is being read from already. Make another one of the same group: they share the partitions.");
         foreach (var partition in _owned.Values)
         {
-            // A commit may be under way, and is about the passage as it is.
+            // Keep the current Passage, because an in-flight transaction commit may refer to it.
             if (_offsets.IsTransactional) partition.Passage.Claims.TakeBack(isFetchLost: true);
             else partition.MoveTo(partition.Passage.Proven);
         }
@@ -107,13 +110,15 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         return new Reading(this);
     }
 
-    /// <summary>The next batch with records, after all that there is to do before.</summary>
-    /// <param name="ct">Ends the reading.</param>
-    /// <param name="due">Once it is cancelled, the call returns the default value instead of waiting for a fetch. Call <see cref="Wake"/> then.</param>
-    /// <exception cref="RaftLogException">The group refuses this consumer, or nothing could be read for as long as a call is tried.</exception>
+    /// <summary>Handles pending group changes and returns the next batch of records.</summary>
+    /// <param name="ct">Stops reading.</param>
+    /// <param name="due">
+    /// Once cancelled, the call returns the default value instead of waiting for a fetch. Call <see cref="Wake"/> after cancelling it.
+    /// </param>
+    /// <exception cref="RaftLogException">The group rejected this consumer, or reading kept failing for the whole call timeout.</exception>
     internal async ValueTask<ReadyBatch> NextAsync(CancellationToken ct, CancellationToken due = default)
     {
-        using var cancellation = ct.UnsafeRegister(static news => ((AsyncSignal)news!).Set(), _news); // passed here
+        using var cancellation = ct.UnsafeRegister(static news => ((AsyncSignal)news!).Set(), _news); // the state argument
         await EnterAsync(ct).ConfigureAwait(false);
         try
         {
@@ -150,19 +155,19 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
     }
 
-    /// <summary>False also for a lost partition that is still in <see cref="Owned"/>, because the program is stuck in a record.</summary>
+    /// <summary>Also false for a lost partition that is still in <see cref="Owned"/> because the application is stuck on a record.</summary>
     internal bool HasPosition(OwnedPartition partition) => partition is { IsVisible: true, HasStart: true, IsGone: false } && !_membership.Target.IsLost;
 
-    /// <summary>Has the reader look again at what there is to fetch.</summary>
+    /// <summary>Wakes the read loop so that it re-evaluates which partitions to fetch.</summary>
     internal void Wake() => _news.Set();
 
-    /// <summary>The next batch if it is here and follows this one in its partition.</summary>
+    /// <summary>Takes the next batch if it is already fetched and follows the given batch in its partition.</summary>
     internal bool TryTakeMore(ref ReadyBatch batch) => _rest is null && _fetcher.TryTakeMore(ref batch);
 
-    /// <summary>Makes the records of the current batch from an offset on the next batch, without another fetch.</summary>
+    /// <summary>Requeues the rest of the current batch, starting at an offset, as the next batch. Avoids another fetch.</summary>
     internal void PutBack(in ReadyBatch batch, long from) => _rest = batch with { Batch = batch.Batch with { From = from } };
 
-    /// <summary>Gives up and takes partitions while the program is in the middle of a batch, which stays valid.</summary>
+    /// <summary>Applies assignment changes while the application is partway through a batch. The batch stays valid.</summary>
     internal async ValueTask TendAsync(CancellationToken ct)
     {
         await EnterAsync(ct).ConfigureAwait(false);
@@ -188,7 +193,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for something that the program does, and tends to the group meanwhile.</summary>
+    /// <summary>Waits for an application task, applying assignment changes in the meantime.</summary>
     internal async ValueTask WaitAsync(Task something, CancellationToken ct)
     {
         while (!something.IsCompleted)
@@ -203,12 +208,12 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _offsets.CommitAsync(partitions, _client.Options.CallTimeout, ct, isRequested: true);
 
     /// <summary>
-    /// Stores where partitions without an offset were begun, or their next owner would look for the end anew. Afterwards no commit of the consumer's own is
-    /// under way, which could come after a transaction's.
+    /// Commits the start offsets of partitions without a committed offset, so that their next owner does not look up the log end again. On return, no
+    /// consumer commit is in flight that could overwrite a transaction's offsets.
     /// </summary>
     internal Task CommitStartsAsync(CancellationToken ct) => _ending.HasBegun ? Task.CompletedTask : CommitAsync([.. _owned.Values], ct);
 
-    /// <summary>Moves those of some partitions that belong to a topic; if a partition number is given, only that one.</summary>
+    /// <summary>Seeks in those given partitions that belong to a topic, optionally restricted to one partition number.</summary>
     internal async Task SeekAsync(IReadOnlyCollection<OwnedPartition> partitions, string topic, int? only, Position position, CancellationToken ct)
     {
         var moved = partitions.Where(p => p.Id.Topic == topic).ToDictionary(static p => p.Id.Partition);
@@ -244,13 +249,13 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <inheritdoc cref="SharedEnd.BeginCall"/>
     internal IDisposable BeginCall() => _ending.BeginCall();
 
-    /// <summary>Gives up all partitions, commits what is proven, and leaves the group.</summary>
+    /// <summary>Revokes all partitions, commits the acknowledged offsets, and leaves the group.</summary>
     public ValueTask DisposeAsync() => new(_ending.ComeAsync(GiveUpAllAsync));
 
-    /// <summary>Commits what is proven and leaves the group, although records are still being worked on.</summary>
+    /// <summary>Commits the acknowledged offsets and leaves the group without waiting for records in progress.</summary>
     internal Task LeaveAsync() => _ending.ComeAsync(LeaveAtOnceAsync);
 
-    /// <summary>Ends without a word, as the process may.</summary>
+    /// <summary>Stops without notifying the group, like a process crash.</summary>
     internal Task AbandonAsync() => _ending.ComeAsync(AbandonAtOnceAsync);
 
     private async Task GiveUpAllAsync()
@@ -303,7 +308,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         return Task.Delay(_client.Options.RetryBackoff, _client.Options.TimeProvider, ct);
     }
 
-    /// <summary>Called when all fetched records are handed out.</summary>
+    /// <summary>Called when all fetched records have been delivered.</summary>
     private void PrepareToFetch()
     {
         foreach (var partition in _owned.Values)
@@ -312,7 +317,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             if (partition.IsRevoking) continue;
             if (_settings.FailOnMissingOffset && !partition.HasStart) throw new InvalidOffsetException(partition.Id.Name, offset: null);
 
-            // What was skipped at the end, such as the marks of transactions, is not left to be read.
+            // Advance past trailing skipped offsets, such as transaction markers.
             if (passage.HasUnfinished || passage.IsCollected) continue;
             if (_offsets.IsTransactional) passage.Deliver(passage.Cursor.Next);
             else passage.Prove(passage.Cursor.Next);
@@ -340,7 +345,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _inside.Release();
     }
 
-    /// <summary>Has those batches come again that are in no transaction, or in one that was aborted.</summary>
+    /// <summary>Rewinds to redeliver batches that are in no transaction or in an aborted transaction.</summary>
     private async ValueTask TakeBackAsync(CancellationToken reader)
     {
         foreach (var partition in _owned.Values)
@@ -357,7 +362,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
     }
 
-    /// <summary>Has the partitions of a recreated topic revoked and assigned again, so that they start at the new topic's offsets.</summary>
+    /// <summary>Triggers a revoke and re-assign of a recreated topic's partitions, so that they start at the new topic's offsets.</summary>
     private void CheckTopicIds()
     {
         var view = _client.Metadata.View;
@@ -372,7 +377,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     private ValueTask ReachTargetAsync(CancellationToken ct) => HasNews ? ReachAsync(_membership.Pursue(), ct) : ValueTask.CompletedTask;
 
-    /// <summary>Each step leaves things in order, so that the next call goes on after one that failed or was cancelled.</summary>
+    /// <summary>
+    /// Applies a target assignment. Each step leaves consistent state, so the next call can resume after a failure or cancellation.
+    /// </summary>
     private async ValueTask ReachAsync(GroupTarget target, CancellationToken reader)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(reader, _closing.Token);
@@ -393,7 +400,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 }
                 finally
                 {
-                    Tell(target); // others wait for them
+                    Tell(target); // other members are waiting for these partitions
                 }
             }
 
@@ -432,7 +439,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
         finally
         {
-            // Even if the program wants to end: these records would come again, and somebody waits for the partitions.
+            // Commit even if the callback throws or is cancelled: the next owner is waiting and would reprocess these records.
             if (_settings.AckMode != AckMode.Manual) await CommitLastAsync(partitions).ConfigureAwait(false);
             Remove(partitions);
             ConsumerLog.Revoked(_log, _settings.Group.GroupId, NamesOf(partitions));
@@ -445,7 +452,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         if (partitions.Length == 0) return;
         foreach (var partition in partitions) partition.Passage.End();
 
-        // A program that is stuck in a record gets no partitions before it is done.
+        // An application that is stuck on a record gets no new partitions until it finishes.
         if (Settle is { } settle) await settle(partitions).WaitAsync(ct).ConfigureAwait(false);
         Remove(partitions);
         ConsumerLog.Lost(_log, _settings.Group.GroupId, NamesOf(partitions));
@@ -504,7 +511,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             await CommitQuietlyAsync([.. _owned.Values], _client.Options.CallTimeout, _end.Token).ConfigureAwait(false);
     }
 
-    /// <summary>Commits what others are about to go on from. They do not wait for a coordinator that is silent.</summary>
+    /// <summary>Makes the final commit before a revocation. The timeout keeps an unresponsive coordinator from blocking the next owner.</summary>
     private async Task CommitLastAsync(OwnedPartition[] partitions)
     {
         var timeMax = _client.Options.WithinCall(LastCommitTimeMax);
@@ -519,7 +526,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
     }
 
-    /// <summary>What cannot be committed now is tried again later, or comes again: nothing that the program could do better.</summary>
+    /// <summary>
+    /// Commits and only logs a failure. The commit is retried later or the records are redelivered, so the application need not act.
+    /// </summary>
     private async Task CommitQuietlyAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct)
     {
         try
@@ -541,7 +550,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         Volatile.Write(ref _readers, 0);
     }
 
-    /// <summary>One who reads; another one may begin when he is done.</summary>
+    /// <summary>An active read. Another read may start after this one is disposed.</summary>
     internal readonly struct Reading(ConsumerFlow flow) : IDisposable
     {
         public void Dispose() => flow.EndReading();

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>What consumers write to the log. Event ids 100-199.</summary>
+/// <summary>Log messages of consumers. Event ids 100-199.</summary>
 internal static partial class ConsumerLog
 {
     internal static ILogger Of(RaftLogClient client) => client.Options.LoggerFactory.CreateLogger("RaftLog.Client.Consumer");

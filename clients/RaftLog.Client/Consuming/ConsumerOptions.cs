@@ -3,52 +3,56 @@ using RaftLog.Client.Reading;
 
 namespace RaftLog.Client;
 
-/// <summary>How a consumer reads as part of its group.</summary>
+/// <summary>Options for a group consumer.</summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed record ConsumerOptions<TKey, TValue>
 {
-    /// <summary>The group. Its consumers share the partitions, and its offsets say where it goes on.</summary>
+    /// <summary>The consumer group. Its members share the partitions and resume at its committed offsets.</summary>
     public string GroupId { get; set; } = "";
 
-    /// <summary>The topics to read. One that does not exist yet is read when it does, from <see cref="StartAt"/> on; the log warns of it.</summary>
+    /// <summary>The topics to consume. A missing topic is logged as a warning, and consumed from <see cref="StartAt"/> once it is created.</summary>
     public IReadOnlyCollection<string> Topics { get; set; } = [];
 
     /// <summary>
     /// A regular expression for topics to read, instead of or in addition to <see cref="Topics"/>. It must match the whole name, as <c>orders-.*</c> does, and
     /// never matches internal topics. The syntax is .NET's without lookarounds and backreferences, in both group protocols.
     /// </summary>
-    /// <remarks>A new topic is read from <see cref="StartAt"/> on: with <see cref="Position.End"/>, records written before it is noticed are skipped.</remarks>
+    /// <remarks>
+    /// A new topic is read starting at <see cref="StartAt"/>. With <see cref="Position.End"/>, records written before its discovery are skipped.
+    /// </remarks>
     public string? TopicPattern { get; set; }
 
-    /// <summary>How often the consumer lists all topics to find new matches of <see cref="TopicPattern"/>. By default 30 seconds.</summary>
+    /// <summary>How often the consumer lists all topics to find new matches of <see cref="TopicPattern"/>. Defaults to 30 seconds.</summary>
     public TimeSpan TopicPatternRefreshInterval { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Instead of <see cref="Topics"/>: exactly these partitions, which the consumer then shares with nobody. Offsets are the group's.</summary>
+    /// <summary>
+    /// A manual assignment, used instead of <see cref="Topics"/>. The consumer does not join the group, but commits offsets under its id.
+    /// </summary>
     /// <remarks>
-    /// Unchanged offsets are committed again every minute, and by a <c>CommitAsync</c> with nothing new, so that they do not expire. That skips offsets that
-    /// another client has changed.
+    /// To keep unchanged offsets from expiring, the consumer recommits them every minute, and on a <c>CommitAsync</c> with no new offsets. Offsets
+    /// that another client has changed are not overwritten by these commits.
     /// </remarks>
     public IReadOnlyCollection<TopicPartition>? Partitions { get; set; }
 
     /// <summary>
-    /// A name that this consumer keeps over restarts, and that no other of its group has. Its partitions then wait for it for as long as its session lasts,
-    /// instead of going to others and back.
+    /// The id for static membership (<c>group.instance.id</c>). It must be unique in the group and stable across restarts. A consumer that restarts
+    /// within the session timeout keeps its partitions without a rebalance.
     /// </summary>
     public string? InstanceId { get; set; }
 
-    /// <summary>Reads the keys; null for the default format of <typeparamref name="TKey"/>.</summary>
+    /// <summary>The key deserializer; null for the default deserializer of <typeparamref name="TKey"/>.</summary>
     public IDeserializer<TKey>? KeyDeserializer { get; set; }
 
-    /// <summary>Reads the values; null for the default format of <typeparamref name="TValue"/>.</summary>
+    /// <summary>The value deserializer; null for the default deserializer of <typeparamref name="TValue"/>.</summary>
     public IDeserializer<TValue>? ValueDeserializer { get; set; }
 
-    /// <summary>What proves that the program is done with a record. By default <see cref="AckMode.OnNext"/>.</summary>
+    /// <summary>The acknowledgment mode. Defaults to <see cref="AckMode.OnNext"/>.</summary>
     public AckMode AckMode { get; set; }
 
     /// <summary>
-    /// Where to start in partitions of which the group has no offset yet. Those that are added later are among them: with <see cref="Position.End"/>, what is
-    /// written to them before the consumer has noticed them is left out. By default <see cref="Position.Earliest"/>.
+    /// The start position for partitions without a committed offset, including partitions added later. With <see cref="Position.End"/>, records
+    /// written to a new partition before the consumer discovers it are skipped. Defaults to <see cref="Position.Earliest"/>.
     /// </summary>
     public Position StartAt { get; set; } = Position.Earliest;
 
@@ -64,69 +68,70 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// </summary>
     public bool FailOnOffsetOutOfRange { get; set; }
 
-    /// <summary>How often offsets are committed. They are also committed before a partition is given up, and on dispose. By default 5 seconds.</summary>
+    /// <summary>The auto-commit interval. Offsets are also committed on revocation and on dispose. Defaults to 5 seconds.</summary>
     public TimeSpan CommitInterval { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long the program may take until it asks for the next record. After that its partitions go to others, and the consumer joins again when it is
-    /// asked. By default five minutes.
+    /// The maximum time until the application requests the next record (<c>max.poll.interval.ms</c>). If it is exceeded, the consumer leaves the
+    /// group and rejoins on the next read. Defaults to five minutes.
     /// </summary>
     /// <remarks>With <c>RunAsync</c> it limits a handler that blocks a backlog of records.</remarks>
     public TimeSpan ProcessingTimeMax { get; set; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// How long the consumer keeps its partitions without a successful heartbeat. After that it stops reading them and rejoins. The classic protocol sends this
-    /// value to the coordinator. With KIP-848, set it to the brokers' <c>group.consumer.session.timeout.ms</c>. By default 45 seconds, like that config.
+    /// How long the consumer keeps its partitions without a successful heartbeat. After that it stops reading them and rejoins. The classic protocol
+    /// sends this value to the coordinator. With KIP-848, set it to the brokers' <c>group.consumer.session.timeout.ms</c>. Defaults to 45 seconds,
+    /// like that config.
     /// </summary>
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(45);
 
     /// <summary>
-    /// True to keep reading through an outage of any length: a <see cref="RaftLogException"/> that <see cref="RaftLogException.IsRetriable"/>, also from a
-    /// partition callback, is logged as a warning and retried. By default it ends the reading after <see cref="RaftLogClientOptions.CallTimeout"/> or
-    /// twice that.
+    /// True to keep reading through an outage of any length. A <see cref="RaftLogException"/> with <see cref="RaftLogException.IsRetriable"/> set,
+    /// even from a partition callback, is then logged as a warning and retried. By default the read throws after one to two times
+    /// <see cref="RaftLogClientOptions.CallTimeout"/>.
     /// </summary>
     /// <remarks>Permanent errors, such as a denied authorization, still end the reading. Calls such as <c>CommitAsync</c> keep their timeout.</remarks>
     public bool RetryIndefinitely { get; set; }
 
-    /// <summary>Called before records of new partitions come: the place to start somewhere else.</summary>
-    /// <remarks>Their start offsets are known by then. A partition whose leader is slow or missing comes in a later call.</remarks>
+    /// <summary>Called before records of newly assigned partitions are delivered. Seek here to change the start position.</summary>
+    /// <remarks>The start offsets are already resolved. A partition whose leader is slow or missing is reported in a later call.</remarks>
     public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsAssigned { get; set; }
 
     /// <summary>
-    /// Called before partitions go to others, when no record of them is in the program's hands. Like the other two it runs between two records, never beside
-    /// the loop that reads.
+    /// Called before partitions are revoked, when none of their records is being processed. Like the other partition callbacks, it runs between
+    /// records, never concurrently with the read loop.
     /// </summary>
     public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsRevoked { get; set; }
 
-    /// <summary>Called after partitions went to others because the group did not hear from this consumer. Nothing can be committed any more.</summary>
+    /// <summary>Called after partitions were lost, for example through a session timeout. Their offsets can no longer be committed.</summary>
     public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsLost { get; set; }
 
     /// <summary>
-    /// Called for a record that cannot be deserialized. If the callback returns, the record is skipped; if it throws, the reading ends with that exception
-    /// and stays at the record. By default null: the reading ends with the <see cref="RecordFormatException"/>.
+    /// Called for a record that cannot be deserialized. If the callback returns, the record is skipped. If it throws, the read fails with that
+    /// exception and the position stays at the record. If null (the default), the read throws <see cref="RecordFormatException"/>.
     /// </summary>
     /// <remarks>
-    /// A failure that <see cref="RecordFormatException.IsRetriable"/> is always thrown, so that an outage of a schema registry skips no valid records. Like
-    /// any record, a skipped one comes again if its offset was not committed.
+    /// A failure with <see cref="RecordFormatException.IsRetriable"/> set is always thrown, so that a schema registry outage skips no valid records.
+    /// A skipped record is redelivered if its offset was not committed.
     /// </remarks>
     public Func<RecordFormatException, CancellationToken, ValueTask>? OnDeserializationError { get; set; }
 
-    /// <summary>Which records of transactions are read. By default those that are committed.</summary>
+    /// <summary>The isolation level for transactional records. Defaults to <c>read_committed</c>.</summary>
     public Isolation Isolation { get; set; }
 
-    /// <summary>How long a broker waits for new records before it answers without any. By default 500 milliseconds.</summary>
+    /// <summary>The maximum time that a broker waits for new records (<c>fetch.max.wait.ms</c>). Defaults to 500 milliseconds.</summary>
     public TimeSpan FetchWaitMax { get; set; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Bytes of one answer. A batch that is larger comes all the same, alone. By default 16 MiB.</summary>
+    /// <summary>The maximum size of a fetch response (<c>fetch.max.bytes</c>). A larger batch is still returned, alone. Defaults to 16 MiB.</summary>
     public int FetchBytesMax { get; set; } = 16 << 20;
 
-    /// <summary>Bytes of one partition in an answer. By default 1 MiB.</summary>
+    /// <summary>The maximum bytes per partition in a fetch response (<c>max.partition.fetch.bytes</c>). Defaults to 1 MiB.</summary>
     public int PartitionBytesMax { get; set; } = 1 << 20;
 
-    /// <summary>Has a test speak to the group in another way.</summary>
+    /// <summary>Lets tests and the hosting package override the group settings.</summary>
     internal Func<GroupSettings, GroupSettings> AlterGroup { get; set; } = static group => group;
 
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal ConsumerSettings Check()
     {
         if (string.IsNullOrEmpty(GroupId)) throw new ArgumentException("Name the group: it shares the partitions and keeps the offsets. To read without one, call CreateReader.", nameof(GroupId));

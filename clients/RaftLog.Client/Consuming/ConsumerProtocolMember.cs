@@ -3,12 +3,12 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// A member in the consumer protocol (KIP-848). The coordinator assigns; the member says what it has, and the coordinator gives a partition to nobody else
-/// before that.
+/// A group member that uses the consumer protocol (KIP-848). The coordinator computes the assignment, and gives a partition to a new owner only after
+/// the old owner reports releasing it.
 /// </summary>
 /// <remarks>
 /// <code>
-/// joining  -- answer with an epoch -->  member  -- refused as fenced or unknown, or left for a while -->  lost  -- consumer let go -->  joining
+/// joining -- response with an epoch --> member -- fenced, unknown, or left temporarily --> lost -- partitions released --> joining
 /// </code>
 /// </remarks>
 internal sealed class ConsumerProtocolMember(GroupSettings settings, string memberId, Func<ClusterView> view) : IGroupMember
@@ -16,7 +16,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
     private const int JoinEpoch = 0;
     private const int LeaveEpoch = -1;
 
-    /// <summary>A static member's partitions wait for it, for as long as its session lasts.</summary>
+    /// <summary>The leave epoch of a static member, which keeps its assignment until its session expires.</summary>
     private const int AwayEpoch = -2;
 
     private static readonly TimeSpan MissingInterval = TimeSpan.FromMilliseconds(500);
@@ -27,17 +27,17 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
     private IReadOnlyList<string> _missing = settings.Topics;
     private int _epoch = JoinEpoch;
 
-    /// <summary>What the coordinator was told that this member has, and what it is being told.</summary>
+    /// <summary>The owned partitions last reported successfully. The next field holds those of the in-flight heartbeat.</summary>
     private HashSet<GroupPartition> _told = [];
     private HashSet<GroupPartition> _telling = [];
 
-    /// <summary>True when the coordinator may have missed something, or the member: a request with all fields gets a full answer.</summary>
+    /// <summary>True if either side may have missed a message. The next heartbeat then sends all fields, which yields a full response.</summary>
     private bool _saysAll = true;
     private bool _mayBeMember;
     private bool _isLeaving;
     private bool _isLeavingForGood;
 
-    /// <summary>True when the last request was to leave. What is answered while it wants to leave may be an earlier one.</summary>
+    /// <summary>True if the last request was the leave request. A response that arrives while leaving may belong to an earlier heartbeat.</summary>
     private bool _isParting;
 
     public GroupTarget Target { get; private set; } = GroupTarget.Nothing();
@@ -63,7 +63,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
             return null;
         }
 
-        // Who has lost its partitions joins again when the consumer has stopped reading them.
+        // After losing its partitions, the member rejoins only once the consumer has stopped reading them.
         if (Target.IsLost) return null;
         _telling = _holdings.With(Target);
         var isNews = !_telling.SetEquals(_told);
@@ -87,7 +87,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
         var response = (ConsumerGroupHeartbeatResponse)answer;
         if (_isParting)
         {
-            // Refused or not, it is no member any more.
+            // The member has left, even if the response is an error.
             Depart();
             return null;
         }
@@ -101,7 +101,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
 
         if (response.ErrorCode != ErrorCode.None)
         {
-            // Another one has its name now, and its partitions.
+            // Another consumer has taken over this instance id and its partitions.
             if (response.ErrorCode == ErrorCode.FencedInstanceId) Lose();
             _saysAll = true;
             return new Problem(response.ErrorCode, null, response.ErrorMessage);
@@ -133,7 +133,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
     {
         if (Target.IsLost)
         {
-            // What it says of an earlier target is about partitions that are gone.
+            // Ignore reports for an earlier target, whose partitions are lost.
             if (!ReferenceEquals(reached, Target)) return;
             Target = GroupTarget.Nothing();
         }
@@ -176,7 +176,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
             else _missing = _topics;
         }
 
-        // Once the metadata has the topic, a full answer brings the rest.
+        // Keep requesting the full assignment until the metadata resolves every topic id.
         _saysAll = _missing.Count > 0;
         if (!partitions.SetEquals(Target.Partitions)) Target = new GroupTarget(partitions);
     }

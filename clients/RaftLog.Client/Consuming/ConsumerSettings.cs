@@ -2,12 +2,12 @@ using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>A consumer's options without its types, checked.</summary>
+/// <summary>The validated, non-generic consumer options.</summary>
 internal sealed record ConsumerSettings
 {
     internal required GroupSettings Group { get; init; }
 
-    /// <summary>Null for a consumer that the group gives its partitions.</summary>
+    /// <summary>The manual assignment; null if the group assigns the partitions.</summary>
     internal required IReadOnlyList<TopicPartition>? Partitions { get; init; }
 
     internal required FetchLimits Limits { get; init; }

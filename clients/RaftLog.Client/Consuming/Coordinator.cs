@@ -2,10 +2,10 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Asks the broker that coordinates a group or a transactional id, and looks for it when it may be another one. Thread-safe.</summary>
+/// <summary>Sends requests to a group or transaction coordinator, and rediscovers it when it may have moved. Thread-safe.</summary>
 internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyType = 0)
 {
-    /// <summary>Before the first group of a cluster there is a topic to create.</summary>
+    /// <summary>Allows time to create the internal topic for a cluster's first group.</summary>
     private static readonly TimeSpan FindTimeoutMax = TimeSpan.FromSeconds(10);
 
     private readonly TimeSpan _findTimeout = client.Options.RequestTimeout < FindTimeoutMax ? client.Options.RequestTimeout : FindTimeoutMax;
@@ -13,8 +13,8 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
 
     internal static Coordinator OfTransactions(RaftLogClient client, string transactionalId) => new(client, transactionalId, keyType: 1);
 
-    /// <summary>Where it is; looks once if that is not known.</summary>
-    /// <exception cref="CallFailedException">No broker knows it.</exception>
+    /// <summary>Returns the coordinator's address, making one lookup if it is not cached.</summary>
+    /// <exception cref="CallFailedException">The lookup failed.</exception>
     internal async ValueTask<BrokerAddress> FindAsync(CancellationToken ct, Patience? patience = null)
     {
         if (_found is { } known) return known.Address;
@@ -28,9 +28,9 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
         return address;
     }
 
-    /// <summary>The connection to it.</summary>
+    /// <summary>Returns the connection to the coordinator.</summary>
     /// <inheritdoc cref="BrokerCalls.ConnectAsync"/>
-    /// <exception cref="CallFailedException">It cannot be found, or not be reached.</exception>
+    /// <exception cref="CallFailedException">The coordinator is unknown or unreachable.</exception>
     internal async Task<BrokerConnection> ConnectAsync(BrokerCalls calls, TimeSpan timeout, Patience patience, CancellationToken ct)
     {
         var address = await FindAsync(ct, patience).ConfigureAwait(false);
@@ -45,13 +45,13 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
         }
     }
 
-    /// <summary>Asks it once.</summary>
-    /// <param name="calls">Whose connections to use.</param>
-    /// <param name="request">What.</param>
-    /// <param name="timeout">How long it may take.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <param name="patience">How long the call that this belongs to is tried; null when it has no end.</param>
-    /// <exception cref="CallFailedException">It cannot be found, or did not answer.</exception>
+    /// <summary>Sends a request to the coordinator, without retries.</summary>
+    /// <param name="calls">Provides the connection.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="timeout">The request timeout.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <param name="patience">The retry deadline of the enclosing call; null for none.</param>
+    /// <exception cref="CallFailedException">The coordinator is unknown or did not respond.</exception>
     internal async Task<Answer<TResponse>> AskAsync<TRequest, TResponse>(
         BrokerCalls calls, TRequest request, TimeSpan timeout, CancellationToken ct, Patience? patience = null)
         where TRequest : class, IKafkaMessage<TRequest>
@@ -69,13 +69,13 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
         }
     }
 
-    /// <summary>Looks for it anew when a broker says that it is another one.</summary>
+    /// <summary>Clears the cached address if the error means that the coordinator has moved or is unavailable.</summary>
     internal void Judge(ErrorCode code)
     {
         if (code is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable) Forget();
     }
 
-    /// <summary>Looks for it anew the next time.</summary>
+    /// <summary>Clears the cached address.</summary>
     internal void Forget() => _found = null;
 
     private sealed record Found(BrokerAddress Address);

@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>A consumer that chose its partitions itself. It shares them with nobody, and only its offsets are the group's.</summary>
+/// <summary>Membership for a manual assignment. The consumer uses the group only to store offsets.</summary>
 internal sealed class FixedMembership(IEnumerable<TopicPartition> partitions) : IMembership
 {
     public GroupTarget Target { get; } = new(partitions.Select(static p => new GroupPartition(Guid.Empty, p.Topic, p.Partition)).ToHashSet());
@@ -9,14 +9,14 @@ internal sealed class FixedMembership(IEnumerable<TopicPartition> partitions) : 
 
     public void Resume()
     {
-        // Nothing runs.
+        // There is no heartbeat loop to start.
     }
 
     public GroupTarget Pursue() => Target;
 
     public void Hold(GroupTarget reached, IReadOnlyCollection<GroupPartition> held)
     {
-        // Nobody else wants to know.
+        // The coordinator does not track a manual assignment.
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

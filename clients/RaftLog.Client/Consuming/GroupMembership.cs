@@ -4,13 +4,13 @@ using RaftLog.Client.Consuming.Classic;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Keeps a consumer in its group: tells the coordinator what the <see cref="IGroupMember"/> has to say, for as long as the consumer lives.</summary>
+/// <summary>The heartbeat loop. Sends the requests of an <see cref="IGroupMember"/> to the coordinator for the consumer's lifetime.</summary>
 internal sealed class GroupMembership : IMembership
 {
-    /// <summary>Heartbeats are answered at once. A coordinator that is silent has to be left while the member's session still lasts.</summary>
+    /// <summary>Heartbeat responses are immediate, and an unresponsive coordinator must be detected before the session expires.</summary>
     private static readonly TimeSpan HeartbeatTimeMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>The group notices by itself, later.</summary>
+    /// <summary>Can be short: if the leave request fails, the session timeout removes the member.</summary>
     private static readonly TimeSpan LeaveTimeMax = TimeSpan.FromSeconds(5);
 
     /// <summary>The session lasts at least this many heartbeat intervals, in case the coordinator's interval is longer than the options assume.</summary>
@@ -38,7 +38,7 @@ internal sealed class GroupMembership : IMembership
     private Task? _running;
     private bool _isEnding;
 
-    /// <summary>When the session times out; null while it cannot.</summary>
+    /// <summary>The timestamp at which the session expires; null if no session is running.</summary>
     private long? _sessionEndsAt;
 
     /// <summary>True if the session timed out after the latest request was made.</summary>
@@ -47,11 +47,11 @@ internal sealed class GroupMembership : IMembership
     /// <summary>True from a session timeout until the consumer is a member again.</summary>
     private volatile bool _isRejoining;
 
-    /// <param name="client">The cluster.</param>
-    /// <param name="settings">What the member tells its group.</param>
+    /// <param name="client">The client.</param>
+    /// <param name="settings">The group settings.</param>
     /// <param name="coordinator">Finds the coordinator.</param>
-    /// <param name="news">Told of each new target, and of a failure.</param>
-    /// <param name="pulse">A program that has stopped to ask for records leaves the group.</param>
+    /// <param name="news">Signaled on each new target assignment and on failure.</param>
+    /// <param name="pulse">Detects that the application has stopped requesting records, so that the member leaves the group.</param>
     internal GroupMembership(RaftLogClient client, GroupSettings settings, Coordinator coordinator, AsyncSignal news, Pulse pulse)
     {
         (_client, _settings, _coordinator, _news, _pulse) = (client, settings, coordinator, news, pulse);
@@ -59,7 +59,7 @@ internal sealed class GroupMembership : IMembership
         _connections = new ConnectionSet(client.Services);
         _calls = new BrokerCalls(client.Options, _connections);
 
-        // A host tells of missing topics itself.
+        // A hosted handler reports missing topics itself.
         _topics = new TopicCheck(settings.IsHosted ? [] : settings.Topics, client.Calls.LookTimeout, client.Options.TimeProvider);
         _pattern = settings.Pattern is { } pattern ? new PatternWatch(client, settings, pattern) : null;
         _member = settings.IsClassic
@@ -100,7 +100,7 @@ internal sealed class GroupMembership : IMembership
         _wake.Set();
     }
 
-    /// <summary>Leaves the group, if that works at once.</summary>
+    /// <summary>Leaves the group on a best-effort basis.</summary>
     public async ValueTask DisposeAsync()
     {
         lock (_gate)
@@ -116,7 +116,7 @@ internal sealed class GroupMembership : IMembership
         await AbandonAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Ends without a word, as the process may.</summary>
+    /// <summary>Stops without notifying the group, like a process crash.</summary>
     internal async ValueTask AbandonAsync()
     {
         lock (_gate) _isEnding = true;
@@ -130,7 +130,7 @@ internal sealed class GroupMembership : IMembership
 
     private async Task SuperviseAsync()
     {
-        // The caller holds the lock. Task.Yield would continue in the caller's synchronization context, which the program may block.
+        // The caller holds the lock. Task.Yield would continue in the caller's synchronization context, which the application may block.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
@@ -138,7 +138,7 @@ internal sealed class GroupMembership : IMembership
         }
         catch (Exception e) when (!_end.IsCancellationRequested)
         {
-            // The seam: nobody awaits this loop, and the consumer would wait for ever. Its next call starts it again.
+            // Error boundary: this loop is not awaited, so pass the failure to the consumer, whose next call restarts the loop.
             var problem = new Problem(ErrorCode.UnknownServerError, null, e.Message, e);
             lock (_gate) (_running, _failure) = (null, new RaftLogException($"Membership in group {_settings.GroupId}", problem, TimeSpan.Zero));
             _news.Set();
@@ -154,7 +154,7 @@ internal sealed class GroupMembership : IMembership
         {
             var woken = _wake.Next;
 
-            // Until it is a member, a call of the program waits for it. Afterwards nobody does.
+            // Only joining has a deadline, because an application call is waiting for it.
             var joining = _stamp is null ? patience ??= NewPatience() : null;
             await LookForTopicsAsync(joining).ConfigureAwait(false);
             IWireMessage? request;
@@ -167,7 +167,7 @@ internal sealed class GroupMembership : IMembership
                 _isRequestStale = false;
                 if (_member.HasLeft) return;
 
-                // A member that has lost its place says nothing, however long, until the consumer has let go.
+                // After losing membership, the member sends nothing until the consumer releases its partitions, however long that takes.
                 if (rest <= TimeSpan.Zero) rest = _member.Interval;
             }
 
@@ -197,7 +197,7 @@ internal sealed class GroupMembership : IMembership
 
     private Patience NewPatience() => new($"Joining group {_settings.GroupId}", _client.Options.CallTimeout, _client.Options);
 
-    /// <summary>Keeps what the member sees of its topics as new as everybody's metadata, and tells of those that do not exist.</summary>
+    /// <summary>Refreshes the metadata of the subscribed topics and logs those that do not exist.</summary>
     private async Task LookForTopicsAsync(Patience? patience)
     {
         foreach (var topic in _settings.Topics) _client.Metadata.TryGetTopic(topic, out _);
@@ -218,11 +218,11 @@ internal sealed class GroupMembership : IMembership
         }
         catch (CallFailedException)
         {
-            // The coordinator will not be reached either, and that is told.
+            // The coordinator request will fail too, and that failure is reported.
         }
     }
 
-    /// <summary>A program that is stuck, or has forgotten its consumer, does not keep partitions from the others.</summary>
+    /// <summary>Leaves the group if the application is stuck or has abandoned the consumer, so that other members get its partitions.</summary>
     private void LeaveIfSilent()
     {
         var silence = _pulse.Look();
@@ -231,15 +231,15 @@ internal sealed class GroupMembership : IMembership
         _member.Leave(isForGood: false);
     }
 
-    /// <summary>Asks, and has the member take the answer.</summary>
-    /// <param name="request">What to ask.</param>
-    /// <param name="joining">How long it has until it is a member; null when it is one.</param>
+    /// <summary>Sends a request and passes the response to the member.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="joining">The deadline for joining; null if already a member.</param>
     private async Task<Problem?> TryExchangeAsync(IWireMessage request, Patience? joining)
     {
         var timeout = _client.Options.RequestTimeout < HeartbeatTimeMax ? _client.Options.RequestTimeout : HeartbeatTimeMax;
         try
         {
-            // Also before what has more time, because it waits for other members.
+            // Connect with the short timeout first, because JoinGroup and SyncGroup have a much longer one.
             var connection = joining is null ? null : await _coordinator.ConnectAsync(_calls, timeout, joining, _end.Token).ConfigureAwait(false);
             switch (request)
             {
@@ -248,10 +248,10 @@ internal sealed class GroupMembership : IMembership
                     var refusal = await ExchangeAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
                         _calls, heartbeat, joining?.Limit(timeout) ?? timeout).ConfigureAwait(false);
 
-                    // The group is a classic one that may not change.
+                    // These errors mean a classic group that cannot be converted.
                     return _stamp is null && refusal?.Code is ErrorCode.UnsupportedVersion or ErrorCode.GroupIdNotFound ? TurnClassic() : refusal;
 
-                // These two are answered when all members have come.
+                // The coordinator holds these two responses until all members have joined.
                 case JoinGroupRequest join:
                     return await WaitForOthersAsync<JoinGroupRequest, JoinGroupResponse>(join).ConfigureAwait(false);
                 case SyncGroupRequest sync:
@@ -259,7 +259,7 @@ internal sealed class GroupMembership : IMembership
                 case HeartbeatRequest beat:
                     return await ExchangeAsync<HeartbeatRequest, HeartbeatResponse>(_calls, beat, timeout).ConfigureAwait(false);
 
-                // A join may be waiting on the other connection.
+                // Use the client's shared connection, because a pending JoinGroup may block the member's connection.
                 case LeaveGroupRequest leave:
                     return await ExchangeAsync<LeaveGroupRequest, LeaveGroupResponse>(_client.Calls, leave, timeout).ConfigureAwait(false);
                 default:
@@ -284,12 +284,12 @@ internal sealed class GroupMembership : IMembership
         }
         catch (OperationCanceledException) when (!_end.IsCancellationRequested)
         {
-            // The next request says that it leaves.
+            // Cancelled by shutdown. The next request leaves the group.
             return null;
         }
     }
 
-    /// <summary>Members choose their ids since version 1.</summary>
+    /// <summary>Requires heartbeat version 1, in which clients generate their member ids.</summary>
     private static bool OffersConsumerProtocol(OfferedVersions versions) =>
         versions.HasFeature("group.version") && versions.TryChoose(ApiKey.ConsumerGroupHeartbeat, out var version, out _) && version >= 1;
 
@@ -325,7 +325,9 @@ internal sealed class GroupMembership : IMembership
         return problem;
     }
 
-    /// <summary>Restarts the session; under the lock. A timer ends it, because the loop may be waiting for a response then.</summary>
+    /// <summary>
+    /// Restarts the session timeout. The caller must hold the lock. Uses a timer, because the loop may be waiting for a response at expiry.
+    /// </summary>
     private void RenewSession(long since)
     {
         var time = _client.Options.TimeProvider;
@@ -359,19 +361,19 @@ internal sealed class GroupMembership : IMembership
         Publish();
     }
 
-    /// <summary>Waits before the next attempt; after the last one, until the consumer has heard of it. False then.</summary>
+    /// <summary>Backs off before a retry. Returns false once retries are exhausted and the failure is logged or passed to the consumer.</summary>
     private async ValueTask<bool> PauseAsync(Patience patience, Problem problem, Task woken)
     {
         try
         {
-            // The place of a static member that crashed is free when its session ends.
+            // A crashed static member's instance id is released when its session expires.
             if (!problem.IsRetriable && problem.Code != ErrorCode.UnreleasedInstanceId) throw patience.Failure(problem);
             await patience.PauseAsync(problem, _end.Token).ConfigureAwait(false);
             return true;
         }
         catch (RaftLogException e)
         {
-            // A member reads on until its session times out: the leaders may well be reachable.
+            // Keep reading until the session times out, because the partition leaders may still be reachable.
             if (_stamp is not null && problem.IsRetriable)
             {
                 ConsumerLog.CoordinatorUnreachable(_log, _settings.GroupId, e.Message);

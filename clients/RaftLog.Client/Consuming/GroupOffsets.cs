@@ -4,14 +4,16 @@ using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Stores and finds how far a group is. One commit at a time, so that an older one never comes last. Thread-safe.</summary>
+/// <summary>Commits and fetches a group's offsets. Commits are serialized, so an older commit never overwrites a newer one. Thread-safe.</summary>
 internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings, Coordinator coordinator, IMembership membership) : IDisposable
 {
     private const short FirstStableVersion = 7;
     private const string SharedGroupRemedy =
         "Others share topics as this group, and only they may commit. Give a consumer that chose its partitions a GroupId of its own.";
 
-    /// <summary>Brokers expire the offsets of a group without members by the time of their commit, so such a consumer commits unchanged offsets this often.</summary>
+    /// <summary>
+    /// The interval at which a manually assigned consumer recommits unchanged offsets. Brokers expire an empty group's offsets by commit time.
+    /// </summary>
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(1);
 
     private readonly ILogger _log = ConsumerLog.Of(client);
@@ -24,14 +26,17 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
 
     internal Coordinator Coordinator => coordinator;
 
-    /// <summary>True when transactions commit the offsets. Only a partition's first is committed here then: a later one could take one of theirs back.</summary>
+    /// <summary>
+    /// True if transactions commit the offsets. This class then commits only start offsets, because a later commit could undo a transaction's.
+    /// </summary>
     internal bool IsTransactional { get; init; }
 
     /// <summary>
-    /// Where to start: behind what the group has committed, or at a position where it has nothing. A partition whose leader does not respond soon starts at
-    /// <see cref="OwnedPartition.UnknownOffset"/>, so that it does not hold up the others. Without a position, all that have no offset do.
+    /// Resolves each partition's start: the committed offset, or else the given position. A partition with a slow leader starts at
+    /// <see cref="OwnedPartition.UnknownOffset"/>, so that it does not delay the others. If the position is null, so does every partition without a
+    /// committed offset.
     /// </summary>
-    /// <exception cref="RaftLogException">The coordinator did not respond for as long as a call is tried, or a leader refused.</exception>
+    /// <exception cref="RaftLogException">The coordinator did not respond within the call timeout, or a leader rejected the lookup.</exception>
     internal async Task<List<OwnedPartition>> StartAsync(
         IReadOnlyCollection<GroupPartition> partitions, Position? startAt, Isolation isolation, CancellationToken ct)
     {
@@ -62,17 +67,21 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             }
             catch (Exception e) when (!ct.IsCancellationRequested && e is OperationCanceledException or RaftLogException { IsRetriable: true })
             {
-                // The fetcher keeps looking.
+                // The fetcher retries the lookup.
             }
         }
     }
 
-    /// <summary>Commits what is proven and not committed yet. What a member no longer has is left out, with a line in the log.</summary>
+    /// <summary>
+    /// Commits newly acknowledged offsets. Partitions that are no longer owned are skipped, and a commit that arrives too late is logged.
+    /// </summary>
     /// <param name="partitions">The partitions.</param>
-    /// <param name="limit">How long to try.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <param name="isRequested">True if the program asks for it: a consumer that is no member then renews its offsets at once, if none has changed.</param>
-    /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
+    /// <param name="limit">The time limit, including retries.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <param name="isRequested">
+    /// True for an explicit commit. A manually assigned consumer then recommits its offsets even if none has changed.
+    /// </param>
+    /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the time limit.</exception>
     internal async Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct, bool isRequested = false)
     {
         var patience = new Patience($"Committing offsets of group {settings.GroupId}", limit, client.Options);
@@ -99,7 +108,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     }
 
     /// <summary>Commits given offsets, except those below the partition's last commit.</summary>
-    /// <exception cref="RaftLogException">The coordinator refuses, or could not be reached for as long as a call is tried.</exception>
+    /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the call timed out.</exception>
     internal async Task CommitExactlyAsync(Dictionary<OwnedPartition, long> offsets, CancellationToken ct)
     {
         var patience = new Patience($"Committing offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
@@ -114,10 +123,10 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         }
     }
 
-    /// <summary>The consumer's part of a request that adds offsets to a transaction; null when it no longer has all of the partitions.</summary>
+    /// <summary>Builds the consumer's part of a TxnOffsetCommit request. Returns null if any partition is no longer owned.</summary>
     internal TxnOffsetCommitRequest? RequestFor(IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets)
     {
-        // In this order: a member gets a later stamp only after it has let go, and the coordinator would take that one for any partition.
+        // Read the epoch before checking ownership. The epoch advances only after a revocation, and the coordinator accepts it for any partition.
         if (membership.Stamp is not { } stamp || membership.Target.IsLost || offsets.Any(o => !MayCommit(o.Partition))) return null;
         var request = new TxnOffsetCommitRequest
         { GroupId = GroupId, MemberId = stamp.MemberId, GenerationId = stamp.Epoch, GroupInstanceId = stamp.Epoch < 0 ? null : settings.InstanceId };
@@ -132,7 +141,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
 
     public void Dispose() => _turn.Dispose();
 
-    /// <summary>The member was told, or is about to be told, of another epoch: the same offsets go with that one.</summary>
+    /// <summary>Returns true if the member epoch is changing, so that the commit should be retried with the new epoch.</summary>
     internal static bool IsBetweenEpochs(ErrorCode code) =>
         code is ErrorCode.StaleMemberEpoch or ErrorCode.IllegalGeneration or ErrorCode.RebalanceInProgress;
 
@@ -209,8 +218,10 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         }
     }
 
-    /// <summary>What the group has committed. Waits for transactions that have offsets of these partitions: their records would be worked on twice (KIP-447).</summary>
-    /// <exception cref="RaftLogException">The coordinator did not say for as long as a call is tried.</exception>
+    /// <summary>
+    /// Fetches the committed offsets. Waits for pending transactional offsets, whose records would otherwise be processed twice (KIP-447).
+    /// </summary>
+    /// <exception cref="RaftLogException">The coordinator did not return the offsets within the call timeout.</exception>
     internal async Task<Dictionary<TopicPartition, long>> FetchAsync(IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct)
     {
         while (true)
@@ -221,7 +232,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             }
             catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnstableOffsetCommit)
             {
-                // A transaction may have more time than a call, and ends by itself.
+                // Keep waiting: a transaction may outlast the call timeout, but it always ends.
                 ConsumerLog.WaitsForTransaction(_log, settings.GroupId);
                 await Task.Delay(client.Options.RetryBackoff, client.Options.TimeProvider, ct).ConfigureAwait(false);
             }

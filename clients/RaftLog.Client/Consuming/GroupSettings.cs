@@ -1,10 +1,10 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>What a member tells its group.</summary>
+/// <summary>A consumer's group membership settings.</summary>
 /// <param name="GroupId">The group.</param>
-/// <param name="Topics">What it wants to read.</param>
-/// <param name="InstanceId">Its name over restarts; null for a member that is new each time.</param>
-/// <param name="RebalanceTimeout">How long it may take to give partitions up.</param>
+/// <param name="Topics">The subscribed topics.</param>
+/// <param name="InstanceId">The static instance id; null for a dynamic member.</param>
+/// <param name="RebalanceTimeout">The time allowed for revoking partitions.</param>
 internal sealed record GroupSettings(string GroupId, IReadOnlyList<string> Topics, string? InstanceId, TimeSpan RebalanceTimeout)
 {
     /// <summary>Selects topics in addition to <see cref="Topics"/>; null for none.</summary>
@@ -13,12 +13,12 @@ internal sealed record GroupSettings(string GroupId, IReadOnlyList<string> Topic
     /// <summary>How long the member keeps its partitions without a successful heartbeat.</summary>
     internal TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(45);
 
-    /// <summary>In the classic protocol: who may assign, the best first.</summary>
+    /// <summary>The assignors offered in the classic protocol, in order of preference.</summary>
     internal IReadOnlyList<string> Assignors { get; init; } = [Classic.RangeAssignor.Name, Classic.StickyAssignor.Name];
 
-    /// <summary>True when a host watches over the program. The member stays however long a record takes.</summary>
+    /// <summary>True for a hosted handler, which is monitored by its host. The member stays in the group however long a record takes.</summary>
     internal bool IsHosted { get; init; }
 
-    /// <summary>True to speak the classic protocol where the cluster has the newer one, too.</summary>
+    /// <summary>True to use the classic protocol even if the cluster supports KIP-848.</summary>
     internal bool IsClassic { get; init; }
 }

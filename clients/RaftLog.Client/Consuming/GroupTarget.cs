@@ -1,11 +1,11 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>What a consumer is to have, as its group wants it. Each is an object of its own, and immutable.</summary>
+/// <summary>A consumer's target assignment. Immutable and compared by reference.</summary>
 internal sealed class GroupTarget(IReadOnlySet<GroupPartition> partitions, bool isLost = false)
 {
     internal IReadOnlySet<GroupPartition> Partitions => partitions;
 
-    /// <summary>True when the group has given away all that the consumer had, without asking.</summary>
+    /// <summary>True if all partitions were lost without an orderly revocation.</summary>
     internal bool IsLost => isLost;
 
     internal static GroupTarget Nothing() => new(new HashSet<GroupPartition>());

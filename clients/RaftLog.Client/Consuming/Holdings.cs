@@ -1,22 +1,22 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// What a consumer has, or may be about to take, as far as its membership can tell. Only a partition that is in none of these is free for others: the
-/// consumer goes on with the target that it has begun with, also when there is a newer one.
+/// Tracks the partitions that a consumer owns or may be about to acquire. None of them may be reported as released, because the consumer finishes
+/// applying a target assignment even after a newer target arrives.
 /// </summary>
 internal sealed class Holdings
 {
     private GroupTarget _pursued = GroupTarget.Nothing();
 
-    /// <summary>What the consumer said that it has.</summary>
+    /// <summary>The partitions that the consumer last reported as owned.</summary>
     internal IReadOnlyCollection<GroupPartition> Held { get; set; } = [];
 
-    /// <summary>The consumer goes for this target now.</summary>
+    /// <summary>Records the target that the consumer is now applying.</summary>
     internal void Pursue(GroupTarget target) => _pursued = target;
 
-    /// <summary>All that is not free for others, if this is the newest target.</summary>
+    /// <summary>Returns the union of the owned partitions, the target being applied, and the newest target.</summary>
     internal HashSet<GroupPartition> With(GroupTarget newest) => [.. Held, .. _pursued.Partitions, .. newest.Partitions];
 
-    /// <summary>Others have got everything.</summary>
+    /// <summary>Resets after all partitions were lost.</summary>
     internal void Clear() => (Held, _pursued) = ([], GroupTarget.Nothing());
 }

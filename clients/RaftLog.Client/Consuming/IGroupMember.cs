@@ -1,52 +1,52 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// A consumer's place in its group, in one of Kafka's two protocols. Decides what to tell the coordinator and never does it; <see cref="GroupMembership"/>
-/// talks. Not thread-safe.
+/// The member state machine for one of Kafka's two group protocols. Builds requests but does no I/O; <see cref="GroupMembership"/> sends them. Not
+/// thread-safe.
 /// </summary>
 internal interface IGroupMember
 {
-    /// <summary>What the consumer is to have. A new object for each change.</summary>
+    /// <summary>The target assignment. Each change creates a new object.</summary>
     GroupTarget Target { get; }
 
-    /// <summary>Who commits; null while it is no member.</summary>
+    /// <summary>The member id and epoch for commits; null while not a member.</summary>
     MemberStamp? Stamp { get; }
 
-    /// <summary>How long after an answer the next request is due.</summary>
+    /// <summary>The delay between a response and the next heartbeat.</summary>
     TimeSpan Interval { get; }
 
-    /// <summary>Topics that it cannot go on without, and that the client's metadata lacks.</summary>
+    /// <summary>The topics that the member needs but the client's metadata lacks.</summary>
     IReadOnlyCollection<string> MissingTopics { get; }
 
-    /// <summary>True once it has left for good.</summary>
+    /// <summary>True once the member has left permanently.</summary>
     bool HasLeft { get; }
 
-    /// <summary>Replaces the subscribed topics. Not while a request is in flight.</summary>
+    /// <summary>Replaces the subscribed topics. Must not be called while a request is in flight.</summary>
     void Subscribe(IReadOnlyList<string> topics);
 
-    /// <summary>The next request; null while there is nothing to say.</summary>
-    /// <param name="isDue">True when <see cref="Interval"/> is over.</param>
+    /// <summary>Returns the next request, or null if there is nothing to send.</summary>
+    /// <param name="isDue">True if <see cref="Interval"/> has elapsed.</param>
     IWireMessage? Next(bool isDue);
 
-    /// <summary>Takes the answer to the last request.</summary>
-    /// <returns>Why the coordinator refused; null when it did not, or when the member knows what to do about it.</returns>
+    /// <summary>Handles the response to the last request.</summary>
+    /// <returns>The coordinator's error; null on success, or if the member handles the error itself.</returns>
     Problem? Receive(IWireMessage answer);
 
-    /// <summary>The last request got no answer: whether it arrived is unknown.</summary>
+    /// <summary>Records that the last request got no response, and may or may not have arrived.</summary>
     void Miss();
 
     /// <summary>The session has timed out, so the partitions may have other owners. The caller discards the response to a request that is in flight.</summary>
     void Expire();
 
-    /// <summary>The consumer goes for the newest target now.</summary>
+    /// <summary>Returns the newest target and records that the consumer is applying it.</summary>
     GroupTarget Pursue();
 
-    /// <summary>The consumer has changed what it has.</summary>
-    /// <param name="reached">The target that it went by.</param>
-    /// <param name="held">All that it has now.</param>
+    /// <summary>Records a change in the partitions that the consumer owns.</summary>
+    /// <param name="reached">The target that the consumer applied.</param>
+    /// <param name="held">All partitions that the consumer now owns.</param>
     void Hold(GroupTarget reached, IReadOnlyCollection<GroupPartition> held);
 
     /// <summary>Leaves the group.</summary>
-    /// <param name="isForGood">False for a member that comes back when its consumer has let go of what it has.</param>
+    /// <param name="isForGood">False to rejoin once the consumer has released its partitions.</param>
     void Leave(bool isForGood);
 }

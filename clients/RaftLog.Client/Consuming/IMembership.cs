@@ -1,23 +1,23 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Says which partitions a consumer is to have, and hears which it has. Thread-safe.</summary>
+/// <summary>Provides a consumer's target assignment and tracks the partitions that it owns. Thread-safe.</summary>
 internal interface IMembership : IAsyncDisposable
 {
-    /// <summary>What the consumer is to have; the signal that it was made with tells of a new one.</summary>
+    /// <summary>The target assignment. Changes are announced through the signal passed at construction.</summary>
     GroupTarget Target { get; }
 
-    /// <summary>Who commits; null while nobody may.</summary>
+    /// <summary>The member id and epoch for commits; null while commits are not allowed.</summary>
     MemberStamp? Stamp { get; }
 
-    /// <summary>Starts, or goes on after a failure.</summary>
-    /// <exception cref="RaftLogException">It gave up since the last call.</exception>
+    /// <summary>Starts the membership, or resumes it after a failure.</summary>
+    /// <exception cref="RaftLogException">The membership has failed since the last call.</exception>
     void Resume();
 
-    /// <summary>The newest target, for which the consumer goes now.</summary>
+    /// <summary>Returns the newest target and records that the consumer is applying it.</summary>
     GroupTarget Pursue();
 
-    /// <summary>The consumer has changed what it has.</summary>
-    /// <param name="reached">The target that it went by.</param>
-    /// <param name="held">All that it has now.</param>
+    /// <summary>Records a change in the partitions that the consumer owns.</summary>
+    /// <param name="reached">The target that the consumer applied.</param>
+    /// <param name="held">All partitions that the consumer now owns.</param>
     void Hold(GroupTarget reached, IReadOnlyCollection<GroupPartition> held);
 }

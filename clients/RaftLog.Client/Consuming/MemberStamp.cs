@@ -1,7 +1,7 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Who commits: the coordinator takes offsets only from those who have the partitions now.</summary>
-/// <param name="MemberId">Empty for a consumer that chose its partitions itself.</param>
+/// <summary>The member identity in an offset commit. The coordinator uses it to reject commits from stale members.</summary>
+/// <param name="MemberId">The member id; empty for a manual assignment.</param>
 /// <param name="Epoch">The member's epoch or generation; -1 without a group.</param>
 internal sealed record MemberStamp(string MemberId, int Epoch)
 {

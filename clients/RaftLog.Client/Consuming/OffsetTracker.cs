@@ -1,17 +1,19 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Finds how far a partition is done while its records are finished in any order. Thread-safe; allocates only to grow.</summary>
+/// <summary>Tracks a partition's committable offset while records finish out of order. Thread-safe; allocates only to grow.</summary>
 internal sealed class OffsetTracker
 {
     /// <summary>
-    /// How many records of a partition are begun while the first of them is not done. They all come again after a restart. All lanes together hold fewer, so
-    /// only a record that is stuck keeps the others waiting.
+    /// The maximum number of records dispatched since a partition's first unfinished record. All of them are redelivered after a restart. The limit
+    /// exceeds the total lane capacity, so only a stuck record reaches it.
     /// </summary>
     internal const int UnfinishedMax = 100_000;
 
     private readonly Lock _gate = new();
 
-    /// <summary>A ring of the offsets from the lowest that is not finished on, in order. One that is finished stands as its complement, below zero.</summary>
+    /// <summary>
+    /// A sorted ring buffer of offsets, starting at the lowest unfinished one. Finished offsets are stored as their (negative) bitwise complement.
+    /// </summary>
     private long[] _offsets = new long[16];
     private int _first;
     private int _count;
@@ -34,16 +36,16 @@ internal sealed class OffsetTracker
         }
     }
 
-    /// <summary>A record was handed out; its offset is above all earlier ones.</summary>
+    /// <summary>Tracks a delivered record. Offsets must be increasing.</summary>
     internal void Begin(long offset)
     {
         lock (_gate) Add(offset);
     }
 
-    /// <summary>As <see cref="Begin"/>, unless there are <see cref="UnfinishedMax"/> already.</summary>
-    /// <param name="offset">The record's.</param>
-    /// <param name="whenRoom">Called once when there is room again, if there is none now.</param>
-    /// <param name="alone">True to fail while there is any.</param>
+    /// <summary>Like <see cref="Begin"/>, but fails if <see cref="UnfinishedMax"/> records are already tracked.</summary>
+    /// <param name="offset">The record's offset.</param>
+    /// <param name="whenRoom">If this call fails, invoked once when there is room again.</param>
+    /// <param name="alone">True to fail if any record is unfinished.</param>
     internal bool TryBegin(long offset, Action whenRoom, bool alone = false)
     {
         lock (_gate)
@@ -54,10 +56,10 @@ internal sealed class OffsetTracker
         }
     }
 
-    /// <summary>A record is done.</summary>
-    /// <param name="offset">The record's.</param>
-    /// <param name="next">The lowest offset that is not done; the one behind the record when there is none.</param>
-    /// <returns>True when that has moved.</returns>
+    /// <summary>Marks a record as finished.</summary>
+    /// <param name="offset">The record's offset.</param>
+    /// <param name="next">The new committable offset, which follows the contiguous run of finished records.</param>
+    /// <returns>True if the committable offset advanced.</returns>
     internal bool Finish(long offset, out long next)
     {
         next = -1;
@@ -82,7 +84,7 @@ internal sealed class OffsetTracker
         return true;
     }
 
-    /// <summary>Where an unfinished offset stands; -1 when it is finished already, or was never handed out.</summary>
+    /// <summary>Returns the index of an unfinished offset, or -1 if it is finished or was never delivered.</summary>
     private int Find(long offset)
     {
         var (low, high) = (0, _count - 1);

@@ -1,14 +1,14 @@
 namespace RaftLog.Client;
 
-/// <summary>Which records wait for each other when a consumer works on many at once.</summary>
+/// <summary>The ordering guarantee when a consumer processes records concurrently.</summary>
 public enum Ordering
 {
-    /// <summary>Those of one key, in the order of their partition. Records without a key wait for nobody.</summary>
+    /// <summary>Records with the same key are processed in partition order. Records without a key are unordered.</summary>
     PerKey,
 
-    /// <summary>Those of one partition.</summary>
+    /// <summary>Records of the same partition are processed in order.</summary>
     PerPartition,
 
-    /// <summary>None.</summary>
+    /// <summary>Records are processed in any order.</summary>
     None,
 }

@@ -2,7 +2,7 @@ using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>A partition that a consumer has.</summary>
+/// <summary>A partition assigned to a consumer.</summary>
 internal sealed class OwnedPartition
 {
     /// <summary>The position of a partition without a committed offset, until its leader has returned the start. It is never committed.</summary>
@@ -11,7 +11,7 @@ internal sealed class OwnedPartition
     private readonly FetchRotation _rotation = new();
     private volatile Passage _passage;
 
-    /// <summary>Passages that were left at an undeserializable record while earlier records were unacknowledged, oldest first.</summary>
+    /// <summary>Earlier <c>Passage</c> objects that ended at an undeserializable record with records still unacknowledged, oldest first.</summary>
     private volatile Passage[] _unacknowledged = [];
     private volatile bool _isPaused;
     private volatile bool _isGone;
@@ -33,33 +33,37 @@ internal sealed class OwnedPartition
     /// <summary>True once delivery has stopped because the partition is revoked or lost. A seek ends a <see cref="Passage"/> too, but replaces it first.</summary>
     internal bool IsEnding => _passage is { IsOver: true } ended && ended == _passage;
 
-    /// <summary>True when the program wants none of its records for now.</summary>
+    /// <summary>True if the application has paused the partition.</summary>
     internal bool IsPaused
     {
         get => _isPaused;
         set => _isPaused = value;
     }
 
-    /// <summary>True when the consumer has it no more: its offset is for others to say.</summary>
+    /// <summary>True once the partition is revoked or lost. This consumer must no longer commit its offset.</summary>
     internal bool IsGone
     {
         get => _isGone;
         set => _isGone = value;
     }
 
-    /// <summary>True once it is being given up. It stays owned until its running handlers have ended.</summary>
+    /// <summary>True once revocation has begun. The partition stays owned until its running handlers finish.</summary>
     internal bool IsRevoking { get; set; }
 
-    /// <summary>True once its start offset is known. Before that, the program could produce records that the lookup of the start would skip.</summary>
+    /// <summary>
+    /// True once its start offset is known. Before that, the application could produce records that the lookup of the start would skip.
+    /// </summary>
     internal bool HasStart => _passage.Proven != UnknownOffset;
 
-    /// <summary>True from the call of <c>OnPartitionsAssigned</c>, even if that throws. Other partitions are hidden from the program.</summary>
+    /// <summary>
+    /// True once <c>OnPartitionsAssigned</c> is invoked, even if it throws. Until then the partition is hidden from the application.
+    /// </summary>
     internal bool IsVisible { get; set; }
 
-    /// <summary>True once the program was told of it.</summary>
+    /// <summary>True once <c>OnPartitionsAssigned</c> has completed successfully.</summary>
     internal bool IsAnnounced { get; set; }
 
-    /// <summary>What the coordinator has stored last; -1 when it has nothing.</summary>
+    /// <summary>The last committed offset, or -1 if there is none.</summary>
     internal long Committed { get; set; }
 
     /// <summary>The last known high watermark, or with read_committed the last stable offset; negative while unknown.</summary>
@@ -69,27 +73,29 @@ internal sealed class OwnedPartition
         set => Volatile.Write(ref _endOffset, value);
     }
 
-    /// <summary>The offset to commit: that of the first record that is not proven.</summary>
+    /// <summary>The offset to commit, which is that of the first unacknowledged record.</summary>
     internal long Committable
     {
         get
         {
-            // In the opposite order to Seek.
+            // Read the two fields in the reverse of the order in which Seek writes them.
             var proven = _passage.Proven;
             return Array.Find(_unacknowledged, static p => p.HasUnfinished) is { } earlier ? Math.Min(earlier.Proven, proven) : proven;
         }
     }
 
-    /// <summary>Proves a record that was delivered.</summary>
+    /// <summary>Acknowledges a delivered record.</summary>
     internal void Acknowledge(long offset)
     {
         _passage.Finish(offset);
         foreach (var earlier in _unacknowledged) earlier.Finish(offset);
     }
 
-    /// <summary>Moves to an offset that the program chose. Skipping an undeserializable record does not acknowledge the records before it.</summary>
+    /// <summary>
+    /// Moves to an offset that the application chose. Skipping an undeserializable record does not acknowledge the records before it.
+    /// </summary>
     /// <param name="offset">The new position.</param>
-    /// <param name="isExact">True if the program named the offset, and not a position such as the end.</param>
+    /// <param name="isExact">True if the application named the offset, and not a position such as the end.</param>
     internal void Seek(long offset, bool isExact)
     {
         var last = _passage;
@@ -102,7 +108,7 @@ internal sealed class OwnedPartition
 
     internal PartitionCursor NewCursor(long offset) => new(Id.Partition, offset, long.MaxValue) { Rotation = _rotation };
 
-    /// <summary>Reads on from an offset.</summary>
+    /// <summary>Continues reading at the given offset.</summary>
     internal void MoveTo(long offset)
     {
         var last = _passage;

@@ -2,7 +2,7 @@ using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client;
 
-/// <summary>Partitions that a consumer gets or gives up. Valid during the call that it comes with.</summary>
+/// <summary>The partitions being assigned, revoked or lost. Valid only during the callback that receives it.</summary>
 public sealed class PartitionsChange
 {
     private readonly Func<CancellationToken, Task>? _commit;
@@ -30,14 +30,16 @@ public sealed class PartitionsChange
     /// <summary>The partitions.</summary>
     public IReadOnlyList<TopicPartition> Partitions { get; }
 
-    /// <summary>Commits what is proven of them. This happens by itself afterwards, except with <see cref="AckMode.Manual"/>.</summary>
-    /// <exception cref="RaftLogException">The coordinator refuses, or cannot be reached.</exception>
+    /// <summary>
+    /// Commits the acknowledged offsets of these partitions. This also happens automatically later, except with <see cref="AckMode.Manual"/>.
+    /// </summary>
+    /// <exception cref="RaftLogException">The coordinator rejected the commit or is unreachable.</exception>
     public Task CommitAsync(CancellationToken ct = default) => _commit?.Invoke(ct) ?? Task.CompletedTask;
 
-    /// <summary>Has the consumer start somewhere else than where its group was, in those partitions of a topic that it gets here.</summary>
+    /// <summary>Overrides the start position of the newly assigned partitions of a topic.</summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="position">Where; partitions that it does not name stay where they are.</param>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">A partition has no leader to ask.</exception>
+    /// <param name="position">The new position. Partitions that it does not name are unchanged.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">A partition has no leader.</exception>
     public Task SeekAsync(string topic, Position position, CancellationToken ct = default) => _seek?.Invoke(topic, position, ct) ?? Task.CompletedTask;
 }

@@ -3,8 +3,8 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// A partition read on without a jump. Whoever moves the consumer begins another passage, and what the program still does with records of this one has no
-/// say about the new one.
+/// The fetch and acknowledgment state of a partition between two seeks. Each seek creates a new instance, so late acknowledgments on the old instance
+/// do not affect the new position.
 /// </summary>
 internal sealed class Passage(OwnedPartition partition, long start)
 {
@@ -18,43 +18,45 @@ internal sealed class Passage(OwnedPartition partition, long start)
 
     internal OwnedPartition Partition => partition;
 
-    /// <summary>How far it is fetched. Another object after a <see cref="Rewind"/>, so that a fetch that was under way brings nothing.</summary>
+    /// <summary>The fetch position. <see cref="Rewind"/> replaces the object, so that the result of an in-flight fetch is discarded.</summary>
     internal PartitionCursor Cursor { get; private set; } = partition.NewCursor(start);
 
-    /// <summary>Which of its batches are in transactions. Only for who reads; others get it with a batch.</summary>
+    /// <summary>
+    /// Tracks the batches that are in transactions. Only the read loop may use this property; other code gets the object from a batch.
+    /// </summary>
     internal BatchClaims Claims => field ??= new BatchClaims(this, Proven);
 
-    /// <summary>With explicit acks, the offset of the undeserializable record at which the passage has stopped; otherwise null.</summary>
+    /// <summary>With explicit acks, the offset of the undeserializable record at which reading stopped; otherwise null.</summary>
     internal long? UnreadableOffset { get; set; }
 
     /// <summary>True once the consumer has logged that too many of its records are unacknowledged.</summary>
     internal bool IsStallReported { get; set; }
 
-    /// <summary>True while some of its records wait for a batch to fill. The cursor is then ahead of what the program has processed.</summary>
+    /// <summary>True while some of its records wait for a batch to fill. The cursor is then ahead of what the application has processed.</summary>
     internal bool IsCollected { get; set; }
 
-    /// <summary>True while it waits for better metadata.</summary>
+    /// <summary>True while fetching waits for a metadata refresh.</summary>
     internal bool IsBlocked { get; set; }
 
     /// <summary>True when no more of its records may be delivered.</summary>
     internal bool IsOver => _isOver;
 
-    /// <summary>The lowest offset whose record is not proven: what there is to commit.</summary>
+    /// <summary>The lowest unacknowledged offset, which is the offset to commit.</summary>
     internal long Proven => Volatile.Read(ref _proven);
 
-    /// <summary>The offset behind the delivered records; where records finish in any order, that of the first unfinished one.</summary>
+    /// <summary>The offset after the delivered records, or the first unfinished offset if records finish out of order.</summary>
     internal long Position => HasUnfinished ? Proven : Math.Max(Proven, Volatile.Read(ref _delivered));
 
-    /// <summary>True while records are out that <see cref="Finish"/> is to prove.</summary>
+    /// <summary>True while delivered records still await <see cref="Finish"/>.</summary>
     internal bool HasUnfinished => !_tracker.IsEmpty;
 
-    /// <summary>True while <see cref="TryBegin"/> would fail again, so that there is no sense in fetching.</summary>
+    /// <summary>True while <see cref="TryBegin"/> would fail again, so fetching is pointless.</summary>
     internal bool IsFull => _tracker.IsFull;
 
-    /// <summary>Its records that wait for a handler. It is not fetched while this is full.</summary>
+    /// <summary>The size of the records waiting for a handler. The partition is not fetched while this is full.</summary>
     internal QueuedBytes Queued { get; } = new(QueuedBytesMax);
 
-    /// <summary>Cancelled when no more of its records may be delivered: there is no sense in trying one again.</summary>
+    /// <summary>Cancelled when no more records may be delivered, so that retries stop.</summary>
     internal CancellationToken Ending
     {
         get
@@ -69,46 +71,46 @@ internal sealed class Passage(OwnedPartition partition, long start)
     {
         _isOver = true;
 
-        // Who asks for the token makes it, and then looks whether it is over; this is the other way round.
+        // The Ending getter creates the token and then reads the flag. Here the order is reversed, so at least one side cancels.
         Interlocked.MemoryBarrier();
-        _ = _ending?.CancelAsync(); // its callbacks are the program's, and not for this thread
+        _ = _ending?.CancelAsync(); // application callbacks must not run on this thread
     }
 
-    /// <summary>All records before an offset are proven.</summary>
+    /// <summary>Acknowledges all records before an offset.</summary>
     internal void Prove(long next) => Volatile.Write(ref _proven, next);
 
-    /// <summary>The reading loop hands out all records before an offset.</summary>
+    /// <summary>Marks all records before an offset as delivered.</summary>
     internal void Deliver(long next) => Volatile.Write(ref _delivered, next);
 
-    /// <summary>Proves a record and all before it, unless it is not one that this passage has delivered.</summary>
+    /// <summary>Acknowledges a record and all earlier records. Ignored unless this instance delivered the record.</summary>
     internal void ProveThrough(long offset)
     {
         if (offset >= Proven && offset < Volatile.Read(ref _delivered)) Raise(offset + 1);
     }
 
-    /// <summary>A record is handed out, to be proven by <see cref="Finish"/>.</summary>
+    /// <summary>Tracks a delivered record until <see cref="Finish"/> acknowledges it.</summary>
     internal void Begin(long offset) => _tracker.Begin(offset);
 
-    /// <summary>As <see cref="Begin"/>, unless too many records were handed out since the first that is not done.</summary>
-    /// <param name="offset">The record's.</param>
-    /// <param name="whenRoom">Called when it is worth another try.</param>
-    /// <param name="alone">True when one is too many.</param>
+    /// <summary>Like <see cref="Begin"/>, but fails if too many records were delivered since the first unfinished record.</summary>
+    /// <param name="offset">The record's offset.</param>
+    /// <param name="whenRoom">Called when there is room again.</param>
+    /// <param name="alone">True to fail if any record is unfinished.</param>
     internal bool TryBegin(long offset, Action whenRoom, bool alone = false) => _tracker.TryBegin(offset, whenRoom, alone);
 
-    /// <summary>A record that was handed out is done, maybe before earlier ones.</summary>
+    /// <summary>Acknowledges a delivered record, possibly out of order.</summary>
     internal void Finish(long offset)
     {
         if (_tracker.Finish(offset, out var next)) Raise(next);
     }
 
-    /// <summary>Fetches again from an offset on.</summary>
+    /// <summary>Refetches starting at an offset.</summary>
     internal void Rewind(long offset)
     {
         Cursor = partition.NewCursor(offset);
         if (offset < _delivered) Deliver(offset);
     }
 
-    /// <summary>As <see cref="Prove"/>, for concurrent callers, which may come in the wrong order.</summary>
+    /// <summary>Like <see cref="Prove"/>, but never lowers the offset, because concurrent callers may arrive out of order.</summary>
     private void Raise(long next)
     {
         for (var proven = Proven; proven < next;)

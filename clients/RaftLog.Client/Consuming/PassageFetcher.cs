@@ -6,8 +6,8 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Fetches a consumer's partitions from their leaders. One fetch is under way to each leader while the program works on what the last one brought. What is
-/// fetched may change between two calls. One user at a time.
+/// Fetches a consumer's partitions from their leaders. Keeps one fetch in flight per leader while the application processes the previous response.
+/// The set of partitions may change between calls. Not thread-safe.
 /// </summary>
 internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connections, ConsumerSettings settings, CancellationToken closing)
 {
@@ -32,7 +32,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     /// <summary>True once a fetch has succeeded for some partition.</summary>
     private bool _hasFetched;
 
-    /// <summary>The next batch that is here and wanted.</summary>
+    /// <summary>Takes the next fetched batch that is still deliverable.</summary>
     internal bool TryTake(out ReadyBatch batch)
     {
         while (_ready.TryDequeue(out batch))
@@ -40,14 +40,14 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
             if (!batch.IsWanted) continue;
             if (!batch.Passage.Partition.IsPaused) return true;
 
-            // It is fetched again when the program wants it.
+            // Refetch the batch after the partition is resumed.
             batch.Passage.Rewind(batch.Batch.From);
         }
 
         return false;
     }
 
-    /// <summary>The next batch if it follows this one in its partition.</summary>
+    /// <summary>Takes the next batch if it follows the given batch in its partition.</summary>
     internal bool TryTakeMore(ref ReadyBatch batch)
     {
         if (!_ready.TryPeek(out var next) || !ReferenceEquals(next.Cursor, batch.Cursor) || !next.IsWanted) return false;
@@ -55,12 +55,12 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         return true;
     }
 
-    /// <summary>Waits until there may be something to take, or to do. Call it when there is nothing left to take.</summary>
-    /// <param name="partitions">What the consumer has.</param>
+    /// <summary>Starts fetches and waits for a response or another event. Call it when no fetched batch is left.</summary>
+    /// <param name="partitions">The owned partitions.</param>
     /// <param name="news">Ends the wait when there is something else to do.</param>
-    /// <param name="reader">Ends what only this call needs.</param>
-    /// <param name="ct">Ends what is under way for later calls.</param>
-    /// <exception cref="RaftLogException">Nothing could be read for as long as a call is tried, or a partition not at all.</exception>
+    /// <param name="reader">Cancels work that only this call needs.</param>
+    /// <param name="ct">Cancels background work that outlives this call.</param>
+    /// <exception cref="RaftLogException">All fetches failed for the whole call timeout, or a partition has a non-retriable error.</exception>
     internal async Task AdvanceAsync(IEnumerable<OwnedPartition> partitions, Task news, CancellationToken reader, CancellationToken ct)
     {
         Release();
@@ -77,7 +77,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         _answer = await finished.TryGetAsync().ConfigureAwait(false);
         if (_answer is null || _answer.Body.ErrorCode != ErrorCode.None)
         {
-            var problem = _answer is null ? finished.Problem! : new Problem(_answer.Body.ErrorCode, finished.Leader.ToString()); // one of them
+            var problem = _answer is null ? finished.Problem! : new Problem(_answer.Body.ErrorCode, finished.Leader.ToString()); // set on failure
             foreach (var part in finished.Cursors) Block(part.Passage, problem, ct);
             return;
         }
@@ -86,7 +86,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         StartFetches(partitions, ct);
     }
 
-    /// <summary>Drops all that was fetched.</summary>
+    /// <summary>Discards all fetched data and in-flight fetches.</summary>
     internal void Reset()
     {
         foreach (var fetch in _fetches) fetch.Abandon();
@@ -141,7 +141,9 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         }
     }
 
-    /// <summary>Begins one lookup for each topic and leader. A partition without a leader gets its own, so that it delays no other.</summary>
+    /// <summary>
+    /// Starts one lookup per topic and leader. A leaderless partition gets a separate lookup, so that it does not delay the others.
+    /// </summary>
     private void LookUpStarts(List<OwnedPartition> partitions, CancellationToken ct)
     {
         var view = client.Metadata.View;
@@ -152,7 +154,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
         }
     }
 
-    /// <summary>Moves partitions to the start offsets that have been found. A lookup that failed is begun again with the next fetches.</summary>
+    /// <summary>Applies the start offsets found so far. A failed lookup is restarted with the next fetches.</summary>
     private async ValueTask TakeStartsAsync()
     {
         foreach (var (partition, lookup) in _starts)
@@ -208,8 +210,8 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
     }
 
     /// <summary>
-    /// Goes on where retention has stopped, or where a group starts if the partition got shorter. False when the leader has the offset after all: it was
-    /// new and not up to date.
+    /// Resets an out-of-range offset: to the log start offset after retention, or to StartAt after truncation. Returns false if the offset is in
+    /// range after all, because a new leader had not caught up.
     /// </summary>
     private async Task<bool> TryMoveAsync(Part part, CancellationToken reader)
     {
@@ -224,7 +226,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
             start = await FindAsync(settings.StartAt, settings.Limits.Isolation).ConfigureAwait(false);
         }
 
-        // The program may have moved the consumer meanwhile.
+        // The application may have called seek in the meantime.
         if (part.Passage.IsOver) return true;
         if (settings.FailOnOffsetOutOfRange) throw new InvalidOffsetException(partition.Id.Name, at);
         ConsumerLog.OffsetGone(_log, settings.Group.GroupId, partition.Id.Name, at, start);
@@ -235,7 +237,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
             (await OffsetLookup.FindAsync(client, partition.Id.Topic, position, ct, [partition.Id.Partition], isolation).ConfigureAwait(false))[partition.Id.Partition];
     }
 
-    /// <summary>Leaves a partition alone until the metadata is renewed.</summary>
+    /// <summary>Suspends fetching of a partition until the metadata is refreshed.</summary>
     private void Block(Passage passage, Problem problem, CancellationToken ct)
     {
         _patience ??= new Patience($"Reading as group {settings.Group.GroupId}", client.Options.CallTimeout, client.Options);
@@ -254,7 +256,7 @@ internal sealed class PassageFetcher(RaftLogClient client, ConnectionSet connect
 
     private async Task EndRepairAsync()
     {
-        var repair = _repair!; // the caller looked
+        var repair = _repair!; // checked by the caller
         _repair = null;
         foreach (var passage in _blocked) passage.IsBlocked = false;
         _blocked.Clear();

@@ -2,16 +2,16 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Lists the cluster's topics from time to time, and reports when those that match a member's pattern change. One user at a time.</summary>
+/// <summary>Periodically lists the cluster's topics and reports changes in those that match a member's pattern. Not thread-safe.</summary>
 internal sealed class PatternWatch(RaftLogClient client, GroupSettings settings, TopicPattern pattern)
 {
     private string[]? _matches;
     private long _listedAt;
 
     /// <summary>Lists the topics if that is due.</summary>
-    /// <param name="isUrgent">True to list them in any case.</param>
-    /// <param name="patience">The time left for joining; null for a member.</param>
-    /// <param name="ct">Ends the wait.</param>
+    /// <param name="isUrgent">True to refresh even if the interval has not elapsed.</param>
+    /// <param name="patience">The deadline for joining; null if already a member.</param>
+    /// <param name="ct">Cancels the wait.</param>
     /// <returns>The new subscription, which includes the topics that the options name; null if it is unchanged.</returns>
     /// <exception cref="CallFailedException">No broker responds.</exception>
     internal async Task<IReadOnlyList<string>?> RefreshAsync(bool isUrgent, Patience? patience, CancellationToken ct)

@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Tells whether the program still asks for records. One that has stopped keeps its partitions from others. Costs a flag for each record; the
-/// precision is that of the looks.
+/// Measures the time since the application last requested a record (<c>max.poll.interval.ms</c>), because a stalled consumer blocks its partitions.
+/// Sets only a flag per record, so the resolution is the interval between checks.
 /// </summary>
 internal sealed class Pulse(TimeProvider time)
 {
@@ -10,25 +10,25 @@ internal sealed class Pulse(TimeProvider time)
     private volatile bool _isWaiting;
     private volatile bool _hasBeat;
 
-    /// <summary>Returns how long a handler has blocked its lane, which beats of other lanes would hide. Null unless handlers run.</summary>
+    /// <summary>Returns how long a handler has blocked its lane, which progress in other lanes would hide. Null unless handlers run.</summary>
     internal Func<TimeSpan>? BlockedTime { get; set; }
 
     internal TimeProvider Time => time;
 
-    /// <summary>Says whether the program waits for records, and not the other way round.</summary>
+    /// <summary>Sets whether the application is waiting for records, which does not count as processing time.</summary>
     internal void SetWaiting(bool isWaiting)
     {
         _isWaiting = isWaiting;
         Beat();
     }
 
-    /// <summary>The program has asked for a record, or a handler has ended. Thread-safe.</summary>
+    /// <summary>Records that the application requested a record or that a handler finished. Thread-safe.</summary>
     internal void Beat()
     {
         if (!_hasBeat) _hasBeat = true;
     }
 
-    /// <summary>How long nothing was asked for, as far as earlier looks can tell. One caller at a time.</summary>
+    /// <summary>Returns the time since a check last observed progress. Not thread-safe.</summary>
     internal TimeSpan Look()
     {
         if (_hasBeat || _isWaiting) (_hasBeat, _since) = (false, time.GetTimestamp());

@@ -9,7 +9,7 @@ internal sealed class QueuedBytes(long limit)
 
     internal void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
 
-    /// <returns>True if that has made room.</returns>
+    /// <returns>True if the total dropped below the limit.</returns>
     internal bool Remove(long bytes)
     {
         var left = Interlocked.Add(ref _bytes, -bytes);

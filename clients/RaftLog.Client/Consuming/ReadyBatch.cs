@@ -2,12 +2,12 @@ using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Consuming;
 
-/// <summary>A batch that was fetched; valid until the next one is asked for.</summary>
-/// <param name="Passage">What it is part of.</param>
-/// <param name="Cursor">The cursor that brought it.</param>
-/// <param name="Batch">Its bytes, and which of its records are wanted.</param>
+/// <summary>A fetched batch, valid until the next batch is requested.</summary>
+/// <param name="Passage">The partition's fetch state.</param>
+/// <param name="Cursor">The cursor that fetched the batch.</param>
+/// <param name="Batch">The batch's bytes and the offset range to deliver.</param>
 internal readonly record struct ReadyBatch(Passage Passage, PartitionCursor Cursor, FetchedBatch Batch)
 {
-    /// <summary>False when the consumer was moved, or has lost the partition.</summary>
+    /// <summary>False after a seek or rewind, or once the partition is no longer owned.</summary>
     internal bool IsWanted => !Passage.IsOver && ReferenceEquals(Passage.Cursor, Cursor);
 }

@@ -3,9 +3,9 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client;
 
 /// <summary>
-/// A record that its deserializer refuses. All records before it in its partition were delivered. A consumer stays at it, unless
-/// <see cref="ConsumerOptions{TKey,TValue}.OnDeserializationError"/> is set. A reader goes on when it is called again with the next offset of each
-/// partition in <see cref="Position.AtOffsets(IReadOnlyDictionary{int, long}, Position)"/>.
+/// A record could not be deserialized. All earlier records of its partition were delivered. A consumer stays at the record unless
+/// <see cref="ConsumerOptions{TKey,TValue}.OnDeserializationError"/> is set. To resume a reader, pass each partition's next offset to
+/// <see cref="Position.AtOffsets(IReadOnlyDictionary{int, long}, Position)"/> and read again.
 /// </summary>
 public sealed class RecordFormatException : Exception
 {
@@ -20,10 +20,10 @@ public sealed class RecordFormatException : Exception
         : base($"The record at offset {offset} of {partition} cannot be deserialized: {cause.Message} {Advice(offset, cause)}", cause) =>
         (Partition, Offset, IsRetriable) = (partition, offset, Outage.IsBehind(cause));
 
-    /// <summary>Where it is.</summary>
+    /// <summary>The record's partition.</summary>
     public TopicPartition Partition { get; }
 
-    /// <summary>Its offset.</summary>
+    /// <summary>The record's offset.</summary>
     public long Offset { get; }
 
     /// <summary>The record as it is stored: the bytes of its key and value, its headers and its timestamp.</summary>

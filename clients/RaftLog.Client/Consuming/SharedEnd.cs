@@ -1,9 +1,10 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// The end of a consumer. Whoever comes first says how it goes, and all wait for the same one, except those whom it waits for itself. Thread-safe.
+/// Runs a consumer's shutdown once. The first caller chooses the shutdown routine, and all callers wait for it, except callbacks and handlers, which
+/// the shutdown itself waits for. Thread-safe.
 /// </summary>
-/// <param name="ended">Called when it is over.</param>
+/// <param name="ended">Called when the shutdown has completed.</param>
 internal sealed class SharedEnd(Action ended)
 {
     private readonly AsyncLocal<Call?> _call = new();
@@ -12,14 +13,14 @@ internal sealed class SharedEnd(Action ended)
 
     internal bool HasBegun => Volatile.Read(ref _comers) > 0;
 
-    /// <summary>To be held while the program works for the consumer, in a callback or on records that it is handed. The end waits for that.</summary>
+    /// <summary>Marks the current async flow as a callback or handler until the result is disposed. The shutdown waits for such code.</summary>
     internal IDisposable BeginCall() => _call.Value = new Call();
 
     internal Task ComeAsync(Func<Task> end)
     {
         if (Interlocked.Increment(ref _comers) == 1) _ = CompleteAsync(end);
 
-        // What a call has begun may live on after it, and still know of it.
+        // A task started by a callback may outlive the callback and still inherit its AsyncLocal value.
         return _call.Value is { IsOver: false } ? Task.CompletedTask : _over.Task;
     }
 
@@ -32,7 +33,7 @@ internal sealed class SharedEnd(Action ended)
         }
         catch (Exception e)
         {
-            // The seam: a callback of the program threw. Whoever waits gets it.
+            // Error boundary: an application callback threw. Pass the exception to all waiters.
             failure = e;
         }
 

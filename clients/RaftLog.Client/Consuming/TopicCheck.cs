@@ -1,19 +1,19 @@
 namespace RaftLog.Client.Consuming;
 
-/// <summary>Notices which of a consumer's topics do not exist: it waits for them, and its program may have misspelt one. One user at a time.</summary>
-/// <param name="topics">What the consumer reads.</param>
-/// <param name="lagMax">How long a broker may not have heard of a topic that was created a moment ago.</param>
+/// <summary>Detects subscribed topics that do not exist, so that a consumer does not silently wait for a misspelled topic. Not thread-safe.</summary>
+/// <param name="topics">The subscribed topics.</param>
+/// <param name="lagMax">The time allowed for a new topic to propagate to all brokers.</param>
 /// <param name="time">The clock.</param>
 internal sealed class TopicCheck(IEnumerable<string> topics, TimeSpan lagMax, TimeProvider time)
 {
     private readonly HashSet<string> _unseen = new(topics, StringComparer.Ordinal);
     private long? _since;
 
-    /// <summary>Those to ask brokers for.</summary>
+    /// <summary>The topics still to look up.</summary>
     internal IReadOnlyCollection<string> Unseen => _unseen;
 
-    /// <summary>Takes what a broker says of them.</summary>
-    /// <returns>Those that are still missing after a while, each once.</returns>
+    /// <summary>Applies a metadata response.</summary>
+    /// <returns>The topics still missing after the propagation time. Each is returned only once.</returns>
     internal List<string> Take(MetadataResponse answer)
     {
         _since ??= time.GetTimestamp();

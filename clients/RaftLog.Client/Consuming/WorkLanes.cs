@@ -4,12 +4,12 @@ using RaftLog.Client.Producing;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Works on records, several at once. Those of one lane wait for each other; each lane has room for a few. One caller adds; the records of a partition that is
-/// given up are not begun any more.
+/// Processes records concurrently in lanes. A lane is a short queue whose records are processed in order. Only one caller may add records. Queued
+/// records of a revoked partition are dropped.
 /// </summary>
 /// <remarks>
-/// With <see cref="Ordering.PerPartition"/> a whole batch goes to one lane, so a short lane would keep the next partition's batch from its idle lane. Such lanes
-/// are bounded by <see cref="QueuedBytes"/> instead.
+/// With <see cref="Ordering.PerPartition"/> a whole batch goes to one lane, so a short queue would block the caller while other lanes are idle. These
+/// "long" lanes are bounded by <see cref="QueuedBytes"/> instead.
 /// </remarks>
 internal sealed class WorkLanes<TKey, TValue>
 {
@@ -30,11 +30,11 @@ internal sealed class WorkLanes<TKey, TValue>
     private volatile Passage? _mustFinish;
     private int _next;
 
-    /// <param name="handler">The program's work on one record.</param>
+    /// <param name="handler">The application's record handler.</param>
     /// <param name="options">Order and number of lanes.</param>
     /// <param name="pulse">Tracks the progress of the handlers.</param>
     /// <param name="stop">Cancelled when a record fails.</param>
-    /// <param name="ct">For the handler.</param>
+    /// <param name="ct">Passed to the handler.</param>
     internal WorkLanes(
         Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, Pulse pulse, CancellationTokenSource stop, CancellationToken ct)
     {
@@ -45,19 +45,19 @@ internal sealed class WorkLanes<TKey, TValue>
         _workers = [.. _lanes.Select(lane => Task.Run(() => WorkAsync(lane), CancellationToken.None))];
     }
 
-    /// <summary>Called when a record is done and its passage knows.</summary>
+    /// <summary>Called after a record is processed and its <c>Passage</c> is updated.</summary>
     internal Action? OnFinished { get; init; }
 
     /// <summary>Called when a partition that had too many records waiting can be fetched again.</summary>
     internal required Action OnRoom { get; init; }
 
-    /// <summary>True if the program acknowledges records itself, so that the end of a handler proves nothing.</summary>
+    /// <summary>True if the application acknowledges records itself, so that returning from the handler does not.</summary>
     internal bool IsExplicit { get; init; }
 
     /// <summary>Puts a record in its lane; false when there is no room.</summary>
     /// <param name="record">The record.</param>
-    /// <param name="passage">What it is part of.</param>
-    /// <param name="order">Equal for records that wait for each other; null for one that waits for nobody.</param>
+    /// <param name="passage">The partition's fetch state.</param>
+    /// <param name="order">The ordering key. Records with equal keys are processed in order; null for an unordered record.</param>
     /// <param name="batchBytes">For the last record of a batch in a long lane, the memory of the batch; otherwise 0.</param>
     internal bool TryAdd(in ConsumedRecord<TKey, TValue> record, Passage passage, int? order, long batchBytes)
     {
@@ -80,22 +80,22 @@ internal sealed class WorkLanes<TKey, TValue>
         return false;
     }
 
-    /// <summary>Completes when the next record is finished. Take it, try to add, then wait for it.</summary>
+    /// <summary>Completes when the next record finishes. Get the task, retry the add, and only then await the task.</summary>
     internal Task NextFinished()
     {
-        // A worker that sees the flag takes it down and then signals. Taken after that, the next signal would be one that nobody gives.
+        // Get the task before setting the flag. Otherwise a worker could clear the flag and signal in between, and the wake-up would be lost.
         var next = _finished.Next;
         _isAwaited = true;
 
-        // A worker finishes, and then looks whether anybody waits; this is the other way round.
+        // A worker finishes and then reads the flag. Here the order is reversed, so at least one side sees the other's write.
         Interlocked.MemoryBarrier();
         return next;
     }
 
-    /// <summary>Waits until nobody works on records of these partitions, which have ended.</summary>
+    /// <summary>Waits until no handler is running for these revoked or lost partitions.</summary>
     internal async Task SettleAsync(IReadOnlyCollection<OwnedPartition> partitions)
     {
-        // Likewise a worker says what it begins, and then looks whether it may.
+        // A worker publishes Current before it checks IsOver, so it is either seen here or skips the record.
         while (true)
         {
             var finished = NextFinished();
@@ -104,15 +104,17 @@ internal sealed class WorkLanes<TKey, TValue>
         }
     }
 
-    /// <summary>Has the lanes look at the records that they have set aside, after a partition was resumed.</summary>
+    /// <summary>Wakes the lanes after a partition is resumed, so that they process the records set aside.</summary>
     internal void Wake()
     {
-        // A lane with queued records looks after the next one anyway.
+        // A non-empty lane checks after its next record anyway.
         foreach (var lane in _lanes.Where(static lane => lane.Queue.Reader.Count == 0)) lane.Queue.Writer.TryWrite(default);
     }
 
-    /// <summary>Takes no more records, and waits for all that it has.</summary>
-    /// <param name="mustFinish">A passage whose records are processed even if it is paused, because the program may seek past them next.</param>
+    /// <summary>Stops accepting records and waits for the queued records.</summary>
+    /// <param name="mustFinish">
+    /// A partition whose records are processed even if it is paused, because the application may seek past them next.
+    /// </param>
     internal Task DrainAsync(Passage? mustFinish = null)
     {
         _mustFinish = mustFinish;
@@ -121,8 +123,8 @@ internal sealed class WorkLanes<TKey, TValue>
         return Task.WhenAll(_workers);
     }
 
-    /// <summary>Waits for the records that are being worked on, and begins no others.</summary>
-    /// <returns>Why the first record that failed did so; null when none has.</returns>
+    /// <summary>Waits for the running handlers and starts no more.</summary>
+    /// <returns>The first handler exception, or null.</returns>
     internal async Task<Exception?> EndAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
@@ -132,8 +134,8 @@ internal sealed class WorkLanes<TKey, TValue>
     }
 
     /// <summary>
-    /// The age of the oldest running handler that has a backlog. A short lane with such a backlog blocks the caller that adds, which stops the pulse; a long
-    /// lane does not.
+    /// Returns the age of the oldest running handler that has a backlog. Only long lanes need this: a full short lane blocks the read loop, which
+    /// <c>Pulse</c> detects.
     /// </summary>
     private TimeSpan BlockedTime() => _lanes.Max(lane =>
         lane.Current is { } passage && (lane.Queue.Reader.Count > LaneRecordsMax || passage.Queued.IsFull) ? _pulse.Time.GetElapsedTime(lane.BeganAt) : TimeSpan.Zero);
@@ -193,11 +195,11 @@ internal sealed class WorkLanes<TKey, TValue>
         }
         catch (OperationCanceledException) when (work.Passage.IsOver)
         {
-            // Given up while it waited for another attempt. It comes again where the partition goes.
+            // The partition was revoked during a retry backoff. Its next owner receives the record.
         }
         catch (Exception e)
         {
-            // The seam: who runs the consumer gets it, and the record comes again.
+            // Error boundary: RunAsync rethrows the exception, and the record is redelivered.
             Interlocked.CompareExchange(ref _failure, e, null);
             await _stop.CancelAsync().ConfigureAwait(false);
         }

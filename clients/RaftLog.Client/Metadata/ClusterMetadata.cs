@@ -3,12 +3,10 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Metadata;
 
-/// <summary>
-/// Keeps the client's view of its cluster. Looking at it costs nothing. It is renewed when somebody met a wrong leader, and now and then. Thread-safe.
-/// </summary>
+/// <summary>The client's metadata cache. Reads are lock-free. Refreshed periodically and after leader errors. Thread-safe.</summary>
 internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes probes)
 {
-    /// <summary>How long a topic is taken to be there although brokers say that it is not: longer than one of them lags behind.</summary>
+    /// <summary>The grace period before a topic reported as unknown counts as missing. Exceeds the expected metadata lag of a broker.</summary>
     private static readonly TimeSpan MissingMax = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
@@ -19,32 +17,30 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
 
     internal ClusterView View => _view;
 
-    /// <summary>Finds a topic that somebody has asked for before.</summary>
+    /// <summary>Finds a cached topic.</summary>
     internal bool TryGetTopic(string name, [NotNullWhen(true)] out TopicView? topic)
     {
         RenewIfOld();
         return _view.Topics.TryGetValue(name, out topic) && !IsMissingFor(topic, MissingMax);
     }
 
-    /// <summary>Finds a topic, and asks for it if it is new to this client.</summary>
+    /// <summary>Returns a topic, requesting its metadata if it is not cached.</summary>
     /// <param name="name">The topic.</param>
-    /// <param name="mayCreate">Have a broker that is configured so create it.</param>
-    /// <param name="ct">Ends the wait, not the search.</param>
-    /// <param name="limit">How long the caller has, if that is less than a call is tried.</param>
-    /// <exception cref="RaftLogException">
-    /// There was no such topic for as long as a call is tried, or for a few seconds in which it might have been created.
-    /// </exception>
+    /// <param name="mayCreate">True to allow the broker to auto-create the topic.</param>
+    /// <param name="ct">Cancels the wait, but not the lookup.</param>
+    /// <param name="limit">An optional time limit below the call timeout.</param>
+    /// <exception cref="RaftLogException">The topic stayed unknown until the timeout, or for a few seconds if auto-creation was allowed.</exception>
     internal ValueTask<TopicView> GetTopicAsync(string name, bool mayCreate, CancellationToken ct, TimeSpan? limit = null) =>
         TryGetTopic(name, out var known)
             ? ValueTask.FromResult(known)
             : FindAsync(new Lookup(name, mayCreate, WaitsForCreation: !mayCreate, options.WithinCall(limit ?? options.CallTimeout)), ct);
 
-    /// <summary>Starts a lookup, or joins the same one.</summary>
+    /// <summary>Starts a lookup, or joins an identical lookup in progress.</summary>
     private ValueTask<TopicView> FindAsync(Lookup key, CancellationToken ct)
     {
         lock (_gate)
         {
-            // One that has ended is about to be removed: its failure was for those who waited for it.
+            // Do not reuse a completed lookup that awaits removal: its failure applies only to earlier callers.
             if (!_lookups.TryGetValue(key, out var lookup) || lookup.IsCompleted)
             {
                 lookup = LookUpAsync(key);
@@ -66,9 +62,11 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         }
     }
 
-    /// <summary>As <see cref="GetTopicAsync"/>, but asks a broker even if the topic is cached: another client may have added partitions, or recreated it.</summary>
+    /// <summary>
+    /// Like <see cref="GetTopicAsync"/>, but queries a broker even if the topic is cached. Another client may have expanded or recreated it.
+    /// </summary>
     /// <inheritdoc cref="GetTopicAsync"/>
-    /// <exception cref="RaftLogException">There was no such topic for a few seconds, or no broker responded for as long as a call is tried.</exception>
+    /// <exception cref="RaftLogException">The topic stayed unknown for a few seconds, or no broker responded within the call timeout.</exception>
     internal async ValueTask<TopicView> GetCurrentTopicAsync(string name, bool mayCreate, CancellationToken ct, TimeSpan? limit = null)
     {
         var lookup = new Lookup(name, mayCreate, WaitsForCreation: false, options.WithinCall(limit ?? options.CallTimeout));
@@ -89,7 +87,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         return TryGetTopic(name, out var topic) && topic.MissingSince is null ? topic : await FindAsync(lookup, ct).ConfigureAwait(false);
     }
 
-    /// <summary>Asks one broker after the other for a partition that the cached topic lacks, because the metadata of some may lag.</summary>
+    /// <summary>Queries the brokers in turn for a partition that the cached topic lacks, because some brokers' metadata may lag.</summary>
     /// <returns>The topic, which still lacks the partition if no broker knows it.</returns>
     internal async ValueTask<TopicView> FindPartitionAsync(string name, int partition, TimeSpan limit, CancellationToken ct)
     {
@@ -104,14 +102,14 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         return topic;
     }
 
-    /// <summary>The problem with a topic that the brokers do not know. The protocol's own text for it sounds like a request to the wrong broker.</summary>
+    /// <summary>Creates the error for an unknown topic. The protocol's default message misleadingly suggests a request to the wrong broker.</summary>
     internal static Problem NoSuchTopic(string name) => new(ErrorCode.UnknownTopicOrPartition, Detail: $"Topic {name} does not exist.");
 
-    /// <summary>Those who wait for the same answer go on side by side: one of them may wait for another.</summary>
+    /// <summary>Resumes each waiter on the thread pool, because one waiter may block on another.</summary>
     private static async ValueTask<TopicView> JoinAsync(Task<TopicView> lookup, CancellationToken ct) =>
         await lookup.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-    /// <summary>Asks once for all topics that are known. One request serves all who call this while it is under way; it never fails.</summary>
+    /// <summary>Refreshes all cached topics. Concurrent callers share one refresh. Never fails.</summary>
     internal Task RenewAsync()
     {
         lock (_gate)
@@ -121,8 +119,8 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         }
     }
 
-    /// <summary>Asks some broker, and takes over what it says.</summary>
-    /// <exception cref="CallFailedException">No broker answers.</exception>
+    /// <summary>Requests metadata from any broker and updates the cache.</summary>
+    /// <exception cref="CallFailedException">No broker responds.</exception>
     internal async Task<MetadataResponse> AskAsync(
         IEnumerable<string> topics, bool mayCreate, CancellationToken ct, Patience? patience = null, TimeSpan lastTimeout = default)
     {
@@ -132,9 +130,9 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         return answer.Body;
     }
 
-    /// <summary>Asks some broker for a topic.</summary>
-    /// <returns>The topic; null when that broker does not know it, or not all of it, with what it says instead.</returns>
-    /// <exception cref="CallFailedException">No broker answers.</exception>
+    /// <summary>Requests one topic's metadata from any broker.</summary>
+    /// <returns>The topic, or null if the broker's metadata for it is missing or incomplete, and the error code.</returns>
+    /// <exception cref="CallFailedException">No broker responds.</exception>
     internal async Task<(TopicView? Topic, ErrorCode Code)> AskForAsync(string name, bool mayCreate, CancellationToken ct, Patience? patience = null)
     {
         var response = await AskAsync([name], mayCreate, ct, patience).ConfigureAwait(false);
@@ -175,7 +173,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
             }
             catch (CallFailedException e)
             {
-                // While no broker answers, none can hear of the topic.
+                // Restart the grace period, because a new topic cannot propagate while the brokers are down.
                 (problem, hearsay) = (e.Problem, null);
             }
 
@@ -183,7 +181,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         }
     }
 
-    /// <summary>Asks one broker after the other until each topic was known to one.</summary>
+    /// <summary>Queries the brokers in turn until each topic has been found.</summary>
     private async Task AskForAllAsync()
     {
         Volatile.Write(ref _renewedAt, options.TimeProvider.GetTimestamp());
@@ -201,11 +199,11 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         }
         catch (Exception e) when (e is ObjectDisposedException or OperationCanceledException)
         {
-            // The client is gone.
+            // The client was disposed.
         }
     }
 
-    /// <summary>Asks no more for topics that have long been deleted. Until then one that is made anew is found, for those who wait for it.</summary>
+    /// <summary>Evicts topics that have been missing for MetadataAgeMax. Until then, refreshes can still detect a recreated topic.</summary>
     private void ForgetMissing()
     {
         lock (_gate)

@@ -3,19 +3,19 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Metadata;
 
-/// <summary>What the client knows of its cluster; immutable.</summary>
-/// <param name="ClusterId">Null until a broker answered, or when it does not say.</param>
-/// <param name="Brokers">By node id.</param>
-/// <param name="Topics">Those that somebody asked for, by name.</param>
+/// <summary>An immutable snapshot of the client's cluster metadata.</summary>
+/// <param name="ClusterId">The cluster id; null until a broker reports it.</param>
+/// <param name="Brokers">The brokers by node id.</param>
+/// <param name="Topics">The topics requested so far, by name.</param>
 internal sealed record ClusterView(
     string? ClusterId, ImmutableDictionary<int, BrokerAddress> Brokers, ImmutableDictionary<string, TopicView> Topics)
 {
     internal static ClusterView Empty { get; } =
         new(null, ImmutableDictionary<int, BrokerAddress>.Empty, ImmutableDictionary<string, TopicView>.Empty);
 
-    /// <summary>Takes a broker's answer over: all its brokers, and the topics that it was asked for.</summary>
-    /// <param name="response">The answer.</param>
-    /// <param name="now">A timestamp: topics that the broker does not know are missing from then on.</param>
+    /// <summary>Merges a metadata response: replaces the brokers and updates the requested topics.</summary>
+    /// <param name="response">The response.</param>
+    /// <param name="now">The current timestamp, recorded for topics that the broker reports as unknown.</param>
     internal ClusterView With(MetadataResponse response, long now)
     {
         var topics = Topics.ToBuilder();
@@ -26,14 +26,14 @@ internal sealed record ClusterView(
             else if (topic.ErrorCode == ErrorCode.UnknownTopicOrPartition && known is { MissingSince: null }) topics[known.Name] = known.Missing(now);
         }
 
-        // An answer without brokers is that of one which has just started.
+        // A broker that has just started returns an empty broker list.
         var brokers = response.Brokers.Count == 0
             ? Brokers
             : response.Brokers.ToImmutableDictionary(static b => b.NodeId, static b => new BrokerAddress(b.Host, b.Port));
         return new ClusterView(response.ClusterId ?? ClusterId, brokers, topics.ToImmutable());
     }
 
-    /// <summary>Finds who leads a partition; false while nobody does, or nobody that has an address.</summary>
+    /// <summary>Finds a partition's leader. Returns false if there is no leader or its address is unknown.</summary>
     internal bool TryGetLeader(TopicPartition partition, out BrokerAddress leader)
     {
         leader = default;
@@ -48,7 +48,7 @@ internal sealed record ClusterView(
     /// <summary>True if the brokers did not know a topic when they were last asked for it.</summary>
     internal bool IsMissing(string topic) => !Topics.TryGetValue(topic, out var known) || known.MissingSince is not null;
 
-    /// <summary>Sorts what belongs to partitions by the brokers that lead these; what has no leader is under null.</summary>
+    /// <summary>Groups items by partition leader. Items without a leader have the key null.</summary>
     internal ILookup<BrokerAddress?, T> ByLeader<T>(IEnumerable<T> items, Func<T, TopicPartition> partitionOf) =>
         items.ToLookup(item => TryGetLeader(partitionOf(item), out var leader) ? leader : (BrokerAddress?)null);
 }

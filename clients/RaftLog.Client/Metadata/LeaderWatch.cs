@@ -3,21 +3,20 @@ using RaftLog.Client.Connections;
 namespace RaftLog.Client.Metadata;
 
 /// <summary>
-/// Watches over a request to the leader of some partitions. One that is silent may be frozen or cut off, and then another leads soon: nobody has to wait for
-/// the end of the time that an answer may take.
+/// Detects a leader change while a request is in flight. A frozen or unreachable leader is soon replaced, so the request can fail before its timeout.
 /// </summary>
-/// <param name="metadata">Where a new leader shows.</param>
-/// <param name="leader">Who was asked.</param>
-/// <param name="partitions">What the request is about.</param>
-/// <param name="waitMax">How long the broker is asked to wait before it answers.</param>
+/// <param name="metadata">The metadata cache.</param>
+/// <param name="leader">The broker that received the request.</param>
+/// <param name="partitions">The partitions in the request.</param>
+/// <param name="waitMax">The time for which the request allows the broker to delay its response.</param>
 internal sealed class LeaderWatch(ClusterMetadata metadata, BrokerAddress leader, IEnumerable<TopicPartition> partitions, TimeSpan waitMax = default)
 {
     internal static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long silence is no sign of anything.</summary>
+    /// <summary>The delay before the first check.</summary>
     internal TimeSpan Grace { get; } = waitMax + Interval;
 
-    /// <summary>True when another broker leads one of the partitions. Has the client look, too, so that the next call knows more.</summary>
+    /// <summary>Returns true if another broker leads one of the partitions. Also starts a metadata refresh for the next check.</summary>
     internal bool HasSuccessor()
     {
         _ = metadata.RenewAsync();

@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Metadata;
 
-/// <summary>A topic as the client knows it; immutable.</summary>
+/// <summary>A topic's cached metadata. Immutable.</summary>
 internal sealed class TopicView
 {
     internal TopicView(string name, Guid id, PartitionView[] partitions)
@@ -11,7 +11,7 @@ internal sealed class TopicView
 
     internal string Name { get; }
 
-    /// <summary>Zero when the broker has no ids.</summary>
+    /// <summary>The topic id; empty if the broker does not support topic ids.</summary>
     internal Guid Id { get; }
 
     internal bool IsInternal { get; private init; }
@@ -21,10 +21,12 @@ internal sealed class TopicView
     /// <summary>Numbers of the partitions that have a leader.</summary>
     internal int[] Led { get; }
 
-    /// <summary>When brokers began to say that there is no such topic; null while they know it. One that lags behind says so of a new topic, too.</summary>
+    /// <summary>
+    /// The timestamp since which brokers report the topic as unknown, or null. A lagging broker also reports a new topic as unknown.
+    /// </summary>
     internal long? MissingSince { get; private init; }
 
-    /// <summary>This topic, which a broker does not know.</summary>
+    /// <summary>Returns a copy that is marked as missing.</summary>
     internal TopicView Missing(long since) => new(Name, Id, Partitions) { IsInternal = IsInternal, MissingSince = since };
 
     /// <summary>Reads a topic; null when it lacks a partition, as it may while it is being created.</summary>
@@ -43,14 +45,14 @@ internal sealed class TopicView
     }
 
     /// <summary>
-    /// This topic, but with an older view's leader where that is of a later epoch: the broker that was asked lags behind. So does one that knows neither
-    /// a leader nor an epoch.
+    /// Merges with the cached view, so that a lagging broker cannot roll it back. Keeps a cached partition if the response has a lower leader epoch,
+    /// or has neither a leader nor an epoch.
     /// </summary>
     internal TopicView NotOlderThan(TopicView? known)
     {
         if (known is null || known.Id != Id) return this;
 
-        // Without ids, one that was missing may be another topic, whose epochs begin anew.
+        // Without topic ids, a topic that was missing may have been recreated, which resets its epochs.
         if (Id == Guid.Empty && known.MissingSince is not null) return this;
 
         // A topic never loses partitions, so a response with fewer comes from a broker that lags behind.

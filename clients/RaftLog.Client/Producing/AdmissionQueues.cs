@@ -79,7 +79,7 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
             }
             catch (Exception e)
             {
-                // The seam: the record's caller gets it.
+                // Error boundary: pass the exception to the record's caller.
                 failure = e;
             }
 

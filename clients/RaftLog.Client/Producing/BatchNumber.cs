@@ -1,11 +1,11 @@
 namespace RaftLog.Client.Producing;
 
-/// <summary>By what a broker recognises a batch (KIP-98).</summary>
-/// <param name="ProducerId">Given out by the cluster.</param>
-/// <param name="Epoch">A later one makes the partition refuse all earlier ones.</param>
-/// <param name="Sequence">Of the first record; those of an epoch count from 0 without a gap, and from 2^31 - 1 on to 0.</param>
+/// <summary>The identity by which a broker deduplicates a batch (KIP-98).</summary>
+/// <param name="ProducerId">The producer id assigned by the cluster.</param>
+/// <param name="Epoch">The producer epoch. A partition that has seen an epoch rejects all lower epochs.</param>
+/// <param name="Sequence">The first record's sequence number. Sequences start at 0 in each epoch, have no gaps, and wrap to 0 after 2^31 - 1.</param>
 internal readonly record struct BatchNumber(long ProducerId, short Epoch, int Sequence)
 {
-    /// <summary>The number so many records later.</summary>
+    /// <summary>Advances the sequence number by a record count.</summary>
     internal BatchNumber Plus(int records) => this with { Sequence = (int)(((long)Sequence + records) & int.MaxValue) };
 }

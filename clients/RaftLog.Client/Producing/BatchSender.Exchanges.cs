@@ -3,7 +3,7 @@ using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>The part that talks to brokers. What these methods wait for comes back as a message.</summary>
+/// <summary>Broker I/O. Async results are posted back to the pump as messages.</summary>
 internal sealed partial class BatchSender
 {
     private void AskForId()
@@ -52,7 +52,7 @@ internal sealed partial class BatchSender
             {
                 var problem = new Problem(failure.ErrorCode, Detail: $"Topic {topic} was deleted.", Remedy: "Create the topic again.");
                 foreach (var line in _lines.Where(l => l.Partition.Topic == topic && !l.IsEmpty)) line.Note(problem);
-                Sweep(now); // closes what was open
+                Sweep(now); // closes the open batches; the second sweep fails them
                 Sweep(now);
             }
 
@@ -82,7 +82,7 @@ internal sealed partial class BatchSender
 
         if (problem is not null)
         {
-            // Somebody else may lead by then.
+            // The leader may have changed.
             await _client.Metadata.RenewAsync().ConfigureAwait(false);
             await PauseAsync().ConfigureAwait(false);
         }
@@ -97,10 +97,10 @@ internal sealed partial class BatchSender
         });
     }
 
-    /// <summary>Has an exchange settled that is over, with the next <see cref="Begin"/> at the latest. Any thread.</summary>
+    /// <summary>Queues a finished request, to be handled no later than the next <see cref="Begin"/>. Thread-safe.</summary>
     internal void Note(ProduceExchange exchange) => _settled.Enqueue(exchange);
 
-    /// <summary>Settles what is over, and sends what may leave then.</summary>
+    /// <summary>Handles finished requests and sends the batches that become ready.</summary>
     public void Begin(bool mayRunPrograms) => RunHere(mayRunPrograms);
 
     private void Settle(ProduceExchange exchange, long now)
@@ -114,7 +114,7 @@ internal sealed partial class BatchSender
             var (line, batch) = exchange.Batches[i];
             var (problem, baseOffset) = exchange.ResultOf(i);
 
-            // A connection that ended because of a login says nothing about the batch.
+            // An authentication failure closes the connection, but reveals nothing about the batch's outcome.
             var verdict = problem.Remedy is null ? Judgement.Of(problem.Code) : Verdict.Unknown;
             if (verdict == Verdict.Unknown && !exchange.MayHaveArrived) verdict = Verdict.NotNow;
             if (verdict == Verdict.OutOfOrder && exchange.Transaction is not null) verdict = Verdict.Refused;
@@ -130,11 +130,13 @@ internal sealed partial class BatchSender
 
         if (isOutdated) _ = _client.Metadata.RenewAsync();
 
-        // One that took longer may still be asked which partitions it is about.
+        // Do not reuse a slow request, because its LeaderWatch may still be enumerating its partitions.
         if (exchange.IsAnswered && _time.GetTimestamp() - exchange.SentAt < _graceTicks) lane.Put(exchange);
     }
 
-    /// <summary>True if a batch may be sent. Otherwise the batch is refused, or returns to its line until the leader's limit is known.</summary>
+    /// <summary>
+    /// Returns true if a batch fits the request size limit. Otherwise rejects it, or requeues it until the leader's limit is known.
+    /// </summary>
     private bool CheckSize(BrokerLane lane, PartitionLine line, ProducerBatch batch, long now)
     {
         if (batch.SealedBytes <= (_settings.RequestBytesMax ?? _settings.UncheckedBytesMax)) return true;
@@ -148,7 +150,7 @@ internal sealed partial class BatchSender
         return false;
     }
 
-    /// <summary>Fails the one record that is at fault, and goes on with the others.</summary>
+    /// <summary>Handles a rejected batch. Splits it on record-level errors, so that only the offending record fails.</summary>
     private void Refuse(PartitionLine line, ProducerBatch batch, Problem problem, long now)
     {
         if (batch.Count > 1 && Judgement.IsAboutRecords(problem.Code))

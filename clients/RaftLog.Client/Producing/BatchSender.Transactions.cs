@@ -3,18 +3,18 @@ using RaftLog.Client.Transactions;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// The part for a producer with transactions. Its epochs are the coordinator's to give, so a line cannot go on after a failure: the first one is the end of
-/// all records, and of this sender.
+/// Transaction support. Only the coordinator can bump a transactional producer's epoch, so a partition cannot recover from a failed batch. The first
+/// failure fails all records and retires this sender.
 /// </summary>
 internal sealed partial class BatchSender
 {
     private volatile TransactionWork? _transaction;
     private bool _isJoining;
 
-    /// <summary>All records from now on belong to a transaction. Those of the last one are written. Any thread.</summary>
+    /// <summary>Assigns all later records to a transaction. The previous transaction's records must be written already. Thread-safe.</summary>
     internal void Enter(TransactionWork transaction) => _transaction = transaction;
 
-    /// <summary>Readies a lane's lines for the transaction; false when they may not send now.</summary>
+    /// <summary>Enlists a broker's ready partitions in the transaction. Returns false if they cannot send yet.</summary>
     private bool TryEnlist(BrokerLane lane, TransactionWork transaction)
     {
         if (transaction.Failure is not null) return false;
@@ -31,7 +31,7 @@ internal sealed partial class BatchSender
         return true;
     }
 
-    /// <summary>One request names all partitions that have records, also those that still linger.</summary>
+    /// <summary>Adds all partitions with queued records, including lingering ones, to the transaction in one request.</summary>
     private async Task JoinAsync(TransactionWork transaction)
     {
         _isJoining = true;

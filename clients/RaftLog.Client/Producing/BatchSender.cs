@@ -5,8 +5,8 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Sends one producer's batches to the leaders of their partitions, and tells the lines what was answered. All decisions are made in <see cref="Pump"/>, which
-/// never runs twice at once: others leave it messages and wake it. It has no thread while there is nothing to do.
+/// Sends one producer's batches to the partition leaders and applies the responses to the partition queues. All decisions are made in
+/// <see cref="Pump"/>, which never runs concurrently; other threads post messages and wake it. Uses no thread while idle.
 /// </summary>
 internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDisposable
 {
@@ -42,7 +42,9 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     private bool _isAskingForId;
     private int _wakes;
 
-    /// <summary>That of the pool's threads. What is begun on a caller's thread goes on after the call, and is none of the caller's.</summary>
+    /// <summary>
+    /// The thread pool's execution context. Work started on a caller's thread outlives the call, so it must not capture the caller's context.
+    /// </summary>
     private ExecutionContext? _ownContext;
     private volatile bool _hasRung;
     private volatile bool _isDisposed;
@@ -58,7 +60,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         _timer = _time.CreateTimer(static state => ((BatchSender)state!).Ring(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Has the sender look at a line: it has a new batch, or one that is full, sealed or urgent. Any thread.</summary>
+    /// <summary>Notifies the sender that a partition has a new, full, sealed or urgent batch. Thread-safe.</summary>
     internal void Notice(PartitionLine line)
     {
         _noticed.Enqueue(line);
@@ -66,7 +68,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     }
 
     /// <summary>
-    /// The same for a caller who waits for the answer: its thread does the work if no other is at it. Handing over to another thread costs more than that.
+    /// Like <c>Notice</c>, for a caller that awaits the response. Runs an idle pump on the calling thread, which is cheaper than a thread handoff.
     /// </summary>
     internal void Serve(PartitionLine line)
     {
@@ -75,7 +77,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         else if (Interlocked.Increment(ref _wakes) == 1) ExecutionContext.Run(_ownContext, ServeHere, this);
     }
 
-    /// <summary>Fails what is not written yet, instead of waiting until its time is over.</summary>
+    /// <summary>Fails all unwritten records now, instead of waiting for their delivery timeout.</summary>
     internal void GiveUp() => Post(now => GiveUp(reason: null, now));
 
     void IThreadPoolWorkItem.Execute()
@@ -84,7 +86,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         Run(mayRunPrograms: true);
     }
 
-    /// <summary>Sends no more. Answers to what is under way are still taken, because the memory of those records is free only then.</summary>
+    /// <summary>Stops sending. Responses to in-flight requests are still handled, because they release the records' memory.</summary>
     public void Dispose()
     {
         _isDisposed = true;
@@ -99,8 +101,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     }
 
     /// <summary>
-    /// Does what there is to do, and then has those go on who waited for it. True when nobody woke the sender meanwhile, so that the next who does starts it
-    /// again.
+    /// Runs the pump once and then completes the finished sends. Returns true if no wake-up arrived in the meantime; the next wake-up then restarts
+    /// the sender.
     /// </summary>
     private bool RunOnce(bool mayRunPrograms)
     {
@@ -111,7 +113,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         }
         catch (Exception e)
         {
-            // The seam: a mistake of ours must neither end the process nor leave anybody waiting.
+            // Error boundary: a client bug must neither crash the process nor leave callers waiting.
             Break(e);
         }
 
@@ -125,11 +127,11 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     {
         while (_noticed.TryDequeue(out var line)) _lines.Add(line);
         foreach (var line in _lines) line.GiveUp(reason);
-        Sweep(now); // closes what was open
+        Sweep(now); // closes the open batches; the second sweep fails them
         Sweep(now);
     }
 
-    /// <summary>Notes a failure for who speaks for all records: the commit, or the next flush.</summary>
+    /// <summary>Records a failure for the transaction commit or the next flush to report.</summary>
     private void Report(ProducerBatch batch, RaftLogException failure)
     {
         if (_transaction is { } transaction) transaction.Fail(failure);
@@ -145,7 +147,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         foreach (var line in _lines) line.Break(failure);
     }
 
-    /// <summary>Brings what was waited for. The thread is none of a caller's, so it does the work itself unless another is at it.</summary>
+    /// <summary>Posts an async result. Not called on an application thread, so it runs the pump inline if the pump is idle.</summary>
     private void Post(Action<long> message)
     {
         _mail.Enqueue(message);
@@ -183,11 +185,11 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
 
         if (_transaction?.Failure is { } failure) FailAll(failure, now);
         if (now >= _sweepAt) Sweep(now);
-        for (var i = 0; i < _lanes.Count; i++) Fill(_lanes[i], now); // a line that moves may add a lane
+        for (var i = 0; i < _lanes.Count; i++) Fill(_lanes[i], now); // rerouting a partition may add to _lanes
         ArmTimer(now);
     }
 
-    /// <summary>Finds out what a line wants, and puts it where it gets that.</summary>
+    /// <summary>Schedules a partition queue: either on its leader's ready list, or for a later check.</summary>
     private void Look(PartitionLine line, long now)
     {
         if (_lines.Add(line) || _sweepAt == long.MaxValue) _sweepAt = Math.Min(_sweepAt, now + _sweepTicks);
@@ -230,7 +232,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         _due.Enqueue(line, at);
     }
 
-    /// <summary>Sends to a broker for as long as there is something to send, and not too much under way.</summary>
+    /// <summary>Sends requests to a broker until no batch is ready or the in-flight limit is reached.</summary>
     private void Fill(BrokerLane lane, long now)
     {
         while (lane.Lines.Count > 0 && lane.UnderWay < BrokerLane.UnderWayMax)
@@ -262,11 +264,13 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         }
     }
 
-    /// <summary>Takes one batch from each line in turn; a line that has more comes last for the next request.</summary>
+    /// <summary>
+    /// Builds a request with one batch per ready partition, round-robin. A partition with more batches goes to the back of the list.
+    /// </summary>
     private ProduceExchange Collect(BrokerLane lane, long now)
     {
         var exchange = lane.Take() ?? new ProduceExchange(lane, _client, this);
-        for (var lines = lane.Lines.Count; lines > 0 && !exchange.IsFull && _producerId >= 0; lines--) // a line may use the id up
+        for (var lines = lane.Lines.Count; lines > 0 && !exchange.IsFull && _producerId >= 0; lines--) // a partition may exhaust the id's epochs
         {
             var line = lane.Lines.Dequeue();
             line.IsInLane = false;
@@ -280,7 +284,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
             }
 
             Look(line, now);
-            if (!isHere) Wake(); // its lane may have had its turn
+            if (!isHere) Wake(); // this pass may already have served the new leader
         }
 
         return exchange;
@@ -288,7 +292,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
 
     private void Seal(ProducerBatch batch) => _builders.Return(batch.Seal(_client.Services.Frames));
 
-    /// <summary>Fails what is too old, and looks for lines that wait for a broker which no longer leads them.</summary>
+    /// <summary>Fails expired batches and reroutes partitions that wait for a broker that is no longer their leader.</summary>
     private void Sweep(long now)
     {
         var isBusy = false;
@@ -324,10 +328,10 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     {
         var next = _due.TryPeek(out _, out var due) ? Math.Min(due, _sweepAt) : _sweepAt;
         if (_hasRung) (_hasRung, _ringsAt) = (false, long.MaxValue);
-        if (next >= _ringsAt || _isDisposed) return; // setting it for each request would cost more than a wake-up now and then for nothing
+        if (next >= _ringsAt || _isDisposed) return; // rearming per request would cost more than an occasional spurious wake-up
         _ringsAt = next;
 
-        // Timers count whole milliseconds: rounded down, this one would fire again and again before the time.
+        // Round up: timers count whole milliseconds, and rounding down would fire repeatedly before the deadline.
         var wait = Math.Max(1, Math.Ceiling(_time.GetElapsedTime(now, next).TotalMilliseconds));
         _timer.Change(TimeSpan.FromMilliseconds(wait), Timeout.InfiniteTimeSpan);
     }

@@ -2,18 +2,18 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>What one producer has for one broker. The sender's own.</summary>
+/// <summary>A producer's send state for one broker. Accessed only by the sender.</summary>
 internal sealed class BrokerLane(BrokerAddress address)
 {
-    /// <summary>With few requests under way, those behind them gather more batches each.</summary>
+    /// <summary>The in-flight request limit. A low limit lets each later request collect more batches.</summary>
     internal const int UnderWayMax = 5;
 
-    /// <summary>Exchanges that are over, with their memory, for the next ones.</summary>
+    /// <summary>Finished request objects, pooled with their buffers for reuse.</summary>
     private readonly Stack<ProduceExchange> _idle = new();
 
     internal BrokerAddress Address => address;
 
-    /// <summary>Lines that have a batch for this broker, in turn.</summary>
+    /// <summary>The partitions with a batch ready for this broker, in round-robin order.</summary>
     internal Queue<PartitionLine> Lines { get; } = new();
 
     internal BrokerConnection? Connection { get; set; }
@@ -22,7 +22,7 @@ internal sealed class BrokerLane(BrokerAddress address)
 
     internal bool IsConnecting { get; set; }
 
-    /// <summary>How many requests are not answered.</summary>
+    /// <summary>The number of in-flight requests.</summary>
     internal int UnderWay { get; set; }
 
     internal ProduceExchange? Take() => _idle.TryPop(out var exchange) ? exchange : null;

@@ -3,7 +3,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Builders of batches that are sealed, with their memory, for the next ones. Thread-safe.</summary>
+/// <summary>A pool that reuses batch builders and their buffers after sealing. Thread-safe.</summary>
 internal sealed class BuilderPool(ProducerSettings settings)
 {
     private const int KeptMax = 64;
@@ -11,7 +11,7 @@ internal sealed class BuilderPool(ProducerSettings settings)
 
     internal RecordBatchBuilder Rent() => _idle.TryDequeue(out var builder) ? builder : new RecordBatchBuilder(settings.Batches);
 
-    /// <summary>Takes one back, unless a large record has blown it up.</summary>
+    /// <summary>Returns a builder to the pool, unless a large record has oversized its buffer.</summary>
     internal void Return(RecordBatchBuilder builder)
     {
         if (_idle.Count >= KeptMax || builder.UncompressedBytes > 2 * settings.BatchBytes) return;

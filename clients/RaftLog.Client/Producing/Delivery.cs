@@ -4,8 +4,8 @@ using RaftLog.Client.Producing;
 namespace RaftLog.Client;
 
 /// <summary>
-/// A record on its way. Await it to learn where it was written; or don't, and have <see cref="Producer{TKey,TValue}.FlushAsync"/> say whether all went
-/// well. May be awaited any number of times.
+/// The pending delivery of a record. Await it to get the record's partition and offset, or rely on <see cref="Producer{TKey,TValue}.FlushAsync"/> to
+/// report failures. Can be awaited any number of times.
 /// </summary>
 public readonly struct Delivery : IEquatable<Delivery>
 {
@@ -25,16 +25,16 @@ public readonly struct Delivery : IEquatable<Delivery>
 
     internal Delivery(Receipt receipt, int index) => (_source, _index) = (receipt, index);
 
-    /// <summary>True when there is a result, good or bad.</summary>
+    /// <summary>True once the delivery has succeeded or failed.</summary>
     public bool IsCompleted => _source is Receipt receipt ? receipt.IsCompleted : Completion.IsCompleted;
 
     private Task Completion => _source is Receipt receipt ? receipt.Completion : (Task?)_source ?? Task.CompletedTask;
 
-    /// <summary>For <c>await</c>.</summary>
+    /// <summary>Gets the awaiter for <c>await</c>.</summary>
     public Awaiter GetAwaiter() => new(this);
 
-    /// <summary>The same as a task, for <see cref="Task.WhenAll(IEnumerable{Task})"/> and its like.</summary>
-    /// <param name="ct">Ends the wait; the record stays on its way.</param>
+    /// <summary>Converts the delivery to a task, for example for <see cref="Task.WhenAll(IEnumerable{Task})"/>.</summary>
+    /// <param name="ct">Cancels the wait, but not the delivery.</param>
     public async Task<RecordMetadata> AsTask(CancellationToken ct = default)
     {
         await Completion.WaitAsync(ct).ConfigureAwait(false);
@@ -50,10 +50,10 @@ public readonly struct Delivery : IEquatable<Delivery>
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(_source, _index);
 
-    /// <summary>The same record.</summary>
+    /// <summary>Returns true if both deliveries refer to the same record.</summary>
     public static bool operator ==(Delivery left, Delivery right) => left.Equals(right);
 
-    /// <summary>Another record.</summary>
+    /// <summary>Returns true if the deliveries refer to different records.</summary>
     public static bool operator !=(Delivery left, Delivery right) => !left.Equals(right);
 
     private RecordMetadata ReadResult() =>
@@ -69,8 +69,8 @@ public readonly struct Delivery : IEquatable<Delivery>
         /// <summary>True when there is nothing to wait for.</summary>
         public bool IsCompleted => _delivery.IsCompleted;
 
-        /// <summary>Where the record was written.</summary>
-        /// <exception cref="RaftLogException">It could not be delivered.</exception>
+        /// <summary>Returns the written record's metadata.</summary>
+        /// <exception cref="RaftLogException">The record could not be delivered.</exception>
         public RecordMetadata GetResult()
         {
             if (!IsCompleted) _delivery.Completion.GetAwaiter().GetResult();

@@ -13,8 +13,8 @@ namespace RaftLog.Client.Producing;
 internal sealed class FlushReport
 {
     /// <summary>
-    /// New scopes between two flushes. A scope ends with the async method that began it, so without a limit a helper method that enqueues one record would
-    /// allocate for each record.
+    /// The maximum number of new scopes between flushes. A scope ends with the async method that created it, so without a limit a helper method that
+    /// enqueues one record would allocate for each record.
     /// </summary>
     private const int NewScopesMax = 4096;
 
@@ -24,7 +24,9 @@ internal sealed class FlushReport
     private readonly ConditionalWeakTable<FlushScope, Failures> _reportedElsewhere = [];
     private int _newScopes;
 
-    /// <summary>The caller's scope, begun if need be. An async method between the caller and this call would discard a new scope.</summary>
+    /// <summary>
+    /// Returns the caller's scope, creating it if necessary. An async method between the caller and this call would discard a new scope.
+    /// </summary>
     internal FlushScope EnterScope()
     {
         if (FlushScope.Current is { } scope)

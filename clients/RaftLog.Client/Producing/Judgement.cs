@@ -1,25 +1,25 @@
 namespace RaftLog.Client.Producing;
 
-/// <summary>Reads a broker's answer to a batch.</summary>
+/// <summary>Classifies the error code of a produce response.</summary>
 internal static class Judgement
 {
     internal static Verdict Of(ErrorCode code) => code switch
     {
-        // A duplicate is an earlier copy that arrived.
+        // A duplicate means that an earlier attempt was written.
         ErrorCode.None or ErrorCode.DuplicateSequenceNumber => Verdict.Written,
 
-        // The leader has it, and does not know about the others; or nobody knows what happened. A broker that stops leading, or gives its replica
-        // up, answers so for batches that it has appended, too.
+        // The batch was appended but not confirmed as replicated, or the outcome is unknown. A broker that loses leadership or its replica also
+        // returns these errors for batches that it has appended.
         ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.NetworkException
             or ErrorCode.KafkaStorageError or ErrorCode.UnknownServerError
             or ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition => Verdict.Unknown,
 
-        // The partition lost what it knew of this producer, or knows a later epoch.
+        // The partition has lost this producer's state, or has seen a later epoch.
         ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId or ErrorCode.InvalidProducerEpoch => Verdict.OutOfOrder,
         _ => code.IsRetriable() ? Verdict.NotNow : Verdict.Refused,
     };
 
-    /// <summary>Whether a single record may be at fault, so that the others are to be tried without it.</summary>
+    /// <summary>Returns true if a single record may have caused the error, so that the other records should be retried without it.</summary>
     internal static bool IsAboutRecords(ErrorCode code) =>
         code is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp;
 }

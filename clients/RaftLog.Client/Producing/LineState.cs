@@ -1,14 +1,14 @@
 namespace RaftLog.Client.Producing;
 
-/// <summary>What a partition's line wants from the sender.</summary>
+/// <summary>The send readiness of a partition queue.</summary>
 internal enum LineState
 {
-    /// <summary>Nothing, until something happens.</summary>
+    /// <summary>No batch can be sent yet.</summary>
     Waits,
 
-    /// <summary>To send a batch.</summary>
+    /// <summary>A batch is ready to send.</summary>
     IsReady,
 
-    /// <summary>A new producer id, before it has a batch to send.</summary>
+    /// <summary>A new producer id is required before the next batch can be sent.</summary>
     NeedsProducer,
 }

@@ -1,10 +1,10 @@
 namespace RaftLog.Client.Producing;
 
-/// <summary>A producer's durations in units of its clock's timestamps, which are what a line is told.</summary>
-/// <param name="Linger">How long a batch waits for more records.</param>
-/// <param name="Delivery">How long it is tried.</param>
-/// <param name="Pause">The pause after a first failure; it doubles with each further one.</param>
-/// <param name="PauseMax">The longest pause.</param>
+/// <summary>A producer's durations, converted to TimeProvider timestamp units for the partition queues.</summary>
+/// <param name="Linger">The time that a batch waits for more records.</param>
+/// <param name="Delivery">The delivery timeout.</param>
+/// <param name="Pause">The initial retry backoff, which doubles with each failure.</param>
+/// <param name="PauseMax">The maximum retry backoff.</param>
 internal readonly record struct LineTimes(long Linger, long Delivery, long Pause, long PauseMax)
 {
     internal static LineTimes Of(ProducerSettings settings, RaftLogClientOptions options)

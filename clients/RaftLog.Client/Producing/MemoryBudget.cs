@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Bytes of records that wait for their answers, over all producers of a client. Who asks for more waits in order. Thread-safe.</summary>
+/// <summary>Limits the bytes of unacknowledged records across all producers of a client. Waiters are served in FIFO order. Thread-safe.</summary>
 internal sealed class MemoryBudget(long bytesMax)
 {
     private readonly Lock _gate = new();
@@ -11,14 +11,14 @@ internal sealed class MemoryBudget(long bytesMax)
 
     internal long HeldBytes => Interlocked.Read(ref _held);
 
-    /// <summary>Takes bytes if there is room and nobody waits.</summary>
+    /// <summary>Reserves bytes if there is room and no other caller is waiting.</summary>
     internal bool TryTake(long bytes)
     {
         lock (_gate) return _waiters.Count == 0 && TryTakeLocked(bytes);
     }
 
-    /// <summary>Takes bytes as soon as there is room.</summary>
-    /// <exception cref="OperationCanceledException">The token came first; nothing is taken.</exception>
+    /// <summary>Reserves bytes, waiting for room if necessary.</summary>
+    /// <exception cref="OperationCanceledException">The wait was cancelled; nothing is reserved.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     internal async ValueTask TakeAsync(long bytes, CancellationToken ct)
     {
@@ -61,7 +61,7 @@ internal sealed class MemoryBudget(long bytesMax)
 
     private bool TryTakeLocked(long bytes)
     {
-        // A record larger than the budget goes alone.
+        // A record larger than the budget is admitted when nothing else is reserved.
         if (_held > 0 && _held + bytes > bytesMax) return false;
         _held += bytes;
         return true;

@@ -4,23 +4,24 @@ using RaftLog.Records;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// The batches on their way to one partition: decides which may leave, under which numbers, and what an answer means for the others. Does no I/O; its
-/// callers say what time it is. Thread-safe: callers append, the sender does all else.
+/// The queue of batches for one partition. Decides which batches may be sent, assigns their sequence numbers, and applies responses. Does no I/O;
+/// callers pass in the time. Thread-safe: application threads append, and the sender does everything else.
 /// </summary>
 /// <remarks>
-/// <para>docs/internals/adr/0014-client.md states the rules. What they rest on:</para>
+/// <para>docs/internals/adr/0014-client.md states the rules. They rely on these facts:</para>
 /// <list type="number">
-/// <item>A partition takes the numbers of an epoch without a gap. So if one batch is not written, none behind it is.</item>
-/// <item>A number stays with its batch for as long as a copy of it may be on its way to a broker. Otherwise the partition would take two batches for one.</item>
-/// <item>Once a batch of a later epoch is written, the partition refuses every copy from an earlier one.</item>
-/// <item>A partition that does not know the producer takes any first number. So the first batch of an epoch goes alone.</item>
-/// <item>A partition remembers the last five batches. So no more are given out than four behind one that is not answered, and one that may be written
-/// goes alone when it is sent again: later ones would push it out.</item>
+/// <item>A partition accepts an epoch's sequence numbers only without gaps. If one batch is not written, no later batch is.</item>
+/// <item>A batch keeps its sequence numbers while any attempt may still reach a broker. Otherwise the partition could mistake a different batch for a
+/// duplicate.</item>
+/// <item>Once a batch of a later epoch is written, the partition rejects all batches of earlier epochs.</item>
+/// <item>A partition without state for the producer accepts any first sequence number. So an epoch's first batch is sent alone.</item>
+/// <item>A partition remembers the last five batches. So at most four batches follow an unacknowledged batch, and a batch with an unknown outcome is
+/// retried alone, because later batches would evict it.</item>
 /// </list>
 /// </remarks>
 internal sealed class PartitionLine(TopicPartition partition, LineTimes times, int batchBytes, TimeProvider time, MemoryBudget budget)
 {
-    /// <summary>Brokers remember the last five batches of a producer, and recognise no others.</summary>
+    /// <summary>The in-flight limit. Brokers detect duplicates only among a producer's last five batches.</summary>
     internal const int UnderWayMax = 5;
 
     private static readonly Problem Waiting = new(ErrorCode.LeaderNotAvailable);
@@ -33,10 +34,10 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
     private readonly Lock _gate = new();
     private readonly Queue<ProducerBatch> _waiting = new();
 
-    /// <summary>Batches with a number, oldest first. Unless the line is stopped, those under way come first.</summary>
+    /// <summary>Batches with sequence numbers, oldest first. Unless sending is stopped, the in-flight batches come first.</summary>
     private readonly List<ProducerBatch> _numbered = [];
 
-    /// <summary>Batches that were written, for new ones.</summary>
+    /// <summary>Written batches, pooled for reuse.</summary>
     private readonly Stack<ProducerBatch> _spares = new();
 
     private ProducerBatch? _open;
@@ -53,25 +54,25 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
 
     internal TopicPartition Partition => partition;
 
-    /// <summary>The topic that its batches are sent to; zero if the brokers have no topic ids. The sender's own.</summary>
+    /// <summary>The topic id to send to; empty if the brokers have no topic ids. Accessed only by the sender.</summary>
     internal Guid TopicId { get; private set; }
 
-    /// <summary>True while it waits in a broker's lane. The sender's own.</summary>
+    /// <summary>True while the partition is on a broker's ready list. Accessed only by the sender.</summary>
     internal bool IsInLane { get; set; }
 
-    /// <summary>The next time the sender has planned to look at it. The sender's own.</summary>
+    /// <summary>The timestamp of the next scheduled check. Accessed only by the sender.</summary>
     internal long LookAgainAt { get; set; } = long.MaxValue;
 
     /// <summary>Adds a record to the newest batch.</summary>
-    /// <param name="record">Its key and value.</param>
-    /// <param name="timestampMs">Its time.</param>
-    /// <param name="headers">Its headers; no key is null.</param>
-    /// <param name="recordBytes">What it takes, at most.</param>
-    /// <param name="send">The caller who waits for the record's result; null when a flush speaks for it.</param>
-    /// <param name="builders">Where a new batch's builder comes from.</param>
-    /// <param name="now">A timestamp.</param>
-    /// <returns>The record's delivery, a full batch for the caller to seal, and whether the sender should look at the line.</returns>
-    /// <exception cref="ObjectDisposedException">The producer takes no more records.</exception>
+    /// <param name="record">The key and value.</param>
+    /// <param name="timestampMs">The record timestamp.</param>
+    /// <param name="headers">The headers, none with a null key.</param>
+    /// <param name="recordBytes">An upper bound on the encoded size.</param>
+    /// <param name="send">The caller awaiting the result; null if a flush reports failures instead.</param>
+    /// <param name="builders">Provides the builder for a new batch.</param>
+    /// <param name="now">The current timestamp.</param>
+    /// <returns>The record's delivery, a full batch for the caller to seal, and whether to notify the sender.</returns>
+    /// <exception cref="ObjectDisposedException">The producer is closed.</exception>
     internal (Delivery Delivery, ProducerBatch? Full, bool IsNews) Append(
         SerializedRecord record,
         long timestampMs,
@@ -98,7 +99,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
-    /// <summary>Whether a batch could leave now if the partition has a leader, and when to look again if nothing happens before.</summary>
+    /// <summary>Returns whether a batch is ready to send, assuming that there is a leader, and when to check again.</summary>
     internal (LineState State, long LookAgainAt) Look(long producerId, long now)
     {
         lock (_gate)
@@ -109,7 +110,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
-    /// <summary>Numbers the next batches in an epoch that a transaction's coordinator has given, from 0 if it is a new one.</summary>
+    /// <summary>Adopts the producer id and epoch from the transaction coordinator. A new epoch restarts the sequence at 0.</summary>
     internal void Enter(long producerId, short epoch)
     {
         lock (_gate)
@@ -119,9 +120,11 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
-    /// <summary>Gives out the next batch with its number; null when none may leave. The caller seals it if it is not, stamps and sends it.</summary>
-    /// <param name="producerId">Where the next epoch begins, if one is due.</param>
-    /// <param name="now">A timestamp.</param>
+    /// <summary>
+    /// Returns the next batch with its sequence number, or null if none may be sent. The caller seals (if needed), stamps and sends it.
+    /// </summary>
+    /// <param name="producerId">The producer id to use if a new epoch is needed.</param>
+    /// <param name="now">The current timestamp.</param>
     /// <param name="topicId">The topic's id in the current metadata.</param>
     internal ProducerBatch? TryTake(long producerId, long now, Guid topicId = default)
     {
@@ -138,7 +141,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
-    /// <summary>The partition has a batch that was given out.</summary>
+    /// <summary>Completes an in-flight batch that the broker acknowledged.</summary>
     internal void Written(ProducerBatch batch, long baseOffset, long now)
     {
         lock (_gate)
@@ -149,15 +152,15 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
             if (!_isGivenUp) _problem = Waiting;
             for (var i = 0; !ReferenceEquals(_numbered[i], batch); i++) _numbered[i].PassedBy++;
             if (batch.IsPartInDoubt) EndDoubt();
-            Remove(batch); // so who learns of it finds the memory free
+            Remove(batch); // free the memory before reporting the result
             if (batch.ReportWritten(baseOffset) && _spares.Count < UnderWayMax) _spares.Push(batch);
-            if (_isGivenUp && _underWay == 0) DropOver(); // no sweep may come that frees their memory
+            if (_isGivenUp && _underWay == 0) DropOver(); // there may be no later sweep to free their memory
             RestartIfDrained(now);
         }
     }
 
-    /// <summary>A batch that was given out has not been acknowledged. Nothing leaves until all others are answered, too.</summary>
-    /// <returns>True when the batch was refused for good, and is the first, so that <see cref="Fail"/> or <see cref="Replace"/> must follow.</returns>
+    /// <summary>Handles a failed attempt. Stops sending until all other in-flight batches have completed.</summary>
+    /// <returns>True if the oldest batch was rejected permanently. The caller must then call <see cref="Fail"/> or <see cref="Replace"/>.</returns>
     internal bool NotWritten(ProducerBatch batch, Verdict verdict, Problem problem, long now)
     {
         lock (_gate)
@@ -165,7 +168,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
             _isStopped = true;
             _problem = problem;
 
-            // Only the first is judged: what a later one was told may be due to those before it.
+            // Only the oldest batch's error is conclusive, because a later batch may have failed due to an earlier batch.
             var isFirst = ReferenceEquals(batch, _numbered[0]);
             if (verdict == Verdict.Refused && isFirst) return true;
 
@@ -180,7 +183,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
-    /// <summary>Gives a refused batch up. Its numbers stay unused, so those behind it need an epoch of their own.</summary>
+    /// <summary>Fails a rejected batch. That leaves a gap in the sequence numbers, so later batches need a new epoch.</summary>
     /// <remarks>Brokers validate a batch before they look for a duplicate, so a rejected retry does not prove that the first attempt failed.</remarks>
     internal void Fail(ProducerBatch batch, RaftLogException failure, long now, Action<ProducerBatch, RaftLogException>? failed = null)
     {
@@ -201,7 +204,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
-    /// <summary>Puts the halves of a refused batch in its place.</summary>
+    /// <summary>Replaces a rejected batch with its two halves.</summary>
     internal void Replace(ProducerBatch batch, (ProducerBatch First, ProducerBatch Second) halves, long now)
     {
         lock (_gate)
@@ -214,11 +217,11 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
-    /// <summary>Fails the batches whose time is over, and all when somebody has to solve the problem first.</summary>
-    /// <returns>A batch for the caller to seal, so that later records do not share the time of earlier ones.</returns>
+    /// <summary>Fails the batches that exceeded the delivery timeout, or all batches after a permanent error.</summary>
+    /// <returns>A closed batch for the caller to seal, so that new records do not inherit the deadline of old records.</returns>
     internal ProducerBatch? Expire(long now, Action<ProducerBatch, RaftLogException> failed)
     {
-        // A part of the time that is lost to a record at most.
+        // A record that joins an open batch loses at most 1/OpenPart of its delivery timeout.
         const int OpenPart = 8;
         lock (_gate)
         {
@@ -235,12 +238,12 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
 
             if (_underWay == 0) DropOver();
             if (_open is not null && (IsHopeless || now - _open.OpenedAt >= times.Delivery / OpenPart)) return CloseOpen();
-            if (IsHopeless && _waiting.Count == 0) _problem = Waiting; // later records have a chance of their own
+            if (IsHopeless && _waiting.Count == 0) _problem = Waiting; // later records get a fresh attempt
             return null;
         }
     }
 
-    /// <summary>Has everything leave without delay, and adds what is then to be waited for.</summary>
+    /// <summary>Ends the linger of all batches and adds their completion tasks to the list.</summary>
     internal void Flush(List<Task> receipts)
     {
         lock (_gate)
@@ -256,20 +259,20 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
-    /// <summary>Says why nothing leaves, for those whose time runs out meanwhile.</summary>
+    /// <summary>Records why sending is blocked, as the error for batches that time out.</summary>
     internal void Note(Problem problem)
     {
         lock (_gate) _problem = problem;
     }
 
-    /// <summary>Takes no more records.</summary>
+    /// <summary>Stops accepting records.</summary>
     internal void Close()
     {
         lock (_gate) _isClosed = true;
     }
 
-    /// <summary>Lets the time of all records be over: <see cref="Expire"/> fails them.</summary>
-    /// <param name="reason">What they fail with; null for what has held them up.</param>
+    /// <summary>Marks all records as expired, so that <see cref="Expire"/> fails them.</summary>
+    /// <param name="reason">The error to report; null for the error that delayed the records.</param>
     internal void GiveUp(Problem? reason = null)
     {
         lock (_gate)
@@ -279,7 +282,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
-    /// <summary>Fails everything: nobody will send it.</summary>
+    /// <summary>Fails all batches, because the sender has stopped.</summary>
     internal void Break(RaftLogException failure)
     {
         lock (_gate)
@@ -328,7 +331,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
 
     private ProducerBatch TakeOpen()
     {
-        var closed = _open!; // the callers looked
+        var closed = _open!; // checked by the callers
         _open = null;
         closed.Receipt.Expect(closed.Count);
         return closed;
@@ -363,8 +366,8 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
     }
 
     /// <summary>
-    /// Forgets the first batches if their time is over; nothing is under way. One that may be written is kept while a later one may be, too: whether
-    /// that one is can only be asked under the old numbers.
+    /// Drops expired batches from the head of the queue. Requires that nothing is in flight. An expired batch with an unknown outcome is kept while a
+    /// later batch's outcome is also unknown, because only the old sequence numbers can resolve that outcome.
     /// </summary>
     private void DropOver()
     {
@@ -383,7 +386,7 @@ internal sealed class PartitionLine(TopicPartition partition, LineTimes times, i
         }
     }
 
-    /// <summary>The partition has accepted the first part of a batch, so it did not have the whole.</summary>
+    /// <summary>The broker accepted the first part of a split batch, which proves that the original batch was not written.</summary>
     private void EndDoubt()
     {
         foreach (var part in _numbered.Where(static b => b.IsPartInDoubt)) part.MayBeWritten = part.IsPartInDoubt = false;

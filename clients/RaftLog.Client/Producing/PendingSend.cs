@@ -2,7 +2,7 @@ using System.Threading.Tasks.Sources;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>A caller of <see cref="Producer{TKey,TValue}"/> who waits for one record's result. Serves another one afterwards.</summary>
+/// <summary>The pooled awaitable for one record's result in <see cref="Producer{TKey,TValue}"/>.</summary>
 internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordMetadata>, IThreadPoolWorkItem
 {
     private ManualResetValueTaskSourceCore<RecordMetadata> _result;
@@ -12,16 +12,16 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     private int _isOver;
     private bool _isFree;
 
-    /// <summary>The next in the list that it is in: of a batch's, or of those to be told.</summary>
+    /// <summary>The next node in the batch's list of sends, or in the list of sends to complete.</summary>
     internal PendingSend? Next { get; set; }
 
-    /// <summary>The record's place in its batch.</summary>
+    /// <summary>The record's index in its batch.</summary>
     internal int Index { get; set; }
 
     /// <summary>True if a batch that the record opens is sent without linger.</summary>
     internal bool IsLone { get; set; }
 
-    /// <summary>What the caller gets, to be awaited once. Cancelling ends the wait; the record stays on its way.</summary>
+    /// <summary>Returns the caller's task, which may be awaited only once. Cancellation ends the wait, but not the delivery.</summary>
     internal ValueTask<RecordMetadata> WaitAsync(CancellationToken ct)
     {
         var result = new ValueTask<RecordMetadata>(this, _result.Version);
@@ -29,10 +29,10 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
         return result;
     }
 
-    /// <summary>Nobody waits: the record was not taken in.</summary>
+    /// <summary>Releases the cancellation registration of a record that was never queued.</summary>
     internal void Forget() => _cancellation.Dispose();
 
-    /// <summary>The record was written. The caller learns of it when the sender has done its work.</summary>
+    /// <summary>Stores a successful result. The caller resumes after the sender's pump has finished.</summary>
     internal void Written(in RecordMetadata written)
     {
         _written = written;
@@ -46,12 +46,12 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
         sends.Add(this);
     }
 
-    /// <summary>Tells the result. The caller goes on here.</summary>
+    /// <summary>Completes the task and runs the caller's continuation on this thread.</summary>
     public void Execute()
     {
         if (Interlocked.Exchange(ref _isOver, 1) != 0) return;
 
-        // Not when the result is taken: nobody may take it, and the token may live as long as the application.
+        // Unregister here, not in GetResult: the task may never be awaited, and the token may live as long as the application.
         _isFree = _cancellation == default || _cancellation.Unregister();
         if (_failure is null) _result.SetResult(_written);
         else _result.SetException(_failure);
@@ -59,7 +59,7 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
 
     RecordMetadata IValueTaskSource<RecordMetadata>.GetResult(short token)
     {
-        // A program that blocks here instead of awaiting is served, too.
+        // Support callers that block instead of awaiting.
         if (_result.GetStatus(token) == ValueTaskSourceStatus.Pending) return new ValueTask<RecordMetadata>(this, token).AsTask().GetAwaiter().GetResult();
         try
         {
@@ -67,7 +67,7 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
         }
         finally
         {
-            // After a cancellation, the batch still has it; during one, the canceller.
+            // Do not reuse a cancelled instance: the batch or the cancelling thread still references it.
             if (_isFree) sends.Return(this);
         }
     }
@@ -77,7 +77,7 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     void IValueTaskSource<RecordMetadata>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _result.OnCompleted(continuation, state, token, flags);
 
-    /// <summary>Makes it ready for another caller. The result that the last one had is no longer valid, and says so.</summary>
+    /// <summary>Resets the instance for reuse. The previous caller's task becomes invalid and throws if used.</summary>
     internal void Reset()
     {
         _result.Reset();

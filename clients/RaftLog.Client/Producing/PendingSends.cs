@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>The callers of one producer who wait for their records. Those who have a result go on when the sender has done its work.</summary>
+/// <summary>Pools a producer's pending sends, and collects the finished sends to complete after the sender's pump has run.</summary>
 /// <param name="lingers">False if the producer has no linger, so that sends need not be counted.</param>
 internal sealed class PendingSends(bool lingers)
 {
@@ -15,7 +15,7 @@ internal sealed class PendingSends(bool lingers)
     private int _unanswered;
     private volatile bool _haveOverlapped;
 
-    /// <summary>One for a new caller. Any thread.</summary>
+    /// <summary>Rents an instance. Thread-safe.</summary>
     internal PendingSend Rent()
     {
         if (!_idle.TryDequeue(out var send)) return new PendingSend(this);
@@ -23,7 +23,7 @@ internal sealed class PendingSends(bool lingers)
         return send;
     }
 
-    /// <summary>Takes one back whose result was taken. Any thread.</summary>
+    /// <summary>Returns an instance whose result was consumed. Thread-safe.</summary>
     internal void Return(PendingSend send)
     {
         send.Reset();
@@ -32,10 +32,10 @@ internal sealed class PendingSends(bool lingers)
         _idle.Enqueue(send);
     }
 
-    /// <summary>Counts a send that is about to join a batch. Any thread.</summary>
+    /// <summary>Counts a send that is about to join a batch. Thread-safe.</summary>
     /// <returns>
-    /// True if lingering would only delay the send: no other send is unanswered, and the previous send was alone too. Concurrent callers get their results
-    /// together, so without the second condition the first caller of each round would get a request of its own.
+    /// True if lingering would only delay the send: no other send is pending, and the previous send was also alone. Concurrent callers get their
+    /// results together, so without the second condition the first caller of each round would get a separate request.
     /// </returns>
     internal bool Begin()
     {
@@ -46,13 +46,13 @@ internal sealed class PendingSends(bool lingers)
         return !overlaps && !hadOverlapped;
     }
 
-    /// <summary>Stops counting a send: it has its result, or joined no batch. Any thread.</summary>
+    /// <summary>Stops counting a send that has its result or joined no batch. Thread-safe.</summary>
     internal void End()
     {
         if (lingers) Interlocked.Decrement(ref _unanswered);
     }
 
-    /// <summary>Adds one that has its result. Only within the sender's work.</summary>
+    /// <summary>Adds a finished send. Called only on the sender's pump.</summary>
     internal void Add(PendingSend send)
     {
         End();
@@ -61,7 +61,7 @@ internal sealed class PendingSends(bool lingers)
         _last = send;
     }
 
-    /// <summary>Those that were added since the last time. Only within the sender's work.</summary>
+    /// <summary>Takes the sends added since the last call. Called only on the sender's pump.</summary>
     internal PendingSend? Take()
     {
         var first = _first;
@@ -69,9 +69,9 @@ internal sealed class PendingSends(bool lingers)
         return first;
     }
 
-    /// <summary>Tells callers their results: the last one here, if this thread is free, and the others on threads of the pool.</summary>
-    /// <param name="first">The first of them.</param>
-    /// <param name="mayRunPrograms">True when this thread is one that is free.</param>
+    /// <summary>Completes a list of sends on the thread pool. The last send completes inline if allowed.</summary>
+    /// <param name="first">The head of the list.</param>
+    /// <param name="mayRunPrograms">True if this thread may run application code.</param>
     internal static void Tell(PendingSend? first, bool mayRunPrograms)
     {
         for (var send = first; send is not null;)

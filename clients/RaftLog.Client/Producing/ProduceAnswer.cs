@@ -2,18 +2,18 @@ using System.Text;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Reads the usual answer to a produce request, that every batch is written, without making objects of it.</summary>
+/// <summary>An allocation-free parser for the common produce response, in which every batch succeeded.</summary>
 internal static class ProduceAnswer
 {
     private const short FirstFlexibleVersion = 9;
     private const short FirstTopicIdVersion = 13;
 
-    /// <summary>Reads where the batches of a request were written.</summary>
-    /// <param name="frame">The frame without its size.</param>
+    /// <summary>Reads the base offset of each batch in a request.</summary>
+    /// <param name="frame">The frame without its size prefix.</param>
     /// <param name="version">The version of the request.</param>
     /// <param name="batches">The batches.</param>
     /// <param name="baseOffsets">Gets the offset of each batch's first record.</param>
-    /// <returns>False when a batch was not written, or there is something else that only a whole <see cref="ProduceResponse"/> tells.</returns>
+    /// <returns>False if a batch failed, or the response otherwise needs full decoding as a <see cref="ProduceResponse"/>.</returns>
     internal static bool TryRead(ReadOnlyMemory<byte> frame, short version, List<(PartitionLine Line, ProducerBatch Batch)> batches, List<long> baseOffsets)
     {
         baseOffsets.Clear();
@@ -39,14 +39,14 @@ internal static class ProduceAnswer
             var name = hasIds ? default : reader.ReadBytes(flexible: true).Span;
             for (var partitions = reader.ReadUnsignedVarint(); partitions > 1; partitions--)
             {
-                // Brokers answer in the order of the request.
+                // Expect the partitions in request order.
                 var partition = reader.ReadInt32();
                 if (baseOffsets.Count == batches.Count) return false;
                 var asked = batches[baseOffsets.Count].Line;
                 if (partition != asked.Partition.Partition || !(hasIds ? id == asked.TopicId : Ascii.Equals(name, asked.Partition.Topic))) return false;
                 if (reader.ReadInt16() != (short)ErrorCode.None) return false;
                 baseOffsets.Add(reader.ReadInt64());
-                reader.Skip(2 * sizeof(long)); // append time, start of the log
+                reader.Skip(2 * sizeof(long)); // log append time, log start offset
                 if (reader.ReadUnsignedVarint() > 1) return false; // records with errors
                 reader.ReadNullableBytes(flexible: true);
                 reader.SkipTaggedSection();

@@ -6,8 +6,8 @@ using RaftLog.Client.Transactions;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// A produce request that is being put together or is under way, with the batches in it. As a collection, the partitions it is about. Used again, with all that
-/// it is made of, for the next request to the same broker.
+/// A produce request and its batches, while being built or in flight. Enumerates the request's partitions. Reused, with its child objects, for later
+/// requests to the same broker.
 /// </summary>
 internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
 {
@@ -24,8 +24,8 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     private int _bytes;
 
     /// <param name="lane">The broker.</param>
-    /// <param name="client">Whose request it is.</param>
-    /// <param name="sender">Told when there is an answer, or will be none.</param>
+    /// <param name="client">The client.</param>
+    /// <param name="sender">Notified when the request completes or fails.</param>
     internal ProduceExchange(BrokerLane lane, RaftLogClient client, BatchSender sender)
         : this(lane, client, sender, new ProduceRequest { Acks = -1, TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout) })
     {
@@ -48,19 +48,19 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     /// <summary>A timestamp of the client's clock.</summary>
     internal long SentAt { get; private set; }
 
-    /// <summary>True when the broker has answered.</summary>
+    /// <summary>True once the broker has responded.</summary>
     internal bool IsAnswered { get; private set; }
 
-    /// <summary>Why there is no answer.</summary>
+    /// <summary>The reason that no response arrived, if any.</summary>
     internal Problem? Failure { get; private set; }
 
-    /// <summary>False when the broker has certainly not seen the request.</summary>
+    /// <summary>False if the broker definitely did not receive the request.</summary>
     internal bool MayHaveArrived { get; private set; } = true;
 
-    /// <summary>What its batches belong to; null for a producer without transactions.</summary>
+    /// <summary>The batches' transaction; null for a non-transactional producer.</summary>
     internal TransactionWork? Transaction { get; private set; }
 
-    /// <summary>Makes it a request of a transaction, before it is sent.</summary>
+    /// <summary>Associates the request with a transaction. Call before sending.</summary>
     internal void Enter(TransactionWork transaction)
     {
         (Transaction, _request.TransactionalId, VersionMax) = (transaction, transaction.Id, transaction.Identity.VersionMax(Api));
@@ -77,7 +77,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         TopicOf(line.Partition.Topic, line.TopicId).PartitionData.Add(partition);
     }
 
-    /// <summary>Sends the request. The sender hears of the answer, whenever it comes.</summary>
+    /// <summary>Sends the request. The sender is notified of the result.</summary>
     internal void Send(BrokerConnection connection, long now)
     {
         (SentAt, _connection) = (now, connection);
@@ -89,13 +89,13 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     {
         try
         {
-            // A connection: this was sent over it.
+            // Send has set _connection.
             if (!ProduceAnswer.TryRead(frame.Memory, Version, Batches, _baseOffsets)) _response = _connection!.Decode<ProduceResponse>(frame, Api, Version);
             IsAnswered = true;
         }
         catch (Exception e)
         {
-            // Whatever it is: without a verdict, the partitions in the request would send nothing any more.
+            // Catch everything: without a result, the request's partitions would stall permanently.
             Failure = BatchSender.ProblemOf(e);
         }
         finally
@@ -115,7 +115,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         _sender.Begin(mayRunPrograms: false);
     }
 
-    /// <summary>What became of one of the batches, and where it was written.</summary>
+    /// <summary>Returns a batch's error and base offset.</summary>
     internal (Problem Problem, long BaseOffset) ResultOf(int index)
     {
         if (Failure is not null) return (Failure, -1);
@@ -130,7 +130,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         return (new Problem(Problem.ByName(result.ErrorCode), Lane.Address.ToString(), detail ?? result.ErrorMessage), -1);
     }
 
-    /// <summary>Makes room for another request. Only after an answer, and when nobody may be looking for a successor of the broker.</summary>
+    /// <summary>Resets the request for reuse. Call only after a response, and only if its <c>LeaderWatch</c> cannot be running.</summary>
     internal void Clear()
     {
         foreach (var topic in _request.TopicData)

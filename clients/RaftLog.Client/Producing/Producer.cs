@@ -5,8 +5,8 @@ using RaftLog.Client.Transactions;
 namespace RaftLog.Client;
 
 /// <summary>
-/// Writes records to topics. Each is written once and in order: those that one caller sends to a partition one after the other are there in that order,
-/// whatever happens to brokers and connections. Thread-safe; made by <see cref="RaftLogClient.CreateProducer{TKey,TValue}"/>.
+/// An idempotent producer. Each record is written once, and one caller's records keep their order within a partition, even across broker and
+/// connection failures. Thread-safe. Created by <see cref="RaftLogClient.CreateProducer{TKey,TValue}"/>.
 /// </summary>
 /// <remarks>
 /// The order is that of the calls, whether or not they are awaited. A call that waits for memory holds its serialized record outside
@@ -16,7 +16,7 @@ namespace RaftLog.Client;
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
 {
-    // It has one of these two.
+    // Exactly one of _writer and _session is set.
     private readonly RecordWriter<TKey, TValue>? _writer;
     private readonly TransactionSession? _session;
     private readonly ISerializer<TKey> _keys;
@@ -33,59 +33,66 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
     private TransactionSession Session => _session ?? throw new InvalidOperationException("Transactions need a TransactionalId in the producer's options.");
 
     /// <summary>
-    /// Sends a record and waits until the cluster has it. For many records call <see cref="EnqueueAsync"/>: who awaits each one sends one at a time.
+    /// Sends a record and waits for the cluster's acknowledgment. Awaiting each call sends one record at a time, so use <see cref="EnqueueAsync"/>
+    /// for throughput.
     /// </summary>
-    /// <param name="topic">The topic. A broker that is configured so creates it.</param>
-    /// <param name="key">Decides the partition: see <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>. Null for a record without a key.</param>
+    /// <param name="topic">The topic. The broker creates it if auto-creation is enabled.</param>
+    /// <param name="key">The key, or null for none. Determines the partition; see <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>.</param>
     /// <param name="value">The value; null for a tombstone.</param>
-    /// <param name="options">Headers, timestamp, partition.</param>
-    /// <param name="ct">Ends the wait. A record that is on its way stays so.</param>
-    /// <returns>Where it was written. Await it once, as any <see cref="ValueTask{TResult}"/>.</returns>
-    /// <exception cref="RaftLogException">It could not be delivered in time, or was refused.</exception>
+    /// <param name="options">Optional headers, timestamp and partition.</param>
+    /// <param name="ct">Cancels the wait. A record that is already queued is still sent.</param>
+    /// <returns>The record's partition and offset. Like any <see cref="ValueTask{TResult}"/>, it may be awaited only once.</returns>
+    /// <exception cref="RaftLogException">The delivery timed out, or the broker rejected the record.</exception>
     public ValueTask<RecordMetadata> SendAsync(
         string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         Writer.SendAsync(topic, key, value, isTombstone: false, options, ct);
 
-    /// <summary>Sends a record without a value: a compacted topic forgets the key.</summary>
+    /// <summary>Sends a tombstone: a record without a value, which deletes the key from a compacted topic.</summary>
     /// <inheritdoc cref="SendAsync(string, TKey, TValue, RecordOptions, CancellationToken)"/>
     public ValueTask<RecordMetadata> SendTombstoneAsync(string topic, [AllowNull] TKey key, RecordOptions options = default, CancellationToken ct = default) =>
-        Writer.SendAsync(topic, key, default!, isTombstone: true, options, ct); // no value is looked at
+        Writer.SendAsync(topic, key, default!, isTombstone: true, options, ct); // the value is ignored
 
     /// <summary>
-    /// Puts a record on its way. Waits only for an async serializer, while the client's memory is full, or while the topic is new to the client.
-    /// The <see cref="Delivery"/> can be awaited, too; <see cref="FlushAsync"/> speaks for those that are not.
+    /// Queues a record for sending. Waits only for an async serializer, for buffer memory, or for a new topic's metadata. Await the returned
+    /// <see cref="Delivery"/> for the result, or rely on <see cref="FlushAsync"/> to report failures.
     /// </summary>
-    /// <param name="topic">The topic. A broker that is configured so creates it.</param>
-    /// <param name="key">Decides the partition: see <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>. Null for a record without a key.</param>
+    /// <param name="topic">The topic. The broker creates it if auto-creation is enabled.</param>
+    /// <param name="key">The key, or null for none. Determines the partition; see <see cref="ProducerOptions{TKey,TValue}.Partitioner"/>.</param>
     /// <param name="value">The value; null for a tombstone.</param>
-    /// <param name="options">Headers, timestamp, partition.</param>
-    /// <param name="ct">Ends the wait; the record is not sent then.</param>
-    /// <exception cref="RaftLogException">There is no such topic.</exception>
+    /// <param name="options">Optional headers, timestamp and partition.</param>
+    /// <param name="ct">Cancels the wait. The record is then not sent.</param>
+    /// <exception cref="RaftLogException">The topic does not exist.</exception>
     public ValueTask<Delivery> EnqueueAsync(
         string topic, [AllowNull] TKey key, TValue value, RecordOptions options = default, CancellationToken ct = default) =>
         Writer.EnqueueAsync(topic, key, value, options, ct);
 
-    /// <summary>Sends all that was enqueued before the call, without linger, and waits for the answers.</summary>
+    /// <summary>Sends all previously enqueued records without linger and waits for their results.</summary>
     /// <remarks>
     /// On a shared producer, a failure is reported to the method or handler that enqueued the record, even if another caller's flush has reported it first.
     /// Outside handlers this requires that the flushing method, or one of its callers, has called <see cref="EnqueueAsync"/> itself, and that at most 4,096
     /// method calls have begun to enqueue since the producer's last flush. Otherwise await each <see cref="Delivery"/>.
     /// </remarks>
-    /// <param name="ct">Ends the wait; the records stay on their way.</param>
-    /// <exception cref="RaftLogException">A record that was enqueued since the last flush could not be delivered. It is the first such failure, and counts the others.</exception>
+    /// <param name="ct">Cancels the wait, but not the deliveries.</param>
+    /// <exception cref="RaftLogException">
+    /// A record enqueued since the last flush could not be delivered. The exception describes the first failure and gives the number of failed
+    /// records.
+    /// </exception>
     public Task FlushAsync(CancellationToken ct = default) => _session?.FlushAsync(ct) ?? Writer.Records.FlushAsync(ct);
 
     /// <summary>
-    /// Takes the <see cref="ProducerOptions{TKey,TValue}.TransactionalId"/> over: fences the producer that had it, and ends what that one left open. The first
-    /// transaction does so, too. Call it before reading, so that a consumer does not wait until the time of such a transaction is over.
+    /// Initializes the <see cref="ProducerOptions{TKey,TValue}.TransactionalId"/>: fences the previous producer with that id and ends its open
+    /// transaction. The first transaction does this implicitly. Call it before consuming, so that the consumer does not wait for the old transaction
+    /// to time out.
     /// </summary>
     /// <inheritdoc cref="BeginTransactionAsync"/>
     public async Task InitTransactionsAsync(CancellationToken ct = default) =>
         await Session.LeaveAsync(await Session.BeginAsync(ct).ConfigureAwait(false), ct).ConfigureAwait(false);
 
-    /// <summary>Begins a transaction. A producer has one at a time, so this waits until the last one has ended.</summary>
-    /// <param name="ct">Ends the wait.</param>
-    /// <exception cref="RaftLogException">The cluster refuses or cannot be reached, or the producer is fenced: see <see cref="RaftLogException.IsFatal"/>.</exception>
+    /// <summary>Begins a transaction. A producer runs one transaction at a time, so this waits for the previous transaction to end.</summary>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="RaftLogException">
+    /// The cluster rejected the request or is unreachable, or the producer is fenced; see <see cref="RaftLogException.IsFatal"/>.
+    /// </exception>
     /// <exception cref="InvalidOperationException">The producer has no <see cref="ProducerOptions{TKey,TValue}.TransactionalId"/>.</exception>
     public async ValueTask<Transaction<TKey, TValue>> BeginTransactionAsync(CancellationToken ct = default) =>
         new(Session, await Session.BeginAsync(ct).ConfigureAwait(false), _keys, _values);
@@ -94,8 +101,8 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
         await BeginTransactionAsync(ct).ConfigureAwait(false);
 
     /// <summary>
-    /// Sends what is on its way, for up to <see cref="ProducerOptions{TKey,TValue}.DisposeTimeout"/>, and takes no more. Does not throw for records that fail:
-    /// the log counts them, and <see cref="FlushAsync"/> before it throws. A transaction that is open is aborted.
+    /// Stops accepting records and flushes for up to <see cref="ProducerOptions{TKey,TValue}.DisposeTimeout"/>. Aborts any open transaction. Delivery
+    /// failures are logged, not thrown; call <see cref="FlushAsync"/> first to get an exception.
     /// </summary>
     public ValueTask DisposeAsync() => _session is null ? Writer.Records.DisposeAsync() : _session.DisposeAsync();
 

@@ -3,8 +3,8 @@ using RaftLog.Records;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Records for one partition that are sent, numbered and answered together. The partition's <see cref="PartitionLine"/> owns it; its lock guards all but the
-/// bytes, which belong to whoever closes the batch, and afterwards to the sender.
+/// Records for one partition that are sequenced, sent and acknowledged together. Owned by a <see cref="PartitionLine"/>, whose lock guards everything
+/// except the bytes. The bytes belong to the thread that closes the batch, and then to the sender.
 /// </summary>
 internal sealed class ProducerBatch
 {
@@ -18,7 +18,7 @@ internal sealed class ProducerBatch
     private bool _isHalf;
     private volatile bool _isSealed;
 
-    /// <summary>A batch to be opened.</summary>
+    /// <summary>Creates an empty batch. Call <c>Open</c> before use.</summary>
     internal ProducerBatch(TopicPartition partition)
         : this(partition, new Receipt(partition), first: 0, runs: [])
     {
@@ -34,25 +34,25 @@ internal sealed class ProducerBatch
 
     internal int Count { get; private set; }
 
-    /// <summary>What its records took from the memory budget.</summary>
+    /// <summary>The bytes reserved from the memory budget.</summary>
     internal long ChargedBytes { get; private set; }
 
-    /// <summary>True after a flush, or for a lone send: it leaves without waiting for more records.</summary>
+    /// <summary>True if the batch skips the linger, after a flush or for a lone send.</summary>
     internal bool IsUrgent { get; set; }
 
-    /// <summary>The producer and the number of the first record, once it has been given out; later records count on from there.</summary>
+    /// <summary>The producer id, epoch and base sequence; null until assigned.</summary>
     internal BatchNumber? Number { get; set; }
 
-    /// <summary>True after it was sent and no answer said whether it was written.</summary>
+    /// <summary>True if an attempt ended with an unknown outcome.</summary>
     internal bool MayBeWritten { get; set; }
 
     /// <summary>True for a part of a batch that may have been written as a whole. The broker would not recognise the part as a duplicate.</summary>
     internal bool IsPartInDoubt { get; set; }
 
-    /// <summary>How many later batches were written before its own answer came.</summary>
+    /// <summary>The number of later batches that were acknowledged before this batch.</summary>
     internal int PassedBy { get; set; }
 
-    /// <summary>True when its records have their results, and only the numbers behind it still depend on it.</summary>
+    /// <summary>True once the records' results are reported. The batch then matters only for later sequence numbers.</summary>
     internal bool IsOver { get; private set; }
 
     internal bool IsSealed => _isSealed;
@@ -61,10 +61,10 @@ internal sealed class ProducerBatch
 
     internal ReadOnlyMemory<byte> Memory => _bytes!.Memory; // sealed
 
-    /// <summary>How large it is, before compression; while it is open.</summary>
+    /// <summary>The uncompressed size. Valid only while the batch is open.</summary>
     internal int OpenBytes => _records!.UncompressedBytes;
 
-    /// <summary>Begins a batch; this may have been another one before.</summary>
+    /// <summary>Initializes a new or reused batch.</summary>
     internal void Open(RecordBatchBuilder records, long openedAt)
     {
         (_records, OpenedAt, _isSealed) = (records, openedAt, false);
@@ -73,7 +73,7 @@ internal sealed class ProducerBatch
         _runs.Clear();
     }
 
-    /// <summary>Adds a record and returns its place.</summary>
+    /// <summary>Adds a record and returns its index.</summary>
     internal int Append(SerializedRecord record, long timestampMs, ReadOnlySpan<RecordHeader> headers, int chargedBytes, PendingSend? send)
     {
         _records!.Append(timestampMs, record.Key, record.Value, headers); // open
@@ -103,8 +103,8 @@ internal sealed class ProducerBatch
         }
     }
 
-    /// <summary>Compresses the records. Only the one who closed the batch calls this, and nobody sends it before.</summary>
-    /// <returns>The builder, for another batch.</returns>
+    /// <summary>Compresses the records. Called only by the thread that closed the batch. An unsealed batch is never sent.</summary>
+    /// <returns>The builder, for reuse.</returns>
     internal RecordBatchBuilder Seal(PayloadPool pool)
     {
         var records = _records!; // open until now
@@ -114,14 +114,14 @@ internal sealed class ProducerBatch
         return records;
     }
 
-    /// <summary>Writes the number into the bytes.</summary>
+    /// <summary>Writes the producer id, epoch and base sequence into the batch header.</summary>
     internal void Stamp()
     {
-        var number = Number!.Value; // given out
+        var number = Number!.Value; // assigned by TryTake
         RecordBatch.StampProducer(_bytes!.Span, number.ProducerId, number.Epoch, number.Sequence);
     }
 
-    /// <summary>Two batches with the same records and the same numbers. The second one answers for the memory of both.</summary>
+    /// <summary>Splits the batch in two, keeping the sequence numbers. The second half holds the memory reservation of both.</summary>
     internal (ProducerBatch First, ProducerBatch Second) Halve(RecordBatchOptions options, PayloadPool pool)
     {
         var half = Count / 2;
@@ -135,8 +135,8 @@ internal sealed class ProducerBatch
         return (first, second);
     }
 
-    /// <summary>Gives its records their offsets.</summary>
-    /// <returns>True when nobody else has it, so that it can be opened again.</returns>
+    /// <summary>Reports the records' offsets.</summary>
+    /// <returns>True if the batch is no longer referenced and can be reused.</returns>
     internal bool ReportWritten(long baseOffset)
     {
         if (IsOver) return false;
@@ -155,14 +155,14 @@ internal sealed class ProducerBatch
         Receipt.Failed(_first, Count, failure);
     }
 
-    /// <summary>Gives its memory back; nothing will send it again.</summary>
+    /// <summary>Releases the buffer and the memory reservation. The batch must not be sent again.</summary>
     internal void Release(MemoryBudget budget)
     {
         ReleaseBytes();
         budget.Return(ChargedBytes);
     }
 
-    /// <summary>Gives the bytes back, whose charge its halves have taken over.</summary>
+    /// <summary>Releases only the buffer, for example after the halves have taken over the reservation.</summary>
     internal void ReleaseBytes()
     {
         _bytes?.Release();

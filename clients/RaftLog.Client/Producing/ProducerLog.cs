@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>What producers write to the log. Event ids 50-99.</summary>
+/// <summary>Log messages of producers. Event ids 50-99.</summary>
 internal static partial class ProducerLog
 {
     internal static ILogger Of(RaftLogClient client) => client.Options.LoggerFactory.CreateLogger("RaftLog.Client.Producer");

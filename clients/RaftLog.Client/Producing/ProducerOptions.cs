@@ -4,15 +4,20 @@ using RaftLog.Records;
 
 namespace RaftLog.Client;
 
-/// <summary>How a producer writes. It is idempotent and waits for all replicas in any case.</summary>
+/// <summary>Options for a producer. Producers are always idempotent and use <c>acks=all</c>.</summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed record ProducerOptions<TKey, TValue>
 {
-    /// <summary>Writes the keys; may be an <see cref="IAsyncRecordSerializer{T}"/>; null for the default format of <typeparamref name="TKey"/>.</summary>
+    /// <summary>
+    /// The key serializer, which may be an <see cref="IAsyncRecordSerializer{T}"/>; null for the default serializer of <typeparamref name="TKey"/>.
+    /// </summary>
     public ISerializer<TKey>? KeySerializer { get; set; }
 
-    /// <summary>Writes the values; may be an <see cref="IAsyncRecordSerializer{T}"/>; null for the default format of <typeparamref name="TValue"/>.</summary>
+    /// <summary>
+    /// The value serializer, which may be an <see cref="IAsyncRecordSerializer{T}"/>; null for the default serializer of
+    /// <typeparamref name="TValue"/>.
+    /// </summary>
     public ISerializer<TValue>? ValueSerializer { get; set; }
 
     /// <summary>
@@ -24,60 +29,62 @@ public sealed record ProducerOptions<TKey, TValue>
     /// <summary>Chooses partitions in place of <see cref="Partitioner"/>. Not called for a record with <see cref="RecordOptions.Partition"/>.</summary>
     public RecordPartitioner? CustomPartitioner { get; set; }
 
-    /// <summary>How long a batch waits for more records before it is sent. One that is full does not wait. By default 5 milliseconds.</summary>
+    /// <summary>
+    /// The time that a batch waits for more records (<c>linger.ms</c>). A full batch is sent immediately. Defaults to 5 milliseconds.
+    /// </summary>
     /// <remarks>
-    /// A program that awaits one <see cref="Producer{TKey,TValue}.SendAsync"/> at a time does not wait either. The linger applies to enqueued records, to a
-    /// send that joins their batch, to concurrent sends, and to the first send after concurrent sends.
+    /// An application that awaits one <see cref="Producer{TKey,TValue}.SendAsync"/> at a time skips the linger. The linger applies to enqueued
+    /// records, to a send that joins their batch, to concurrent sends, and to the first send after concurrent sends.
     /// </remarks>
     public TimeSpan Linger { get; set; } = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>How large a batch grows, before compression. A larger record goes in one of its own. By default 64 KiB.</summary>
+    /// <summary>The maximum uncompressed batch size (<c>batch.size</c>). A larger record gets its own batch. Defaults to 64 KiB.</summary>
     public int BatchBytes { get; set; } = 64 << 10;
 
     /// <summary>
-    /// The largest request that the brokers accept, their <c>socket.request.max.bytes</c>. A record that exceeds it after compression fails at once: a broker
-    /// would close the connection without a response. By default null: before a batch above 100 MiB, the producer asks the leader for that config,
-    /// and sends the batch if the leader does not return it.
+    /// The brokers' <c>socket.request.max.bytes</c>. A record that exceeds it after compression fails immediately, because the broker would close the
+    /// connection without a response. If null (the default), the producer reads that config from the leader before sending a batch above 100 MiB, and
+    /// sends the batch anyway if the config is unavailable.
     /// </summary>
     public int? RequestBytesMax { get; set; }
 
     /// <summary>The size above which the producer asks for the leader's limit. Tests lower it.</summary>
     internal int UncheckedBytesMax { get; set; } = 100 << 20;
 
-    /// <summary>How batches are compressed. By default not at all.</summary>
+    /// <summary>The compression codec for batches. Defaults to none.</summary>
     public CompressionCodec Compression { get; set; }
 
     /// <summary>The codec's level; null for its default.</summary>
     public int? CompressionLevel { get; set; }
 
     /// <summary>
-    /// How long the client tries to deliver a record before it fails. By default two minutes. The first record of a topic waits as long for the topic to be
-    /// found, but not longer than <see cref="RaftLogClientOptions.CallTimeout"/>.
+    /// The time limit for delivering a record, including retries (<c>delivery.timeout.ms</c>). Defaults to two minutes. The metadata lookup for a new
+    /// topic has the same limit, capped at <see cref="RaftLogClientOptions.CallTimeout"/>.
     /// </summary>
     public TimeSpan DeliveryTimeout { get; set; } = TimeSpan.FromMinutes(2);
 
     /// <summary>
-    /// How long disposing the producer waits for records that are on their way. What is not acknowledged by then fails, and the client's log says how much.
-    /// By default 30 seconds.
+    /// The maximum time that disposing the producer waits for pending records. Records still unacknowledged then fail, and their count is logged.
+    /// Defaults to 30 seconds.
     /// </summary>
     public TimeSpan DisposeTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Makes it a producer that writes in transactions, and only so. Each instance of a program needs a name of its own, and should keep it over restarts: a
-    /// producer fences the last one of its name.
+    /// The <c>transactional.id</c>. If set, the producer writes only in transactions. Use an id that is unique per application instance and stable
+    /// across restarts, because a new producer fences the previous producer with the same id.
     /// </summary>
     public string? TransactionalId { get; set; }
 
     /// <summary>
-    /// How long after its first record or offset the cluster aborts a transaction. For so long a program that has crashed may keep readers waiting. By default
-    /// one minute.
+    /// The time from a transaction's first record or offset until the coordinator aborts it. A crashed application can block <c>read_committed</c>
+    /// consumers for this long. Defaults to one minute.
     /// </summary>
     public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>False has a test speak the first protocol of transactions.</summary>
+    /// <summary>Tests set this to false to force transaction protocol V1.</summary>
     internal bool MayUseTransactionsV2 { get; set; } = true;
 
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal ProducerSettings Check()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(Linger, TimeSpan.Zero);

@@ -3,13 +3,13 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>A producer's options without its types, checked.</summary>
-/// <param name="Linger">How long a batch waits for more records.</param>
-/// <param name="BatchBytes">How large it grows.</param>
-/// <param name="DeliveryTimeout">How long it is tried.</param>
-/// <param name="DisposeTimeout">How long its end waits for what is on its way.</param>
-/// <param name="Batches">How it is written.</param>
-/// <param name="Transactions">Null for a producer without them.</param>
+/// <summary>The validated, non-generic producer options.</summary>
+/// <param name="Linger">The time that a batch waits for more records.</param>
+/// <param name="BatchBytes">The maximum batch size.</param>
+/// <param name="DeliveryTimeout">The time limit for delivering a batch.</param>
+/// <param name="DisposeTimeout">The maximum wait for pending records on dispose.</param>
+/// <param name="Batches">The batch encoding options.</param>
+/// <param name="Transactions">Null for a non-transactional producer.</param>
 /// <param name="RequestBytesMax">The size above which a batch is not sent; null for the leader's limit.</param>
 /// <param name="UncheckedBytesMax">The size above which the leader is asked for its limit.</param>
 internal sealed record ProducerSettings(

@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// What became of the records of one batch. The batch may be halved on its way, so there may be several results, each for some consecutive records.
-/// Those who wait hold this, and not the batch with its memory. The lock of the partition's line guards what changes it.
+/// The delivery results of one batch. A split batch has several results, each for a range of records. Waiters reference this object, so that they do
+/// not keep the batch's memory alive. Changes are guarded by the <c>PartitionLine</c> lock.
 /// </summary>
 internal sealed class Receipt(TopicPartition partition)
 {
@@ -29,10 +29,10 @@ internal sealed class Receipt(TopicPartition partition)
         }
     }
 
-    /// <summary>Somebody may look at a record's result at any time.</summary>
+    /// <summary>Prevents reuse, because a <c>Delivery</c> may read its result at any time.</summary>
     internal void Hold() => _isHeld = true;
 
-    /// <summary>Somebody waits for a record's result.</summary>
+    /// <summary>Registers a send that awaits a record's result.</summary>
     internal void Add(PendingSend send)
     {
         if (_lastSend is null) _firstSend = send;
@@ -40,24 +40,24 @@ internal sealed class Receipt(TopicPartition partition)
         _lastSend = send;
     }
 
-    /// <summary>Says how many records there are, before the first result.</summary>
+    /// <summary>Sets the record count. Call before the first result.</summary>
     internal void Expect(int records) => _missing = records;
 
-    /// <summary>Some records were written.</summary>
+    /// <summary>Marks a range of records as written.</summary>
     internal void Written(int first, int count, long baseOffset) => Add(new Result(first, count, baseOffset, null));
 
-    /// <summary>Some records failed.</summary>
+    /// <summary>Marks a range of records as failed.</summary>
     internal void Failed(int first, int count, RaftLogException failure) => Add(new Result(first, count, -1, failure));
 
-    /// <summary>A record's result; only after <see cref="Completion"/>.</summary>
-    /// <exception cref="RaftLogException">It was not written, or nobody knows.</exception>
+    /// <summary>Returns a record's result. Valid only after <see cref="Completion"/>.</summary>
+    /// <exception cref="RaftLogException">The record was not written, or its outcome is unknown.</exception>
     internal RecordMetadata ResultOf(int index)
     {
         var result = Find(index);
         return result.Failure is null ? PlaceOf(index, result) : throw result.Failure.ForAnother();
     }
 
-    /// <summary>Makes it ready for another batch of the partition; false when somebody may still look at the results.</summary>
+    /// <summary>Resets the receipt for another batch of the partition. Returns false if the results may still be read.</summary>
     internal bool TryReset()
     {
         if (_isHeld || _completion is not null || !_isCompleted) return false;
@@ -74,7 +74,7 @@ internal sealed class Receipt(TopicPartition partition)
         if (_missing > 0) return;
         TellSends();
         _isCompleted = true;
-        Interlocked.MemoryBarrier(); // who makes a completion meanwhile either finds this done, or is found
+        Interlocked.MemoryBarrier(); // a concurrent Completion getter either sees the flag or is completed below
         _completion?.TrySetResult();
     }
 
@@ -99,7 +99,7 @@ internal sealed class Receipt(TopicPartition partition)
         for (var i = 0; index < result.First || index >= result.First + result.Count; i++)
         {
             if (i >= (_others?.Count ?? 0)) throw new InvariantBrokenException($"Record {index} of a batch to {partition} has no result.");
-            result = _others![i]; // there are so many
+            result = _others![i]; // count checked above
         }
 
         return result;

@@ -7,13 +7,13 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Takes serialized records in: waits for their topic and for memory, chooses the partition, and adds them to its line. Thread-safe.</summary>
+/// <summary>Accepts serialized records: waits for topic metadata and memory, chooses the partition, and appends to its queue. Thread-safe.</summary>
 internal sealed class RecordAccumulator : IAsyncDisposable
 {
-    /// <summary>What a record takes in a batch at most, besides key, value and headers.</summary>
+    /// <summary>The maximum encoded size of a record, excluding its key, value and headers.</summary>
     private const int RecordOverheadBytes = 1 + VarInt.Int64BytesMax + (5 * VarInt.Int32BytesMax);
 
-    /// <summary>The bounds of the pool of serialization buffers, and of one buffer in it. Each caller that waits for memory has a buffer of its own.</summary>
+    /// <summary>Size limits for the serialization buffer pool and for one pooled buffer. Each caller that waits for memory holds a buffer.</summary>
     private const int IdleBytesMax = 8 << 20;
     private const int BufferBytesMax = 1 << 20;
     private const int BufferOverheadBytes = 128;
@@ -51,7 +51,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
 
     internal string ClientId => _client.Options.ClientId;
 
-    /// <summary>Those who wait for their records' results.</summary>
+    /// <summary>The sends that await their results.</summary>
     internal PendingSends Sends { get; }
 
     /// <summary>True when every record has its result.</summary>
@@ -62,7 +62,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <inheritdoc cref="BatchSender.Enter"/>
     internal void Enter(TransactionWork transaction) => _sender.Enter(transaction);
 
-    /// <summary>A record to serialize into; goes back with the call that takes it in, or with <see cref="Return"/>.</summary>
+    /// <summary>Rents a serialization buffer. It is returned when the record is appended, or by <see cref="Return"/>.</summary>
     internal SerializedRecord Rent()
     {
         Disposal.ThrowIf(_isDisposing, typeof(Producer<,>));
@@ -79,7 +79,10 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         _idle.Enqueue(record);
     }
 
-    /// <summary>Takes a record in; at once if its topic is known and there is room. <paramref name="send"/> waits for its result; null when a flush does.</summary>
+    /// <summary>
+    /// Adds a record, synchronously if its topic is cached and memory is available. <paramref name="send"/> receives the result; if it is null, a
+    /// flush reports failures.
+    /// </summary>
     internal ValueTask<Delivery> AddAsync(string topic, SerializedRecord record, in RecordOptions options, PendingSend? send, CancellationToken ct)
     {
         if (record.Serialization is not null || _waiting.Has(topic)
@@ -108,13 +111,13 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         await serialization.ConfigureAwait(false);
     }
 
-    /// <summary>Sends everything that was added before, and waits for the answers.</summary>
+    /// <summary>Sends all previously added records and waits for their results.</summary>
     internal Task FlushAsync(CancellationToken ct) => _report.FlushAsync(SettleAsync, ct);
 
     /// <inheritdoc cref="FlushReport.EnterScope"/>
     internal FlushScope EnterScope() => _report.EnterScope();
 
-    /// <summary>As <see cref="FlushAsync"/>, but leaves what failed to be told by the next flush or at the end.</summary>
+    /// <summary>Like <see cref="FlushAsync"/>, but leaves failures for the next flush or the disposal to report.</summary>
     internal async Task SettleAsync(CancellationToken ct)
     {
         if (_waiting.WaitForAsyncRecordsAsync() is { IsCompleted: false } admitted)
@@ -126,7 +129,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         await FlushBatchesAsync().WaitAsync(ct).ConfigureAwait(false);
     }
 
-    /// <summary>Waits for the answers for as long as an application that ends has time. When that is over, there is not much left for the disposal, either.</summary>
+    /// <summary>Flushes until the application's shutdown timeout expires. If it expires, the later disposal waits only briefly.</summary>
     internal async Task DrainAsync(CancellationToken ct)
     {
         try
@@ -139,7 +142,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         }
     }
 
-    /// <summary>Takes no more records, and sends those it has. What is left when the time for that is over fails.</summary>
+    /// <summary>Stops accepting records and flushes. Records still pending at the dispose timeout fail.</summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);
 
     internal static ReadOnlySpan<RecordHeader> HeadersOf(SerializedRecord record)
@@ -167,7 +170,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         return bytes;
     }
 
-    /// <summary>Adds a record to its partition's line. The caller has taken its bytes from the memory budget.</summary>
+    /// <summary>Appends a record to its partition queue. The caller has reserved its bytes from the memory budget.</summary>
     internal Delivery Append(
         TopicView topic, SerializedRecord record, in RecordOptions options, ReadOnlySpan<RecordHeader> headers, int bytes, PendingSend? send)
     {
@@ -177,7 +180,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
             var lines = _topics.GetOrAdd(topic.Name, _createLines);
             var line = lines.Of(topic, PartitionOf(topic, lines, record, options, bytes));
 
-            // It may have been made while the producer was disposed, and then nobody else closes it.
+            // Disposal misses a queue that is created concurrently, so close it here.
             if (_isDisposed) line.Close();
             var timestamp = (options.Timestamp ?? Time.GetUtcNow()).ToUnixTimeMilliseconds();
             var (delivery, full, isNews) = line.Append(record, timestamp, headers, bytes, send, _builders, Time.GetTimestamp());
@@ -234,7 +237,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         if (!settling.IsCompleted) _sender.GiveUp();
         await settling.ConfigureAwait(false);
 
-        // Who wants to know flushes, or awaits the deliveries: a dispose that throws hides the exception it was called for.
+        // Only log: throwing from dispose could hide the caller's exception. To see failures, callers flush or await the deliveries.
         if (_report.TakeUnreported() is { } lost) ProducerLog.Undelivered(ProducerLog.Of(_client), lost.Records, lost.First.Message);
         _sender.Dispose();
         _client.Forget(this);

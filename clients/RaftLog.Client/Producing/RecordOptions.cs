@@ -3,18 +3,18 @@ using RaftLog.Records;
 
 namespace RaftLog.Client;
 
-/// <summary>What a record may have besides its key and value.</summary>
+/// <summary>Optional properties of a produced record.</summary>
 public readonly record struct RecordOptions
 {
     /// <summary>The partition to write to; null lets the key decide.</summary>
     public int? Partition { get; init; }
 
-    /// <summary>The record's time; null for the present.</summary>
+    /// <summary>The record timestamp; null for the current time.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
-    /// <summary>Headers, in the order they are to be read.</summary>
+    /// <summary>The headers. Their order is preserved.</summary>
     public IReadOnlyList<RecordHeader>? Headers { get; init; }
 
-    /// <summary>Overrides the producer's partitioner, for a host that sends the records of several configured producers through one.</summary>
+    /// <summary>Overrides the partitioner, for a host that sends records with different producer options through one producer.</summary>
     internal KeyPartitioner? Partitioner { get; init; }
 }

@@ -1,6 +1,6 @@
 namespace RaftLog.Client;
 
-/// <summary>Chooses the partition of a record. Called by many threads at once; an exception fails the record's call.</summary>
+/// <summary>Chooses the partition of a record. Must be thread-safe; an exception fails the record's call.</summary>
 /// <param name="topic">The topic.</param>
 /// <param name="key">The serialized key; empty if the record has none.</param>
 /// <param name="hasKey">False if the record has no key.</param>

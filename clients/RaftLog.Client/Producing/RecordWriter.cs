@@ -3,7 +3,7 @@ using RaftLog.Client.Transactions;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Serializes and traces the records of a producer, or of one transaction, and hands them in. Thread-safe.</summary>
+/// <summary>Serializes and traces the records of a producer or transaction, and passes them to the accumulator. Thread-safe.</summary>
 internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISerializer<TKey> keys, ISerializer<TValue> values, TransactionWork? transaction)
 {
     private readonly bool _isAsync = keys is IAsyncRecordSerializer<TKey> || values is IAsyncRecordSerializer<TValue>;

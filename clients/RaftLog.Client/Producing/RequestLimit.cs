@@ -3,7 +3,7 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Looks up the largest request that a broker accepts, once for each connection: a restart may change it. One caller at a time.</summary>
+/// <summary>Looks up the largest request that a broker accepts, once for each connection: a restart may change it. Not thread-safe.</summary>
 internal sealed class RequestLimit(BrokerAddress broker)
 {
     internal const string ConfigName = "socket.request.max.bytes";

@@ -3,7 +3,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>A key, a value and headers on their way into a batch. Used again for other records; one owner at a time.</summary>
+/// <summary>A pooled buffer for a record's key, value and headers until they are appended to a batch. Has one owner at a time.</summary>
 internal sealed class SerializedRecord
 {
     private readonly ArrayBufferWriter<byte> _bytes = new();
@@ -28,10 +28,10 @@ internal sealed class SerializedRecord
     /// <summary>The async serialization, unless it succeeded at once. A record with a task is not reused before that task has succeeded.</summary>
     internal Task? Serialization { get; set; }
 
-    /// <summary>The sender's headers, set before the record is serialized; afterwards followed by those that serializers have added.</summary>
+    /// <summary>The caller's headers, set before serialization, followed by any headers that the serializers add.</summary>
     internal IReadOnlyList<RecordHeader>? Headers { get; set; }
 
-    /// <summary>Appends a header to a copy of the sender's list, which other records may share.</summary>
+    /// <summary>Appends a header. Copies the caller's list first, because other records may share it.</summary>
     internal void AddHeader(RecordHeader header)
     {
         _ownHeaders ??= [];
@@ -47,7 +47,7 @@ internal sealed class SerializedRecord
         _ownHeaders?.Clear();
     }
 
-    /// <summary>Takes a key and a value.</summary>
+    /// <summary>Serializes a key and a value.</summary>
     /// <exception cref="Exception">Whatever a serializer throws.</exception>
     internal void Write<TKey, TValue>(string topic, TKey? key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values)
     {
@@ -63,7 +63,7 @@ internal sealed class SerializedRecord
         _valueLength = _bytes.WrittenCount - Math.Max(_keyLength, 0);
     }
 
-    /// <summary>As <see cref="Write"/>, but awaits async serializers.</summary>
+    /// <summary>Like <see cref="Write"/>, but awaits async serializers.</summary>
     internal async ValueTask WriteAsync<TKey, TValue>(
         string topic, TKey? key, ISerializer<TKey> keys, TValue value, bool isTombstone, ISerializer<TValue> values, CancellationToken ct)
     {

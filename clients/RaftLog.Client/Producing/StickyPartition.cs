@@ -3,8 +3,8 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Where the records of a topic go that have no key (KIP-794): to one partition until a batch's worth of bytes is there, then to another at random.
-/// So batches are full, and all partitions get the same amount. Thread-safe.
+/// The sticky partitioner for a topic's records without a key (KIP-794). Sends one batch's worth of bytes to a partition and then picks another at
+/// random, which fills batches and spreads the load evenly. Thread-safe.
 /// </summary>
 internal sealed class StickyPartition(int batchBytes)
 {
@@ -20,7 +20,7 @@ internal sealed class StickyPartition(int batchBytes)
             var isUsable = (uint)_current < (uint)topic.Partitions.Length && (topic.Partitions[_current].Leader >= 0 || topic.Led.Length == 0);
             if (!isUsable || _bytes >= batchBytes)
             {
-                // One without a leader only when all are.
+                // Pick a leaderless partition only if no partition has a leader.
                 _current = topic.Led.Length > 0 ? topic.Led[Random.Shared.Next(topic.Led.Length)] : Random.Shared.Next(topic.Partitions.Length);
                 _bytes = 0;
             }

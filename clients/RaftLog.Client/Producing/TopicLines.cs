@@ -2,7 +2,7 @@ using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>A producer's lines to the partitions of one topic, made as they are needed. Thread-safe.</summary>
+/// <summary>A producer's partition queues for one topic, created on demand. Thread-safe.</summary>
 internal sealed class TopicLines(int batchBytes, Func<TopicPartition, PartitionLine> create)
 {
     private readonly Lock _gate = new();

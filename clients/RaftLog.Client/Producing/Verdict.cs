@@ -1,20 +1,20 @@
 namespace RaftLog.Client.Producing;
 
-/// <summary>What an answer to a batch means for it and for those behind it.</summary>
+/// <summary>The outcome of one attempt to produce a batch.</summary>
 internal enum Verdict
 {
-    /// <summary>The partition has it.</summary>
+    /// <summary>The batch was written.</summary>
     Written,
 
-    /// <summary>The partition has not taken it now, and may take it later.</summary>
+    /// <summary>The batch was not written and can be retried.</summary>
     NotNow,
 
-    /// <summary>Nobody said whether the partition has it.</summary>
+    /// <summary>The batch may or may not have been written.</summary>
     Unknown,
 
-    /// <summary>The partition misses the numbers before it.</summary>
+    /// <summary>The partition lacks the preceding sequence numbers.</summary>
     OutOfOrder,
 
-    /// <summary>The partition will never take it.</summary>
+    /// <summary>The batch was rejected permanently.</summary>
     Refused,
 }

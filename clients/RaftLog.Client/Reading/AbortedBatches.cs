@@ -3,15 +3,15 @@ using RaftLog.Records;
 namespace RaftLog.Client.Reading;
 
 /// <summary>
-/// Finds the batches of aborted transactions in what one fetch brought of a partition (KIP-98). The broker says where each such transaction begins; it ends
-/// at its producer's next abort marker.
+/// Identifies the batches of aborted transactions in one partition of a fetch response (KIP-98). The broker lists each aborted transaction's first
+/// offset; the transaction ends at its producer's next abort marker.
 /// </summary>
 internal sealed class AbortedBatches(List<FetchResponse.AbortedTransaction> transactions)
 {
     private readonly PriorityQueue<long, long> _ahead = new(transactions.Select(static t => (t.ProducerId, t.FirstOffset)));
     private readonly HashSet<long> _producers = [];
 
-    /// <summary>To be asked for each batch in order, markers included.</summary>
+    /// <summary>Returns true if a batch is aborted. Call it for every batch in order, including markers.</summary>
     internal bool Includes(ReadOnlySpan<byte> batch)
     {
         var header = new RecordBatchHeader(batch);

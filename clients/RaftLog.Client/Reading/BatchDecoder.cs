@@ -4,7 +4,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Reading;
 
-/// <summary>Turns batches into records. Used again for each batch; one user at a time.</summary>
+/// <summary>Decodes batches into records. Reused across batches. Not thread-safe.</summary>
 internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKey> keys, IDeserializer<TValue> values)
 {
     private const int DecompressedBytesMax = 1 << 30;
@@ -19,7 +19,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     private RecordFormatException? _preparedRefusal;
     private bool _isPrepared;
 
-    /// <summary>If somebody wants them: for each record of the last batch a number that is equal for equal keys; null for one without a key.</summary>
+    /// <summary>An optional list that receives the key hash of each record in the last batch; null entries mean no key.</summary>
     internal List<int?>? KeyHashes { get; init; }
 
     /// <summary>Called before each record that an async deserializer gets; null for none.</summary>
@@ -45,9 +45,9 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
         return DeserializeAllAsync(raw, ct);
     }
 
-    /// <summary>The records of a batch that are wanted, up to the first that a deserializer refuses; valid until the next call.</summary>
+    /// <summary>Decodes the requested records of a batch, up to the first deserialization failure. The result is valid until the next call.</summary>
     /// <param name="batch">The batch.</param>
-    /// <param name="refusal">Which record that is, and why; null when all could be read.</param>
+    /// <param name="refusal">The deserialization failure, or null.</param>
     /// <exception cref="RaftLogException">The batch cannot be decompressed, or is malformed.</exception>
     internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in FetchedBatch batch, out RecordFormatException? refusal)
     {
@@ -98,7 +98,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             }
             catch (Exception e) when (e is not RaftLogException)
             {
-                // A deserializer that was interrupted says nothing about the record.
+                // A cancelled deserializer does not mean that the record is invalid.
                 ct.ThrowIfCancellationRequested();
                 _preparedRefusal = new RecordFormatException(new TopicPartition(topic, record.Partition), record.Offset, e);
                 break;

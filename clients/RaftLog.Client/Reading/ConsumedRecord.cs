@@ -4,7 +4,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Client;
 
-/// <summary>A record that was read. All of it is the reader's to keep.</summary>
+/// <summary>A consumed record. The application may retain the record and its contents.</summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public readonly record struct ConsumedRecord<TKey, TValue>
@@ -24,10 +24,10 @@ public readonly record struct ConsumedRecord<TKey, TValue>
     /// <summary>The partition.</summary>
     public required int Partition { get; init; }
 
-    /// <summary>The record's offset. A reader that goes on later starts at the next.</summary>
+    /// <summary>The record's offset. To resume after this record, start at the offset plus one.</summary>
     public required long Offset { get; init; }
 
-    /// <summary>When the record was made, or appended if the topic says so. A timestamp outside the years 1 to 9999 is clamped to that range.</summary>
+    /// <summary>The create time, or the log append time if the topic is configured for it. Clamped to the years 1 to 9999.</summary>
     public required DateTimeOffset Timestamp { get; init; }
 
     /// <summary>The key; the type's default when the record has none.</summary>

@@ -2,17 +2,17 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Reading;
 
-/// <summary>A fetch that is under way.</summary>
-/// <typeparam name="TCursor">What its owner keeps of each partition.</typeparam>
-/// <param name="Leader">Who was asked.</param>
+/// <summary>An in-flight fetch.</summary>
+/// <typeparam name="TCursor">The owner's per-partition state.</typeparam>
+/// <param name="Leader">The broker that received the request.</param>
 /// <param name="Cursors">The partitions.</param>
-/// <param name="Answer">What comes.</param>
+/// <param name="Answer">The pending response.</param>
 /// <param name="Rows">The response's rows once it has arrived; valid until the next fetch from this leader starts.</param>
 internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, Task<Answer<FetchResponse>> Answer, List<FetchRow> Rows)
 {
     internal Problem? Problem { get; private set; }
 
-    /// <summary>The answer; null when there is none, and then there is a problem unless the reader was cancelled.</summary>
+    /// <summary>Returns the response. On failure or cancellation, sets <c>Problem</c> and returns null.</summary>
     internal async ValueTask<Answer<FetchResponse>?> TryGetAsync()
     {
         try
@@ -31,7 +31,7 @@ internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, T
         return null;
     }
 
-    /// <summary>Gives back what comes, if something does.</summary>
+    /// <summary>Discards the fetch and disposes its response when it arrives.</summary>
     internal void Abandon() => _ = Answer.ContinueWith(
         static answer =>
         {

@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Reading;
 
-/// <summary>A reader's options without its types, checked.</summary>
-/// <param name="WaitMax">How long a broker waits for records.</param>
-/// <param name="BytesMax">Bytes of one answer.</param>
-/// <param name="PartitionBytesMax">Bytes of one partition in it.</param>
-/// <param name="Isolation">Which records of transactions.</param>
+/// <summary>The validated, non-generic fetch options.</summary>
+/// <param name="WaitMax">The maximum time that a broker waits for records.</param>
+/// <param name="BytesMax">The maximum response size.</param>
+/// <param name="PartitionBytesMax">The maximum bytes per partition in a response.</param>
+/// <param name="Isolation">The isolation level.</param>
 internal sealed record FetchLimits(TimeSpan WaitMax, int BytesMax, int PartitionBytesMax, Isolation Isolation);

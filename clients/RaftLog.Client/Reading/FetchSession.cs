@@ -27,7 +27,9 @@ internal sealed class FetchSession
     private int _nextEpoch = ClosingEpoch;
     private long _round;
 
-    /// <summary>The newest version for the last request. A session names topics either by id or by name, also in a request without topics.</summary>
+    /// <summary>
+    /// The highest API version for the last request. A session uses either topic ids or names throughout, even in a request without topics.
+    /// </summary>
     internal short VersionMax { get; private set; }
 
     /// <summary>True if the broker has rejected the session of an incremental request, as after an eviction. A full request can follow at once.</summary>
@@ -75,10 +77,12 @@ internal sealed class FetchSession
         return request;
     }
 
-    /// <summary>Takes the response to the last request.</summary>
+    /// <summary>Applies the response to the last request.</summary>
     /// <param name="request">The last request.</param>
     /// <param name="response">Its response.</param>
-    /// <param name="rows">Gets the rows of a full response: a partition that an incremental response omits has no records, and its last offsets.</param>
+    /// <param name="rows">
+    /// Receives a row for every partition. A partition omitted from an incremental response gets an empty row with its last known offsets.
+    /// </param>
     internal void Take(FetchRequest request, FetchResponse response, List<FetchRow> rows)
     {
         if (response.ErrorCode == ErrorCode.FetchSessionIdNotFound) _id = NoSession;
@@ -168,10 +172,10 @@ internal sealed class FetchSession
         /// <summary>The fetch offset that the broker has.</summary>
         internal long Offset { get; set; }
 
-        /// <summary>As the broker last reported it; -1 if unknown.</summary>
+        /// <summary>The last reported high watermark; -1 if unknown.</summary>
         internal long HighWatermark { get; set; } = -1;
 
-        /// <summary>As the broker last reported it; -1 if unknown.</summary>
+        /// <summary>The last reported last stable offset; -1 if unknown.</summary>
         internal long LastStableOffset { get; set; } = -1;
 
         /// <summary>Reused for each response that omits the partition.</summary>

@@ -3,8 +3,7 @@ using RaftLog.Client.Connections;
 namespace RaftLog.Client.Reading;
 
 /// <summary>
-/// Sends the fetches of one consumer, or of one call of a reader, with a <see cref="FetchSession"/> for each leader.
-/// One user at a time; any thread may close it.
+/// Sends the fetches of one consumer or one reader call, with a <see cref="FetchSession"/> per leader. Not thread-safe, except for closing.
 /// </summary>
 internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connections)
 {
@@ -21,7 +20,7 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
     /// <param name="cursors">All partitions that are wanted from this leader now, in the order of their <see cref="FetchRotation"/>.</param>
     /// <param name="positionOf">Returns a partition and its offset.</param>
     /// <param name="limits">Only the wait may differ between fetches.</param>
-    /// <param name="ct">Ends the wait for the response.</param>
+    /// <param name="ct">Cancels the wait for the response.</param>
     internal Fetch<TCursor> Start<TCursor>(
         BrokerAddress leader, TCursor[] cursors, Converter<TCursor, FetchPosition> positionOf, FetchLimits limits, CancellationToken ct)
     {
@@ -46,7 +45,7 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
     /// <summary>Starts <see cref="CloseAsync"/> when a token is cancelled, so that it runs in parallel with the owner's last requests.</summary>
     internal FetchSessions CloseOn(CancellationToken closing)
     {
-        closing.UnsafeRegister(static sessions => _ = ((FetchSessions)sessions!).CloseAsync(), this); // passed here
+        closing.UnsafeRegister(static sessions => _ = ((FetchSessions)sessions!).CloseAsync(), this); // the state argument
         return this;
     }
 
@@ -68,7 +67,7 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
 
     private async Task CloseAllAsync()
     {
-        // The system's clock, so that disposing also ends under a test's clock that stands still.
+        // Use the system clock, so that disposal also completes under a frozen test clock.
         using var limit = new CancellationTokenSource(CloseWaitMax);
         var closes = new List<Task>();
         foreach (var (leader, (session, _)) in _sessions)

@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Reading;
 
-/// <summary>A batch with records that are wanted; valid until the next one is asked for.</summary>
-/// <param name="Partition">Its partition.</param>
-/// <param name="From">The first offset that is wanted; the batch may begin before it.</param>
-/// <param name="End">The first offset that is not wanted; the batch may go beyond it.</param>
-/// <param name="Bytes">All of the batch.</param>
+/// <summary>A fetched batch and the offset range to deliver from it. Valid until the next batch is requested.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="From">The first offset to deliver. The batch may start earlier.</param>
+/// <param name="End">The exclusive end offset. The batch may extend beyond it.</param>
+/// <param name="Bytes">The whole encoded batch.</param>
 internal readonly record struct FetchedBatch(int Partition, long From, long End, ReadOnlyMemory<byte> Bytes);

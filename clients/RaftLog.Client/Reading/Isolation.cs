@@ -1,11 +1,13 @@
 namespace RaftLog.Client;
 
-/// <summary>Which records of transactions are read. It makes no difference in a topic without transactions.</summary>
+/// <summary>The isolation level (<c>isolation.level</c>) for transactional records. It has no effect on topics without transactions.</summary>
 public enum Isolation
 {
-    /// <summary>Those that are committed. A partition ends where its oldest open transaction begins, so what was written after that waits, too.</summary>
+    /// <summary>
+    /// Skips aborted records and stops at the last stable offset. An open transaction therefore also delays all later records of its partition.
+    /// </summary>
     ReadCommitted,
 
-    /// <summary>All, as soon as they are written: also those of transactions that are open, or aborted.</summary>
+    /// <summary>Reads all records up to the high watermark, including those of open and aborted transactions.</summary>
     ReadUncommitted,
 }

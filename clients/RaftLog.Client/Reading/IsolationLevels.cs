@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Reading;
 
-/// <summary>An <see cref="Isolation"/> in requests.</summary>
+/// <summary>Converts an <see cref="Isolation"/> to its wire value.</summary>
 internal static class IsolationLevels
 {
     internal static sbyte Level(this Isolation isolation) => isolation == Isolation.ReadCommitted ? (sbyte)1 : (sbyte)0;

@@ -3,11 +3,11 @@ using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Reading;
 
-/// <summary>Turns positions into offsets, which only the leaders know.</summary>
+/// <summary>Resolves positions to offsets by querying the partition leaders.</summary>
 internal static class OffsetLookup
 {
-    /// <summary>The offset that a position has in each partition of a topic, or in some of them.</summary>
-    /// <exception cref="RaftLogException">There is no such topic, or a partition had no leader for as long as a call is tried.</exception>
+    /// <summary>Resolves a position in the given partitions of a topic, or in all of them.</summary>
+    /// <exception cref="RaftLogException">The topic does not exist, or a partition had no leader within the call timeout.</exception>
     internal static async Task<Dictionary<int, long>> FindAsync(
         RaftLogClient client, string topic, Position position, CancellationToken ct, List<int>? partitions = null, Isolation isolation = Isolation.ReadUncommitted)
     {
@@ -21,14 +21,14 @@ internal static class OffsetLookup
             var all = new Dictionary<int, long>(position.Offsets);
             List<int> rest = position.Others is null ? [] : [.. wanted.Where(p => !all.ContainsKey(p))];
             if (rest.Count == 0) return all;
-            foreach (var (partition, offset) in await FindAsync(client, topic, position.Others!, ct, rest, isolation).ConfigureAwait(false)) // there is a rest
+            foreach (var (partition, offset) in await FindAsync(client, topic, position.Others!, ct, rest, isolation).ConfigureAwait(false)) // rest is not empty
                 all.TryAdd(partition, offset);
             return all;
         }
 
         var found = await AskAsync(client, topic, wanted, position.Timestamp, isolation, ct).ConfigureAwait(false);
 
-        // No record is as late as that.
+        // If no record is at or after the timestamp, use the end offset.
         var missing = found.Where(static f => f.Value < 0).Select(static f => f.Key).ToList();
         if (missing.Count == 0) return found;
         foreach (var (partition, end) in await AskAsync(client, topic, missing, Position.End.Timestamp, isolation, ct).ConfigureAwait(false)) found[partition] = end;

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace RaftLog.Client.Reading;
 
-/// <summary>Tells whether a deserializer failed for want of something outside, such as a schema registry. The same record may be read later.</summary>
+/// <summary>Detects deserializer failures caused by an outage of a dependency, such as a schema registry. Such a record can be retried.</summary>
 internal static class Outage
 {
     internal static bool IsBehind(Exception failure) => failure switch

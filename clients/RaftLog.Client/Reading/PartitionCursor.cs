@@ -4,7 +4,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Reading;
 
-/// <summary>How far a reader is in one partition.</summary>
+/// <summary>The fetch position in one partition.</summary>
 internal sealed class PartitionCursor(int partition, long next, long end)
 {
     internal int Partition => partition;
@@ -12,7 +12,7 @@ internal sealed class PartitionCursor(int partition, long next, long end)
     /// <summary>The offset to fetch next.</summary>
     internal long Next { get; set; } = next;
 
-    /// <summary>The first offset that is not wanted.</summary>
+    /// <summary>The exclusive end offset.</summary>
     internal long End => end;
 
     internal bool IsAtEnd => Next >= end;
@@ -20,11 +20,11 @@ internal sealed class PartitionCursor(int partition, long next, long end)
     /// <summary>Shared by the successive cursors of a partition.</summary>
     internal FetchRotation Rotation { get; init; } = new();
 
-    /// <summary>True while a fetch for it is under way.</summary>
+    /// <summary>True while a fetch for the partition is in flight.</summary>
     internal bool IsFetching { get; set; }
 
-    /// <summary>Takes batches out of what a leader sent, and moves behind them.</summary>
-    /// <returns>Null, or the problem that stopped it.</returns>
+    /// <summary>Extracts the batches from a fetch response and advances past them.</summary>
+    /// <returns>The error, or null on success.</returns>
     internal Problem? Take(FetchResponse.PartitionData answer, List<FetchedBatch> batches, BrokerAddress leader)
     {
         var records = answer.Records.Bytes;
@@ -42,7 +42,7 @@ internal sealed class PartitionCursor(int partition, long next, long end)
             var isAborted = aborted is not null && aborted.Includes(batch.Span);
             if (header.LastOffset.Value < Next) continue;
 
-            // Compaction leaves a batch its last offset, even when it takes all of its records.
+            // Compaction preserves a batch's last offset, even if it removes all of the records.
             if (!header.IsControl && !isAborted && header.RecordsCount != 0) batches.Add(new FetchedBatch(partition, Next, end, batch));
             Next = header.LastOffset.Value + 1;
         }

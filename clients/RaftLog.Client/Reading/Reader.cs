@@ -5,7 +5,8 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client;
 
 /// <summary>
-/// Reads a topic without a group: it commits nothing, and its user says where to start. Made by <see cref="RaftLogClient.CreateReader{TKey,TValue}"/>.
+/// Reads a topic without a consumer group. The caller chooses the start position, and no offsets are committed. Created by
+/// <see cref="RaftLogClient.CreateReader{TKey,TValue}"/>.
 /// </summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
@@ -27,26 +28,26 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
     public string Topic { get; }
 
     /// <summary>
-    /// Reads all partitions that there are when the call begins: each in order, and one beside the other. May be called again, also while an earlier call
-    /// goes on.
+    /// Reads all partitions that exist when the call starts. Partitions are interleaved, each in offset order. Repeated and concurrent calls are
+    /// allowed.
     /// </summary>
-    /// <param name="from">Where to start. In the middle of a batch too, no earlier record is delivered.</param>
-    /// <param name="until">Where to end; null to wait for new records for ever.</param>
-    /// <param name="ct">Ends the reading.</param>
-    /// <exception cref="RaftLogException">A partition could not be read. A new call can go on behind the last record.</exception>
+    /// <param name="from">The start position. Earlier records are not delivered, even from the same batch.</param>
+    /// <param name="until">The exclusive end position; null to wait for new records indefinitely.</param>
+    /// <param name="ct">Stops reading.</param>
+    /// <exception cref="RaftLogException">A partition could not be read. A new call can resume after the last record.</exception>
     /// <exception cref="RecordFormatException">
-    /// A record cannot be deserialized. All before it in its partition were delivered; a new call can go on behind it.
+    /// A record cannot be deserialized. All earlier records of its partition were delivered; a new call can resume after the record.
     /// </exception>
     public IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync(Position from, Position? until = null, CancellationToken ct = default) =>
         ReadFromAsync(from, until, offsets: null, ct);
 
-    /// <summary>Reads as <see cref="ReadAsync"/> does, from offsets that the program keeps, and updates them.</summary>
+    /// <summary>Like <see cref="ReadAsync"/>, but starts at offsets that the application stores, and updates them while reading.</summary>
     /// <param name="offsets">
-    /// The next offset of each partition; a partition without one starts at its first record. While the program holds a record, they include that record. They
-    /// also move past transaction markers, which <c>record.Offset + 1</c> does not: store them again when the loop ends.
+    /// The next offset of each partition. An unlisted partition starts at its earliest record. An offset advances past a record before that record is
+    /// delivered. Unlike <c>record.Offset + 1</c>, the offsets also advance past transaction markers, so store them again when the loop ends.
     /// </param>
-    /// <param name="until">Where to end; null to wait for new records for ever.</param>
-    /// <param name="ct">Ends the reading.</param>
+    /// <param name="until">The exclusive end position; null to wait for new records indefinitely.</param>
+    /// <param name="ct">Stops reading.</param>
     /// <exception cref="RaftLogException">A partition could not be read, or retention has deleted records that were not read.</exception>
     /// <exception cref="RecordFormatException">A record cannot be deserialized. To skip it, set its partition's offset to the next one.</exception>
     public IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ResumeAsync(IDictionary<int, long> offsets, Position? until = null, CancellationToken ct = default)
@@ -55,7 +56,7 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
         return ReadFromAsync(Position.AtOffsets(offsets.AsReadOnly(), others: Position.Earliest), until, offsets, ct);
     }
 
-    /// <summary>Closes its connections. Calls that still read fail.</summary>
+    /// <summary>Closes the reader's connections. Reads in progress fail.</summary>
     public ValueTask DisposeAsync()
     {
         _connections.Dispose();

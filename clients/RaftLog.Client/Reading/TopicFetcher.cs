@@ -5,8 +5,8 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Reading;
 
 /// <summary>
-/// Fetches a topic's batches from the leaders of its partitions. One fetch is under way to each leader while the caller works on what the last one brought.
-/// One user at a time.
+/// Fetches a topic's batches from the partition leaders. Keeps one fetch in flight per leader while the caller processes the previous response. Not
+/// thread-safe.
 /// </summary>
 internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connections, string topic, FetchLimits limits)
 {
@@ -19,11 +19,13 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     private Guid _topicId;
     private Position _from = Position.Earliest;
 
-    /// <summary>Called with a partition and an offset once all batches before that offset were taken. It also passes transaction markers and aborted records.</summary>
+    /// <summary>
+    /// Called with a partition's next offset once all earlier batches are consumed. The offset skips transaction markers and aborted records.
+    /// </summary>
     internal Action<int, long>? OnReached { get; init; }
 
-    /// <summary>Reads whole batches that have records from a position on, and ends at another if there is one.</summary>
-    /// <exception cref="RaftLogException">Nothing could be read for as long as a call is tried, or a partition not at all.</exception>
+    /// <summary>Reads whole batches from a start position up to an optional end position.</summary>
+    /// <exception cref="RaftLogException">All fetches failed for the whole call timeout, or a partition has a non-retriable error.</exception>
     internal async IAsyncEnumerable<FetchedBatch> ReadAsync(Position from, Position? until, [EnumeratorCancellation] CancellationToken ct)
     {
         var view = await client.Metadata.GetCurrentTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
@@ -81,7 +83,8 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     }
 
     /// <summary>
-    /// Nothing is fetched from a partition that starts behind its end, so no broker would say that it does not have the offset, as after its topic was made anew.
+    /// Throws if a start offset is beyond the log end, as after a topic is recreated. A partition that starts past its end position is never fetched,
+    /// so no broker would report the error.
     /// </summary>
     private async Task CheckStartsAsync(Dictionary<int, long> ends, CancellationToken ct)
     {
@@ -101,7 +104,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         throw new RaftLogException($"Reading topic {topic}", problem, TimeSpan.Zero);
     }
 
-    /// <summary>Has one fetch under way to each leader that has something; false when there is none at all.</summary>
+    /// <summary>Ensures one in-flight fetch per leader with unfinished partitions. Returns false if no fetch is in flight.</summary>
     private bool StartFetches(CancellationToken ct)
     {
         var view = client.Metadata.View;
@@ -137,7 +140,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         _fetches.Add(_sessions.Start(leader, cursors, c => new FetchPosition(new TopicPartition(topic, c.Partition), _topicId, c.Next), limits, ct));
     }
 
-    /// <summary>Looks after a pause whether partitions without a leader have one, while others are read.</summary>
+    /// <summary>Refreshes the metadata for leaderless partitions after a backoff, while the other partitions are read.</summary>
     private async Task SearchAsync(CancellationToken ct)
     {
         _searchPauses ??= new Patience($"Reading topic {topic}", TimeSpan.MaxValue, client.Options);
@@ -145,7 +148,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         await client.Metadata.RenewAsync().WaitAsync(ct).ConfigureAwait(false);
     }
 
-    /// <summary>Waits for an answer; null when there is none yet, but perhaps a leader that was missing.</summary>
+    /// <summary>Waits for a fetch to finish. Returns null if the metadata refresh finishes first.</summary>
     private async Task<Fetch<PartitionCursor>?> NextAsync()
     {
         if (_search is null && _fetches.Count == 1) await ((Task)_fetches[0].Answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -156,14 +159,14 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
             return null;
         }
 
-        var fetch = _fetches.Find(static f => f.Answer.IsCompleted)!; // one of them
+        var fetch = _fetches.Find(static f => f.Answer.IsCompleted)!; // one fetch has completed
         _fetches.Remove(fetch);
         foreach (var cursor in fetch.Cursors) cursor.IsFetching = false;
         return fetch;
     }
 
-    /// <summary>Takes the batches out of an answer and moves the cursors behind them.</summary>
-    /// <returns>A problem with some partition; null when there is none.</returns>
+    /// <summary>Extracts the batches from a response and advances the cursors past them.</summary>
+    /// <returns>The error of a failed partition, or null.</returns>
     private async ValueTask<Problem?> TakeAsync(Fetch<PartitionCursor> fetch, FetchResponse response, CancellationToken ct)
     {
         if (response.ErrorCode != ErrorCode.None) return new Problem(response.ErrorCode, fetch.Leader.ToString());
@@ -180,8 +183,8 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     }
 
     /// <summary>
-    /// A reader of all there is goes on where retention has stopped. False for other readers, and when the partition got shorter instead: from its start on,
-    /// records would come twice.
+    /// Skips records deleted by retention if the read started at Earliest. Returns false for other start positions, and after a truncation, where
+    /// restarting would duplicate records.
     /// </summary>
     private async Task<bool> SkipDeletedAsync(PartitionCursor cursor, CancellationToken ct)
     {

@@ -1,6 +1,8 @@
 namespace RaftLog.Client.Reading;
 
-/// <summary>Tells a record of a deleted topic from a record of its successor with the same name. The default value matches any topic.</summary>
+/// <summary>
+/// Distinguishes records of a deleted topic from those of a recreated topic with the same name. The default value matches any topic.
+/// </summary>
 /// <param name="Hash">The hash of the topic id, which keeps records small.</param>
 internal readonly record struct TopicStamp(int Hash)
 {

@@ -1,9 +1,9 @@
 namespace RaftLog.Client.Serialization;
 
-/// <summary>Formats whose values all have one length.</summary>
+/// <summary>Validates the length of fixed-size formats.</summary>
 internal static class FixedLength
 {
-    /// <exception cref="FormatException">The bytes are of another length, so they are something else.</exception>
+    /// <exception cref="FormatException">The data has the wrong length.</exception>
     internal static void Check(ReadOnlySpan<byte> data, int bytes, in SerializationContext context)
     {
         if (data.Length == bytes) return;

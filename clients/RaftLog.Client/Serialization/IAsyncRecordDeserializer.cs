@@ -3,8 +3,8 @@ using RaftLog.Client.Serialization;
 namespace RaftLog.Client;
 
 /// <summary>
-/// A deserializer that may await, for example a schema registry. Implement only <see cref="DeserializeAsync"/>, and use it wherever an
-/// <see cref="IDeserializer{T}"/> of the same type is accepted. Called by many threads at once.
+/// An asynchronous deserializer, for example one that calls a schema registry. Implement only <see cref="DeserializeAsync"/>, and use it wherever an
+/// <see cref="IDeserializer{T}"/> of the same type is accepted. Must be thread-safe.
 /// </summary>
 /// <remarks>A reader or consumer awaits one record at a time. Calling the inherited synchronous method blocks the thread.</remarks>
 public interface IAsyncRecordDeserializer<T> : IDeserializer<T>

@@ -4,8 +4,8 @@ using RaftLog.Client.Serialization;
 namespace RaftLog.Client;
 
 /// <summary>
-/// A serializer that may await, for example a schema registry. Implement only <see cref="SerializeAsync"/>, and use it wherever an
-/// <see cref="ISerializer{T}"/> is accepted. Called by many threads at once.
+/// An asynchronous serializer, for example one that calls a schema registry. Implement only <see cref="SerializeAsync"/>, and use it wherever an
+/// <see cref="ISerializer{T}"/> is accepted. Must be thread-safe.
 /// </summary>
 /// <remarks>
 /// A producer keeps the order of its calls for each topic, so a slow call delays the topic's later records. A call that exceeds

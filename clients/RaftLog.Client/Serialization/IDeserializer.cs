@@ -1,6 +1,6 @@
 namespace RaftLog.Client;
 
-/// <summary>Turns bytes into keys or values. Called by many threads at once.</summary>
+/// <summary>Deserializes keys or values. Must be thread-safe.</summary>
 public interface IDeserializer<out T>
 {
     /// <summary>Reads one value. The bytes are valid during the call only. Never called for null, which becomes <typeparamref name="T"/>'s default.</summary>

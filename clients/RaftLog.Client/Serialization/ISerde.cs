@@ -1,4 +1,4 @@
 namespace RaftLog.Client;
 
-/// <summary>Both directions of one format.</summary>
+/// <summary>A serializer and deserializer for one format.</summary>
 public interface ISerde<T> : ISerializer<T>, IDeserializer<T>;

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace RaftLog.Client;
 
-/// <summary>Turns keys or values into bytes. Called by many threads at once.</summary>
+/// <summary>Serializes keys or values. Must be thread-safe.</summary>
 public interface ISerializer<in T>
 {
     /// <summary>Writes one value. Never called for null: that is a record without a key, or a tombstone.</summary>

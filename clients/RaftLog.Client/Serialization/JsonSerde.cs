@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace RaftLog.Client.Serialization;
 
-/// <summary>Keeps one writer for the next caller; who comes while it is in use makes another.</summary>
+/// <summary>A JSON serde. Caches one writer; concurrent callers create their own.</summary>
 internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions writerOptions = default) : ISerde<T>
 {
     private Utf8JsonWriter? _idle;
@@ -20,5 +20,5 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions write
     }
 
     /// <exception cref="JsonException">The bytes are not JSON of this type.</exception>
-    public T Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) => JsonSerializer.Deserialize(data, type)!; // JSON's null is the caller's
+    public T Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) => JsonSerializer.Deserialize(data, type)!; // JSON null is kept
 }

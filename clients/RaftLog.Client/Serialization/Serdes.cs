@@ -5,7 +5,7 @@ using RaftLog.Client.Serialization;
 
 namespace RaftLog.Client;
 
-/// <summary>The formats that come with the client. Numbers are big-endian, as Kafka's own serializers write them.</summary>
+/// <summary>The built-in serializers and deserializers. Numbers are big-endian, as in Kafka's serializers.</summary>
 public static class Serdes
 {
     private const string UsesReflection =
@@ -14,10 +14,10 @@ public static class Serdes
     /// <summary>Text in UTF-8.</summary>
     public static ISerde<string> String { get; } = new StringSerde();
 
-    /// <summary>Bytes as they are.</summary>
+    /// <summary>Raw bytes.</summary>
     public static ISerde<byte[]> ByteArray { get; } = new ByteArraySerde();
 
-    /// <summary>Bytes as they are; what is read is a copy.</summary>
+    /// <summary>Raw bytes. Deserialization returns a copy.</summary>
     public static ISerde<ReadOnlyMemory<byte>> Memory { get; } = new MemorySerde();
 
     /// <summary>Four bytes.</summary>
@@ -29,10 +29,10 @@ public static class Serdes
     /// <summary>Eight bytes, IEEE 754.</summary>
     public static ISerde<double> Double { get; } = new DoubleSerde();
 
-    /// <summary>The 36 characters of its text form, as Kafka's UUID serializer writes it.</summary>
+    /// <summary>A GUID as 36 characters of text, compatible with Kafka's UUID serializer.</summary>
     public static ISerde<Guid> Guid { get; } = new GuidSerde();
 
-    /// <summary>JSON with metadata that the compiler made: <c>Serdes.Json(AppJson.Default.Order)</c>.</summary>
+    /// <summary>JSON with source-generated metadata, as in <c>Serdes.Json(AppJson.Default.Order)</c>.</summary>
     public static ISerde<T> Json<T>(JsonTypeInfo<T> type)
     {
         ArgumentNullException.ThrowIfNull(type);
@@ -57,7 +57,7 @@ public static class Serdes
     }
 
     /// <summary>
-    /// The format of a value type, for its nullable type: null is a record without a key, or a tombstone. The built-in formats do not need this call.
+    /// Adapts a value type's serde to the nullable type, where null means no key or a tombstone. The default serdes already support nullable types.
     /// </summary>
     public static ISerde<T?> Nullable<T>(ISerde<T> serde)
         where T : struct
@@ -66,9 +66,9 @@ public static class Serdes
         return new NullableSerde<T>(serde);
     }
 
-    /// <summary>The format of a type that has only one here.</summary>
-    /// <param name="option">The option that names another.</param>
-    /// <exception cref="ArgumentException">There is none.</exception>
+    /// <summary>Returns the built-in serde for a type.</summary>
+    /// <param name="option">The option that sets a custom serde, for the error message.</param>
+    /// <exception cref="ArgumentException">The type has no built-in serde.</exception>
     internal static ISerde<T> Default<T>(string option)
     {
         object? serde = null;

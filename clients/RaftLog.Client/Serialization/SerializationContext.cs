@@ -4,7 +4,7 @@ using RaftLog.Records;
 namespace RaftLog.Client;
 
 /// <summary>The record that a serializer or deserializer works on. Valid until the call has completed.</summary>
-/// <param name="Topic">Where the record goes to, or comes from.</param>
+/// <param name="Topic">The record's topic.</param>
 /// <param name="IsKey">True for a key, false for a value.</param>
 public readonly record struct SerializationContext(string Topic, bool IsKey)
 {

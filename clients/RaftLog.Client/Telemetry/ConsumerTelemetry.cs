@@ -2,20 +2,18 @@ using System.Diagnostics;
 
 namespace RaftLog.Client.Telemetry;
 
-/// <summary>What a member of a group tells of itself.</summary>
+/// <summary>The spans and metrics of a group consumer.</summary>
 internal sealed class ConsumerTelemetry(RaftLogClientOptions options, string group)
 {
     private static bool IsMeasured => Instruments.Spans.HasListeners() || Instruments.ProcessDuration.Enabled;
 
-    /// <summary>The program gets records.</summary>
+    /// <summary>Counts records delivered to the application.</summary>
     internal void Consumed(TopicPartition partition, int records)
     {
         if (Instruments.Consumed.Enabled) Instruments.Consumed.Add(records, Tags("poll", "receive", partition.Topic, partition.Partition));
     }
 
-    /// <summary>
-    /// Runs a handler. For who listens, this is a span that is current meanwhile, continues the trace of the record's producer and is linked to it.
-    /// </summary>
+    /// <summary>Runs a handler. If tracing is enabled, the handler runs in a span that continues and links to the producer's trace.</summary>
     internal ValueTask ProcessAsync<TKey, TValue>(
         Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, in ConsumedRecord<TKey, TValue> record, CancellationToken ct) =>
         IsMeasured

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 
 namespace RaftLog.Client.Telemetry;
 
-/// <summary>What the client measures, by OpenTelemetry's names. Shared by all clients of the process.</summary>
+/// <summary>The client's OpenTelemetry instruments, shared by all clients in the process.</summary>
 internal static class Instruments
 {
     private static readonly Meter Meter = new(RaftLogTelemetry.MeterName);
@@ -38,14 +38,14 @@ internal static class Instruments
     internal static ObservableGauge<long> ConsumerPosition { get; } = Meter.CreateObservableGauge(
         "raftlog.client.consumer.position", static () => LagMonitor.Observe(static p => p.Position), "{offset}", "A consumer's position in a partition.");
 
-    /// <summary>What every span and metric says.</summary>
+    /// <summary>Returns the tags common to all spans and metrics.</summary>
     internal static TagList Tags(string operation, string type, string? topic) => new(
         new("messaging.system", "kafka"), new("messaging.operation.name", operation), new("messaging.operation.type", type), new("messaging.destination.name", topic));
 
     /// <summary>The value of <c>error.type</c>: Kafka's name of the error, or the type of another exception.</summary>
     internal static string NameOf(Exception failure) => failure is RaftLogException kafka ? kafka.ErrorCode.ProtocolName() : failure.GetType().FullName ?? "_OTHER";
 
-    /// <summary>Says on a span that it failed, and why.</summary>
+    /// <summary>Marks a span as failed and records the error.</summary>
     internal static void Fail(this Activity? span, Exception failure)
     {
         if (span is null) return;

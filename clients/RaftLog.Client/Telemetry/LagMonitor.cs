@@ -11,12 +11,12 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);
     private static readonly ConcurrentDictionary<LagMonitor, bool> Running = new();
 
-    /// <summary>One measurement for each owned partition of each consumer in the process. So a series ends with the ownership.</summary>
+    /// <summary>Returns one measurement per owned partition of each consumer in the process. A series ends when its partition is revoked.</summary>
     /// <param name="measure">Returns null for a value that is not known yet.</param>
     internal static IEnumerable<Measurement<long>> Observe(Func<PartitionLag, long?> measure) => Running.Keys.SelectMany(m => m.Measure(measure));
 
     /// <summary>Asks the leaders for the end offsets.</summary>
-    /// <exception cref="RaftLogException">A partition had no leader for as long as a call is tried.</exception>
+    /// <exception cref="RaftLogException">A partition had no leader within the call timeout.</exception>
     internal async Task<IReadOnlyDictionary<TopicPartition, PartitionLag>> GetAsync(CancellationToken ct)
     {
         OwnedPartition[] partitions = [.. flow.Owned.Values.Where(flow.HasPosition)];
@@ -29,8 +29,8 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     }
 
     /// <summary>
-    /// Feeds the gauges until the consumer ends. Fetch responses carry the end offsets, but a paused partition or a stuck program fetches nothing, and that
-    /// is when the lag matters. So the end offsets are also looked up, as long as the lag gauge has a listener.
+    /// Feeds the gauges until the consumer ends. Fetch responses carry the end offsets, but a paused partition or a stuck application fetches
+    /// nothing, and that is when the lag matters. So the end offsets are also looked up, as long as the lag gauge has a listener.
     /// </summary>
     internal async Task RunAsync(CancellationToken ct)
     {
@@ -94,7 +94,7 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
             }
             catch (OperationCanceledException) when (either.IsCancellationRequested && !ct.IsCancellationRequested)
             {
-                // A partition was revoked or moved; the loop asks for the remaining ones.
+                // A partition was revoked or repositioned by a seek. Retry with the partitions still owned.
             }
         }
     }

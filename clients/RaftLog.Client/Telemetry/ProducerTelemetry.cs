@@ -2,26 +2,26 @@ using System.Diagnostics;
 
 namespace RaftLog.Client.Telemetry;
 
-/// <summary>What producers tell of themselves.</summary>
+/// <summary>The spans and metrics of producers.</summary>
 internal static class ProducerTelemetry
 {
     internal static bool IsTraced => Instruments.Spans.HasListeners();
 
-    /// <summary>A span that ends with the broker's answer.</summary>
+    /// <summary>Starts a span that ends with the broker's response.</summary>
     internal static Activity? BeginSend(string topic, string clientId) => Begin("send", topic, clientId);
 
-    /// <summary>A span for a record whose answer nobody may wait for. It only names the trace.</summary>
+    /// <summary>Starts a span for an enqueued record. It only provides the trace context, because the result may never be awaited.</summary>
     internal static Activity? BeginCreate(string topic, string clientId) => Begin("create", topic, clientId);
 
-    /// <summary>Completes a span with the place of the record.</summary>
+    /// <summary>Tags a span with the record's partition and offset.</summary>
     internal static void Tell(this Activity? span, in RecordMetadata written) =>
         span?.SetTag("messaging.destination.partition.id", $"{written.Partition}").SetTag("messaging.kafka.offset", written.Offset);
 
-    /// <summary>The program learns what has become of a batch.</summary>
-    /// <param name="partition">Where it was to go.</param>
-    /// <param name="records">How many records.</param>
-    /// <param name="duration">Since the first of them was added.</param>
-    /// <param name="error">Why it was refused or given up; none when it is written.</param>
+    /// <summary>Records the metrics for a batch's final result.</summary>
+    /// <param name="partition">The target partition.</param>
+    /// <param name="records">The number of records.</param>
+    /// <param name="duration">The time since the first record was added.</param>
+    /// <param name="error">The error; None if the batch was written.</param>
     internal static void Ended(TopicPartition partition, int records, TimeSpan duration, ErrorCode error)
     {
         if (!Instruments.Sent.Enabled && !Instruments.SendDuration.Enabled) return;

@@ -4,12 +4,12 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Telemetry;
 
-/// <summary>Carries the trace that a record belongs to in its headers, in the format that the program has chosen; W3C's if it has not.</summary>
+/// <summary>Propagates trace context in record headers, using the application's propagator (W3C by default).</summary>
 internal static class TraceContext
 {
-    /// <summary>Adds the trace to a record, unless it belongs to one.</summary>
-    /// <param name="options">The record's.</param>
-    /// <param name="span">The span to name; null for the program's present one, if there is any.</param>
+    /// <summary>Adds trace headers to a record, unless it already has them.</summary>
+    /// <param name="options">The record's options.</param>
+    /// <param name="span">The span to propagate; null for the current span, if any.</param>
     internal static RecordOptions AddTo(in RecordOptions options, Activity? span)
     {
         span ??= Activity.Current;
@@ -20,7 +20,7 @@ internal static class TraceContext
         return options with { Headers = headers };
     }
 
-    /// <summary>The trace of a record that was read; the default when it has none, or one that nobody understands.</summary>
+    /// <summary>Extracts a record's trace context. Returns the default value if the context is missing or malformed.</summary>
     internal static ActivityContext Of(IReadOnlyList<RecordHeader> headers)
     {
         if (headers.Count == 0) return default;

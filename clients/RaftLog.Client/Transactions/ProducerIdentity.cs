@@ -1,14 +1,16 @@
 namespace RaftLog.Client.Transactions;
 
-/// <summary>As whom a transaction is written.</summary>
-/// <param name="Id">Given out by the coordinator.</param>
-/// <param name="Epoch">Likewise. A later one makes the cluster refuse all that comes with this one.</param>
-/// <param name="IsV2">True in the second protocol (KIP-890): partitions join by being written to, and each transaction has an epoch of its own.</param>
+/// <summary>The producer id and epoch of a transaction.</summary>
+/// <param name="Id">The producer id assigned by the coordinator.</param>
+/// <param name="Epoch">The epoch assigned by the coordinator. A higher epoch fences it.</param>
+/// <param name="IsV2">
+/// True for transactions V2 (KIP-890), where produce requests add partitions implicitly and each transaction bumps the epoch.
+/// </param>
 internal sealed record ProducerIdentity(long Id, short Epoch, bool IsV2)
 {
     internal static ProducerIdentity None { get; } = new(-1, -1, IsV2: false);
 
-    /// <summary>Brokers tell the protocols apart by the versions of three requests.</summary>
+    /// <summary>Caps the request version for V1. Brokers infer the transaction protocol from the versions of these three requests.</summary>
     internal short VersionMax(ApiKey api) => api switch
     {
         ApiKey.Produce when !IsV2 => 11,

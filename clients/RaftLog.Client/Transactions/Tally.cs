@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Transactions;
 
-/// <summary>Counts what is under way, for one who waits until nothing is. Thread-safe.</summary>
+/// <summary>Counts pending operations and lets callers wait for the count to reach zero. Thread-safe.</summary>
 internal sealed class Tally
 {
     private readonly Lock _gate = new();

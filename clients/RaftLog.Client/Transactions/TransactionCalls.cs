@@ -3,14 +3,16 @@ using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client.Transactions;
 
-/// <summary>What one producer asks of coordinators, each request again until it is answered. All throw <see cref="RaftLogException"/>. Thread-safe.</summary>
-/// <param name="client">The cluster.</param>
-/// <param name="settings">The producer's.</param>
-/// <param name="connections">The producer's.</param>
+/// <summary>
+/// Sends a transactional producer's coordinator requests, with retries. Failures throw <see cref="RaftLogException"/>. Thread-safe.
+/// </summary>
+/// <param name="client">The client.</param>
+/// <param name="settings">The producer's transaction settings.</param>
+/// <param name="connections">The producer's connections.</param>
 /// <param name="end">Cancelled when the producer is disposed.</param>
 internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings settings, ConnectionSet connections, CancellationToken end)
 {
-    /// <summary>A coordinator that is silent has to be left while the transaction still has time.</summary>
+    /// <summary>An unresponsive coordinator must be detected before the transaction times out.</summary>
     private static readonly TimeSpan AnswerTimeMax = TimeSpan.FromSeconds(10);
 
     private readonly BrokerCalls _calls = new(client.Options, connections);
@@ -21,13 +23,15 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
 
     internal string Id => settings.Id;
 
-    /// <summary>Why a request is being tried again; null when none is.</summary>
+    /// <summary>The error of the request being retried, or null.</summary>
     internal Problem? LastProblem => _lastProblem;
 
-    /// <summary>True when a request since the last <see cref="InitAsync"/> got no answer, and so may still arrive.</summary>
+    /// <summary>True if a request since the last <see cref="InitAsync"/> got no response and may still reach the coordinator.</summary>
     internal bool HasStrays => _hasStrays;
 
-    /// <summary>Gets a new epoch. A producer that says who it was gets none if another has taken over since (KIP-360).</summary>
+    /// <summary>
+    /// Requests a new epoch. Sends the previous id and epoch, so that the request fails if another producer has taken over (KIP-360).
+    /// </summary>
     internal async Task<ProducerIdentity> InitAsync(ProducerIdentity last)
     {
         var request = new InitProducerIdRequest
@@ -58,7 +62,9 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
         }, end);
     }
 
-    /// <summary>Has a group's coordinator keep offsets until the transaction ends. It takes them only from who has the partitions (KIP-447).</summary>
+    /// <summary>
+    /// Sends offsets to the group coordinator, which keeps them pending until the transaction ends and rejects stale members (KIP-447).
+    /// </summary>
     internal async Task CommitOffsetsAsync(
         TransactionWork work, GroupOffsets group, IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets, CancellationToken ct)
     {
@@ -78,11 +84,11 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
         }, ct).ConfigureAwait(false);
     }
 
-    /// <summary>Commits or aborts. It is tried for as long as the producer lives, which can do nothing else before.</summary>
-    /// <param name="identity">The transaction's.</param>
+    /// <summary>Commits or aborts. Retries until the producer is disposed, because the producer cannot proceed without the result.</summary>
+    /// <param name="identity">The transaction's producer id and epoch.</param>
     /// <param name="commits">False to abort.</param>
-    /// <param name="doubt">Called after an attempt that may have done the work without saying so.</param>
-    /// <returns>That of the next transaction.</returns>
+    /// <param name="doubt">Called after each attempt with an unknown outcome.</param>
+    /// <returns>The producer id and epoch for the next transaction.</returns>
     internal async Task<ProducerIdentity> EndAsync(ProducerIdentity identity, bool commits, Action? doubt = null)
     {
         var request = new EndTxnRequest { TransactionalId = Id, ProducerId = identity.Id, ProducerEpoch = identity.Epoch, Committed = commits };
@@ -101,7 +107,7 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
             }
             finally
             {
-                // A coordinator that steps down says so also for what its successor finds in the log.
+                // A retriable error is ambiguous too: a coordinator that steps down may have logged the decision for its successor.
                 if (problem is null or { MayPass: true }) doubt?.Invoke();
             }
         }, end).ConfigureAwait(false);
@@ -120,14 +126,14 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
 
     private Patience Begin(string what) => new(what, client.Options.CallTimeout, client.Options);
 
-    /// <summary>The problem of the partition that is at fault: the others of its request were only not attempted.</summary>
+    /// <summary>Returns the error of the partition at fault. The other partitions only report OPERATION_NOT_ATTEMPTED.</summary>
     private static Problem Worst(BrokerConnection connection, IEnumerable<(TopicPartition Partition, ErrorCode Code)> results) => results
         .Where(static r => r.Code != ErrorCode.None)
         .OrderBy(static r => (r.Code == ErrorCode.OperationNotAttempted, r.Code.IsRetriable()))
         .Select(r => Problem.At(r.Partition, r.Code, connection.Address.ToString()))
         .FirstOrDefault() ?? new Problem(ErrorCode.None);
 
-    /// <summary>Makes attempts until one meets no error, or one that lasts, or the transaction that they are for has failed.</summary>
+    /// <summary>Retries until success, a non-retriable error, the deadline, or a failure of the transaction.</summary>
     private async Task InsistAsync(
         Patience patience, Coordinator coordinator, TransactionWork? work, Func<BrokerConnection, TimeSpan, Task<Problem>> attempt, CancellationToken ct)
     {

@@ -1,20 +1,19 @@
 namespace RaftLog.Client;
 
-/// <summary>What has become of a transaction.</summary>
+/// <summary>The outcome of a transaction.</summary>
 public enum TransactionOutcome
 {
-    /// <summary>Nothing yet: the program has not ended it.</summary>
+    /// <summary>The application has not committed or aborted the transaction yet.</summary>
     Open,
 
-    /// <summary>All of its records and offsets count.</summary>
+    /// <summary>All records and offsets are committed.</summary>
     Committed,
 
-    /// <summary>None of them counts, or ever will.</summary>
+    /// <summary>No record or offset is committed, or ever will be.</summary>
     Aborted,
 
     /// <summary>
-    /// The program has asked for the commit, and the cluster has not said whether all counts or nothing. The producer goes on asking until it is told,
-    /// refused or disposed.
+    /// The commit was requested, but its result is not known. The producer retries until it gets a result, is rejected, or is disposed.
     /// </summary>
     Unknown,
 }

@@ -4,8 +4,8 @@ using RaftLog.Client.Producing;
 namespace RaftLog.Client.Transactions;
 
 /// <summary>
-/// The transactions of one producer, one after the other. The end of each runs by itself and callers only wait for it, so neither a token nor a timeout
-/// leaves one half ended. Thread-safe.
+/// Runs one producer's transactions in sequence. A commit or abort runs in the background and callers only wait for it, so cancellation or a timeout
+/// never leaves a transaction half finished. Thread-safe.
 /// </summary>
 internal sealed class TransactionSession : IAsyncDisposable
 {
@@ -16,7 +16,7 @@ internal sealed class TransactionSession : IAsyncDisposable
     private readonly ProducerSettings _settings;
     private readonly TransactionCalls _calls;
 
-    /// <summary>Its own: a request may wait at a broker for the last transaction's markers, and would hold up other producers.</summary>
+    /// <summary>Not shared: a request may wait at a broker for the previous transaction's markers, which would block other producers.</summary>
     private readonly ConnectionSet _connections;
     private readonly CancellationTokenSource _end = new();
     private readonly Lazy<Task> _disposal;
@@ -51,7 +51,7 @@ internal sealed class TransactionSession : IAsyncDisposable
         {
             Disposal.ThrowIf(_isDisposed, typeof(Producer<,>));
 
-            // One that a caller stopped waiting for goes on: of two at once, the later would fence the earlier.
+            // Reuse an InitProducerId call that is still running. Of two concurrent calls, the later would fence the earlier.
             if (_starting is null or { IsCompleted: true }) _starting = RenewEpochAsync();
             await _starting.WaitAsync(ct).ConfigureAwait(false);
             if (_fenced is { } fenced) throw fenced.ForAnother();
@@ -72,7 +72,7 @@ internal sealed class TransactionSession : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends the records of the transaction that is open, and waits for the answers.</summary>
+    /// <summary>Sends the open transaction's records and waits for their results.</summary>
     internal async Task FlushAsync(CancellationToken ct)
     {
         if (_current is not { Outcome: TransactionOutcome.Open } work) return;
@@ -104,14 +104,14 @@ internal sealed class TransactionSession : IAsyncDisposable
         throw Overdue("Aborting");
     }
 
-    /// <summary>Aborts a transaction that is open, and waits a while for its end.</summary>
+    /// <summary>Aborts the transaction if it is open, and waits up to the dispose timeout for it to end.</summary>
     internal Task LeaveAsync(TransactionWork work, CancellationToken ct = default)
     {
         End(work, commits: false);
         return WaitAsync(work, _settings.DisposeTimeout, ct);
     }
 
-    /// <summary>Ends the last transaction in the time that an application has. When that is over, the disposal does not wait either.</summary>
+    /// <summary>Ends the current transaction within the shutdown timeout. If that expires, the later disposal does not wait.</summary>
     internal async Task DrainAsync(CancellationToken ct)
     {
         if (_current is not { } work) return;
@@ -157,13 +157,14 @@ internal sealed class TransactionSession : IAsyncDisposable
             work.Decide(commits ? await TryCommitAsync(work).ConfigureAwait(false) : TransactionOutcome.Aborted);
             if (work.Outcome != TransactionOutcome.Committed) await RollBackAsync(work).ConfigureAwait(false);
 
-            // In the first protocol transactions share an epoch, so a request that comes late would count for the next one, or end it.
+            // V1 transactions share an epoch, so a delayed request could join or end the next transaction.
             _needsEpoch |= !_identity.IsV2 && _calls.HasStrays;
             if (!_isDisposed) await RenewEpochAsync().ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            // The seam: nobody awaits this. The next transaction asks for an epoch, which ends whatever is left, and its caller hears what is wrong.
+            // Error boundary: this task is not awaited. The next BeginAsync bumps the epoch, which ends any leftover transaction, and reports any
+            // error.
             work.Fail(e);
             _needsEpoch = true;
             await DropRecordsAsync().ConfigureAwait(false);
@@ -192,7 +193,7 @@ internal sealed class TransactionSession : IAsyncDisposable
         {
             work.Fail(e);
 
-            // Only these refusals are about the transaction. The others are about the producer, and say nothing of an earlier attempt.
+            // Only these errors prove an abort. Other errors concern the producer and do not reveal an earlier attempt's outcome.
             if (e.ErrorCode is ErrorCode.InvalidTxnState or ErrorCode.TransactionAbortable) return TransactionOutcome.Aborted;
         }
         catch (OperationCanceledException)
@@ -203,7 +204,7 @@ internal sealed class TransactionSession : IAsyncDisposable
         return mayBeCommitted ? TransactionOutcome.Unknown : TransactionOutcome.Aborted;
     }
 
-    /// <summary>Aborts at the coordinator, which alone can say whether the producer may go on.</summary>
+    /// <summary>Aborts at the coordinator, whose response determines whether the producer can continue.</summary>
     private async Task RollBackAsync(TransactionWork work)
     {
         var isWhole = work.Admissions.IsEmpty && work.Records.IsEmpty && work.Requests.IsEmpty && work.Failure is null;
@@ -213,7 +214,7 @@ internal sealed class TransactionSession : IAsyncDisposable
             work.Fail(new OperationCanceledException("The program has aborted it."));
             await DropRecordsAsync().ConfigureAwait(false);
 
-            // What came behind the marker would open a transaction that nobody ends, at brokers that do not verify (KIP-890).
+            // A write that arrives after the abort marker would leave a hanging transaction on brokers without verification (KIP-890).
             await work.Requests.WhenEmptyAsync(_end.Token).ConfigureAwait(false);
         }
 
@@ -228,12 +229,12 @@ internal sealed class TransactionSession : IAsyncDisposable
         }
         catch (RaftLogException e) when (e.ErrorCode is ErrorCode.InvalidTxnState or ErrorCode.InvalidProducerEpoch or ErrorCode.InvalidProducerIdMapping)
         {
-            // It has never heard of the transaction, has aborted it itself, or has forgotten a producer that was idle for days.
+            // The coordinator never saw the transaction, has already aborted it, or has expired the idle producer.
             _needsEpoch = true;
         }
     }
 
-    /// <summary>Nobody knows which sequence numbers the partitions have. New lines count from 0, in the next epoch.</summary>
+    /// <summary>Discards the accumulator, because the partitions' sequence numbers are unknown. Sequences restart at 0 in the next epoch.</summary>
     private async Task DropRecordsAsync()
     {
         if (_records is not { } records) return;

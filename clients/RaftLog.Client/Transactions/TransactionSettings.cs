@@ -1,7 +1,7 @@
 namespace RaftLog.Client.Transactions;
 
-/// <summary>The options of a producer that has transactions, checked.</summary>
-/// <param name="Id">Its name over restarts.</param>
-/// <param name="Timeout">After how long the cluster aborts a transaction.</param>
-/// <param name="MayUseV2">False to speak the first protocol where the cluster has the second, too.</param>
+/// <summary>The validated options of a transactional producer.</summary>
+/// <param name="Id">The transactional id.</param>
+/// <param name="Timeout">The transaction timeout.</param>
+/// <param name="MayUseV2">False to use transactions V1 even if the cluster supports V2.</param>
 internal sealed record TransactionSettings(string Id, TimeSpan Timeout, bool MayUseV2);

@@ -3,11 +3,13 @@ using RaftLog.Client.Producing;
 
 namespace RaftLog.Client.Transactions;
 
-/// <summary>What goes into one transaction, and whether all of it has arrived. Its <see cref="TransactionSession"/> ends it. Thread-safe.</summary>
+/// <summary>
+/// Tracks one transaction's records, offsets and pending requests. <see cref="TransactionSession"/> commits or aborts it. Thread-safe.
+/// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>A call of the program is either refused or waited for by the end. So nothing slips into the next transaction.</item>
-/// <item>Whatever fails is noted before anybody hears of it. So a commit that finds no failure has everything.</item>
+/// <item>Each application call is either rejected or awaited before the transaction ends, so nothing leaks into the next transaction.</item>
+/// <item>A failure is recorded before any caller sees it, so a commit that finds no failure has all the records.</item>
 /// <item>After a failure nothing more is sent.</item>
 /// </list>
 /// </remarks>
@@ -28,28 +30,28 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
 
     internal TransactionOutcome Outcome => _outcome;
 
-    /// <summary>True when it was ended without a wish to commit.</summary>
+    /// <summary>True if the transaction was aborted or disposed without a commit request.</summary>
     internal bool IsAbandoned { get; private set; }
 
-    /// <summary>Why it cannot be committed; null while it can.</summary>
+    /// <summary>The failure that prevents the commit, or null.</summary>
     internal RaftLogException? Failure => Volatile.Read(ref _failure);
 
-    /// <summary>False while the cluster certainly knows nothing of it.</summary>
+    /// <summary>False until a request for this transaction may have been sent.</summary>
     internal bool HasSent => _hasSent;
 
-    /// <summary>Records that the program has handed in and that are in no batch yet.</summary>
+    /// <summary>Counts submitted records that are not in a batch yet.</summary>
     internal Tally Admissions { get; } = new();
 
-    /// <summary>Requests that are not answered.</summary>
+    /// <summary>Counts in-flight requests.</summary>
     internal Tally Requests { get; } = new();
 
-    /// <summary>The partitions that the coordinator was told of. The sender's own.</summary>
+    /// <summary>The partitions added to the transaction at the coordinator. Accessed only by the sender.</summary>
     internal HashSet<TopicPartition> Joined { get; } = [];
 
-    /// <summary>Completes when <see cref="Outcome"/> changes no more and the cluster has been told what it can be; never fails.</summary>
+    /// <summary>Completes when <see cref="Outcome"/> is final and the coordinator requests have finished. Never fails.</summary>
     internal Task Ended => _ended.Task;
 
-    /// <summary>Notes why it cannot be committed. The first reason counts.</summary>
+    /// <summary>Marks the transaction as failed. Only the first failure is kept.</summary>
     internal void Fail(Exception reason)
     {
         var failure = reason as RaftLogException
@@ -57,8 +59,8 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
         Interlocked.CompareExchange(ref _failure, failure, null);
     }
 
-    /// <exception cref="InvalidOperationException">It has ended.</exception>
-    /// <exception cref="RaftLogException">It has failed.</exception>
+    /// <exception cref="InvalidOperationException">The transaction has ended.</exception>
+    /// <exception cref="RaftLogException">The transaction has failed.</exception>
     internal void ThrowUnlessOpen()
     {
         if (_outcome != TransactionOutcome.Open) throw new InvalidOperationException("This transaction has ended. Begin another one.");
@@ -75,7 +77,7 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
         }
         catch (ObjectDisposedException) when (Failure is { } failure)
         {
-            // It was aborted while the record waited for its topic, or for memory.
+            // The transaction was aborted while the record waited for metadata or memory.
             throw failure.ForAnother();
         }
         catch (Exception e)
@@ -89,21 +91,21 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
         }
     }
 
-    /// <summary>The sender begins a request, and removes it from <see cref="Requests"/> when it is over.</summary>
+    /// <summary>Counts a new request. The caller removes it from <see cref="Requests"/> when it finishes.</summary>
     internal void BeginRequest()
     {
         _hasSent = true;
         Requests.Add();
     }
 
-    /// <summary>Tells the coordinator of partitions before they are written to. Does not throw: it has worked unless there is a <see cref="Failure"/>.</summary>
+    /// <summary>Sends AddPartitionsToTxn before the first write to these partitions. Sets <see cref="Failure"/> instead of throwing.</summary>
     internal async Task JoinAsync(IReadOnlyCollection<TopicPartition> partitions)
     {
         BeginRequest();
         await RequestAsync(() => calls.AddPartitionsAsync(this, partitions)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Adds the offset behind a batch, and has its consumer hear of the outcome.</summary>
+    /// <summary>Adds a batch's end offset, and registers its consumer to be notified of the outcome.</summary>
     internal async Task SendOffsetsAsync(BatchOrigin batch, CancellationToken ct)
     {
         Enter(Requests);
@@ -122,14 +124,14 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
         }).ConfigureAwait(false);
     }
 
-    /// <summary>Adds offsets for a caller who keeps track of them itself.</summary>
+    /// <summary>Adds offsets that the caller tracks itself.</summary>
     internal async Task SendOffsetsAsync(GroupOffsets group, IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets, CancellationToken ct)
     {
         Enter(Requests);
         await RequestAsync(() => CommitOffsetsAsync(group, offsets, ct)).ConfigureAwait(false);
     }
 
-    /// <summary>Takes no more calls; false when somebody else was first.</summary>
+    /// <summary>Stops accepting calls. Returns false if already closed.</summary>
     internal bool TryClose(bool commits)
     {
         lock (_gate)
@@ -141,7 +143,7 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
         }
     }
 
-    /// <summary>Says for good what has become of it, and tells the consumers.</summary>
+    /// <summary>Sets the final outcome and notifies the consumers.</summary>
     internal void Decide(TransactionOutcome outcome)
     {
         lock (_gate)
@@ -166,13 +168,13 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
 
     private Task CommitOffsetsAsync(GroupOffsets group, IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets, CancellationToken ct)
     {
-        // The commit usually follows, so the records travel meanwhile.
+        // A commit usually follows, so flush the records in parallel.
         _ = records.SettleAsync(CancellationToken.None);
         _hasSent = true;
         return calls.CommitOffsetsAsync(this, group, offsets, ct);
     }
 
-    /// <summary>Runs what the caller has added to <see cref="Requests"/>.</summary>
+    /// <summary>Runs a request that the caller has already counted in <see cref="Requests"/>.</summary>
     private async Task RequestAsync(Func<Task> request)
     {
         try

@@ -25,6 +25,6 @@ internal sealed class BearerConversation(Func<CancellationToken, ValueTask<strin
         return Encoding.UTF8.GetBytes(text.Append(Separator).ToString());
     }
 
-    /// <summary>A broker that refuses says why in a token, and fails the exchange once that is acknowledged (§3.2.3).</summary>
+    /// <summary>A broker rejects a token with an error challenge, and fails the exchange after the client acknowledges it (§3.2.3).</summary>
     public byte[]? Answer(ReadOnlySpan<byte> token) => token.IsEmpty ? null : [(byte)Separator];
 }

@@ -10,7 +10,7 @@ internal static class CertificateStores
     internal const string ClientStoreName = "My";
 
     /// <summary>The newest valid match that has a private key, so that a renewed certificate can be installed beside the old one.</summary>
-    /// <exception cref="CryptographicException">There is none.</exception>
+    /// <exception cref="CryptographicException">No usable certificate matches.</exception>
     internal static X509Certificate2 FindClientCertificate(CertificateStoreOptions options)
     {
         var withKeys = Find(options, ClientStoreName).Where(static c => c.HasPrivateKey).ToList();
@@ -23,7 +23,7 @@ internal static class CertificateStores
     }
 
     /// <summary>All matches.</summary>
-    /// <exception cref="CryptographicException">There is none, or the store cannot be opened.</exception>
+    /// <exception cref="CryptographicException">No certificate matches, or the store cannot be opened.</exception>
     internal static X509Certificate2Collection Find(CertificateStoreOptions options, string defaultName)
     {
         using var store = new X509Store(options.Name ?? defaultName, options.Location, OpenFlags.ReadOnly | OpenFlags.OpenExistingOnly);

@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Connections.Security;
 
-/// <summary>The client's side of one SASL exchange. Knows nothing of Kafka's messages.</summary>
+/// <summary>The client side of one SASL exchange, independent of the Kafka protocol.</summary>
 internal interface ISaslConversation
 {
     /// <summary>The mechanism's registered name.</summary>
@@ -9,7 +9,7 @@ internal interface ISaslConversation
     /// <summary>The client's first token.</summary>
     ValueTask<byte[]> BeginAsync(CancellationToken ct);
 
-    /// <summary>Answers the broker's token; null when there is nothing more to say, and the client is content.</summary>
-    /// <exception cref="SaslException">The broker is not to be trusted, or does not speak this mechanism.</exception>
+    /// <summary>Returns the response to a broker challenge, or null if the exchange has completed successfully.</summary>
+    /// <exception cref="SaslException">The broker failed verification or sent an invalid challenge.</exception>
     byte[]? Answer(ReadOnlySpan<byte> token);
 }

@@ -7,7 +7,7 @@ using System.Text.Json;
 namespace RaftLog.Client.Connections.Security;
 
 /// <summary>Requests tokens with the client credentials grant (RFC 6749, section 4.4). Tokens are treated as opaque.</summary>
-/// <param name="options">Checked.</param>
+/// <param name="options">The validated options.</param>
 /// <param name="client">The clock and the timeout.</param>
 internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions client)
 {
@@ -19,7 +19,7 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
     private static readonly TimeSpan DefaultLifetime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LifetimeMax = TimeSpan.FromDays(1);
 
-    /// <summary>The subject of a sentence about the endpoint.</summary>
+    /// <summary>The endpoint's description, used to begin error messages.</summary>
     internal string Name { get; } = $"The OIDC token endpoint {options.EndpointName}";
 
     /// <summary>Both parts are form-encoded first (RFC 6749, section 2.3.1).</summary>
@@ -114,7 +114,7 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
         return $": {Quote(Field(json, "error_description") is { } description ? $"{error}: {description}" : error)}";
     }
 
-    /// <summary>Makes foreign text safe for a log. An issuer may echo the request, so every form of the secret is removed.</summary>
+    /// <summary>Sanitizes untrusted text for logging. An issuer may echo the request, so every encoding of the secret is redacted.</summary>
     private string Quote(string text)
     {
         var secret = options.ClientSecret!; // checked

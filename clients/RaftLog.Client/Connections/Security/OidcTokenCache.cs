@@ -20,7 +20,7 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
     private volatile Task<OidcResult>? _request;
     private long _respondedAt;
 
-    /// <summary>The start of a sentence for a timeout while the token is awaited.</summary>
+    /// <summary>The start of the error message for a timeout while waiting for a token.</summary>
     internal string Silence => $"{endpoint.Name} did not respond";
 
     /// <summary>True while connections wait for the issuer, and not for their brokers.</summary>
@@ -38,7 +38,7 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
         }
 
         var result = await request.WaitAsync(ct).ConfigureAwait(false);
-        return result.Token ?? throw new CallFailedException(result.Problem!, mayHaveArrived: false); // one of them
+        return result.Token ?? throw new CallFailedException(result.Problem!, mayHaveArrived: false); // set if there is no token
     }
 
     /// <summary>Drops a token that a broker has rejected, as after the issuer has rotated its keys.</summary>

@@ -2,18 +2,18 @@ using System.Security.Cryptography;
 
 namespace RaftLog.Client.Connections.Security;
 
-/// <summary>Has a broker know who the client is, by way of a connection that is otherwise ready.</summary>
+/// <summary>Performs SASL authentication on an established connection.</summary>
 internal static class SaslLogin
 {
     private const string Remedy = "Check Sasl in the client's options: the mechanism, the user and the password or token.";
 
-    /// <summary>Logs in, also again.</summary>
-    /// <returns>How long the session lasts; null when it has no end.</returns>
-    /// <exception cref="CallFailedException">The broker refuses, or is not to be trusted, or did not answer.</exception>
+    /// <summary>Authenticates or reauthenticates.</summary>
+    /// <returns>The session lifetime; null if the session does not expire.</returns>
+    /// <exception cref="CallFailedException">The broker rejected the credentials, failed verification, or did not respond.</exception>
     internal static async Task<TimeSpan?> RunAsync(BrokerConnection connection, ConnectionServices services, CancellationToken ct)
     {
         var timeout = services.Options.RequestTimeout;
-        var conversation = Begin(services.Options.Sasl!, services.Tokens); // the callers looked
+        var conversation = Begin(services.Options.Sasl!, services.Tokens); // checked by the callers
         await ChooseAsync(connection, conversation.Mechanism, timeout, ct).ConfigureAwait(false);
         var lifetimeMs = 0L;
         try
@@ -43,7 +43,7 @@ internal static class SaslLogin
 
     private static ISaslConversation Begin(SaslOptions options, OidcTokenCache? tokens) => options.Mechanism switch
     {
-        // Checked: what a mechanism needs is there.
+        // Validation guarantees that each mechanism's options are set.
         SaslMechanism.Plain => new PlainConversation(options.Username!, options.Password!),
         SaslMechanism.OAuthBearer => new BearerConversation(tokens is null ? options.TokenProvider! : tokens.GetAsync, options.Extensions),
         SaslMechanism.ScramSha256 =>
@@ -73,7 +73,7 @@ internal static class SaslLogin
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
         try
         {
-            // All who need the broker wait for this. The provider may not look at its token, so the wait has an end of its own.
+            // All callers of this connection wait here. Enforce the timeout even if the provider ignores cancellation.
             return await conversation.BeginAsync(either.Token).AsTask().WaitAsync(either.Token).ConfigureAwait(false);
         }
         catch (CallFailedException e)
@@ -82,7 +82,7 @@ internal static class SaslLogin
         }
         catch (Exception e) when (e is not SaslException && !ct.IsCancellationRequested)
         {
-            // The caller's code. Its message stays inside its exception: nobody knows what is in it.
+            // Thrown by application code. Do not quote its message, which may contain a secret.
             var detail = limit.IsCancellationRequested
                 ? $"{services.Tokens?.Silence ?? "Sasl.TokenProvider gave no token"} within {options.ConnectTimeout.TotalSeconds} s."
                 : $"Sasl.TokenProvider failed with {e.GetType().Name}.";

@@ -5,17 +5,16 @@ using System.Text;
 namespace RaftLog.Client.Connections.Security;
 
 /// <summary>
-/// SCRAM (RFC 5802, 7677), without channel binding: both sides prove that they know the password, and neither says it. Kafka does not normalize passwords, so
-/// neither does this.
+/// SCRAM (RFC 5802, 7677) without channel binding: mutual authentication without sending the password. Like Kafka, it does not normalize passwords.
 /// </summary>
 /// <param name="mechanism">The registered name.</param>
-/// <param name="hash">Its hash.</param>
+/// <param name="hash">The mechanism's hash algorithm.</param>
 /// <param name="username">The user.</param>
-/// <param name="password">His password.</param>
-/// <param name="nonce">Printable characters without a comma that were never used before.</param>
+/// <param name="password">The password.</param>
+/// <param name="nonce">A unique string of printable characters without commas.</param>
 internal sealed class ScramConversation(string mechanism, HashAlgorithmName hash, string username, string password, string nonce) : ISaslConversation
 {
-    /// <summary>Fewer make a stolen exchange cheap to guess from; Kafka has the same bound.</summary>
+    /// <summary>Fewer iterations would make a captured exchange cheap to brute-force. Kafka has the same minimum.</summary>
     private const int IterationsMin = 4096;
 
     /// <summary>A broker must not keep the client busy for minutes.</summary>
@@ -64,7 +63,7 @@ internal sealed class ScramConversation(string mechanism, HashAlgorithmName hash
         return Encoding.UTF8.GetBytes($"{bare},p={Convert.ToBase64String(proof)}");
     }
 
-    /// <summary>The value of a message's attribute; empty when another one stands there. Their order is fixed.</summary>
+    /// <summary>Returns the value of the attribute at a fixed index, or an empty string if the name does not match.</summary>
     private static string Attribute(string message, int index, char name)
     {
         var parts = message.Split(',');

@@ -1,4 +1,4 @@
 namespace RaftLog.Client.Connections.Security;
 
-/// <summary>A file or another source of certificates cannot be used. The message says which, and why.</summary>
+/// <summary>A certificate file or other certificate source is unusable. The message names the source and the reason.</summary>
 internal sealed class TlsFileException(string message, Exception cause) : Exception(message, cause);

@@ -6,15 +6,15 @@ using System.Security.Cryptography.X509Certificates;
 namespace RaftLog.Client.Connections.Security;
 
 /// <summary>
-/// Loads the certificates that <see cref="TlsOptions"/> name, from files, PEM text, objects or a store. An error names the option, and never quotes PEM text.
-/// The program's certificate objects are never disposed.
+/// Loads the certificates that <see cref="TlsOptions"/> name, from files, PEM text, objects or a store. An error names the option, and never quotes
+/// PEM text. The application's certificate objects are never disposed.
 /// </summary>
 internal static class TlsFiles
 {
     private const string PemText = "the PEM text";
 
     /// <param name="options">The options, with the results of their providers.</param>
-    /// <param name="path">The options' place in the client's options, for messages.</param>
+    /// <param name="path">The options' path within the client options, for error messages.</param>
     /// <exception cref="TlsFileException">The source cannot be read, or holds no certificate.</exception>
     internal static TlsTrust ReadTrust(TlsOptions options, string path = "Tls")
     {
@@ -33,8 +33,8 @@ internal static class TlsFiles
             new(Reading($"{path}.{option}", source, read), source, $"{path}.{option}");
     }
 
-    /// <summary>The client's certificate with its key and what leads to its authority; null when it has none.</summary>
-    /// <exception cref="TlsFileException">The source cannot be read, or does not hold what it should.</exception>
+    /// <summary>Loads the client certificate with its key and chain. Returns null if none is configured.</summary>
+    /// <exception cref="TlsFileException">The source is unreadable or invalid.</exception>
     internal static SslStreamCertificateContext? ReadOwn(TlsOptions options)
     {
         if (options.CertificateFile is { } file) return Own(nameof(options.CertificateFile), file, () => ReadFile(file, options));

@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Connections.Security;
 
-/// <summary>Calls the program's certificate callbacks.</summary>
+/// <summary>Calls the application's certificate callbacks.</summary>
 internal static class TlsProviders
 {
     /// <summary>A copy of the options in which the callbacks' results are the certificate objects.</summary>
@@ -22,7 +22,7 @@ internal static class TlsProviders
         T result;
         try
         {
-            // On the pool and with a wait of its own: the callback may block, or ignore its token.
+            // Run on the thread pool and enforce the timeout here, because the callback may block or ignore cancellation.
             result = await Task.Run(() => provider(ct).AsTask(), ct).WaitAsync(ct).ConfigureAwait(false);
         }
         catch (Exception e)

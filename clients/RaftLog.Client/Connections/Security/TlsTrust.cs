@@ -3,19 +3,21 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.Client.Connections.Security;
 
-/// <summary>Whose certificates the client believes.</summary>
+/// <summary>Validates broker certificates against the trusted CAs.</summary>
 /// <remarks>
-/// An authority of its own may be an intermediate one, and then the root above it is not believed. To .NET such a certificate leads nowhere. So the policy lets
-/// unknown authorities pass, and <see cref="ProblemWith"/> decides.
+/// A configured CA may be an intermediate whose root is not trusted. .NET rejects such a chain, so the policy allows unknown CAs and
+/// <see cref="ProblemWith"/> checks the trust anchor.
 /// </remarks>
-/// <param name="authorities">The authorities; null for the machine's.</param>
-/// <param name="source">Where they are, for messages.</param>
+/// <param name="authorities">The trusted CAs; null for the system trust store.</param>
+/// <param name="source">The source of the CAs, for error messages.</param>
 /// <param name="option">The option that sets them, for messages.</param>
 internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? source, string option)
 {
     private const X509ChainStatusFlags LeadsNowhere = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
 
-    /// <summary>How a chain is built. Nothing is fetched from an address in a certificate: a stranger would choose whom the client talks to.</summary>
+    /// <summary>
+    /// Creates the chain policy. Downloads are disabled, so that an unauthenticated peer cannot make the client fetch arbitrary URLs.
+    /// </summary>
     internal X509ChainPolicy Policy()
     {
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
@@ -26,11 +28,11 @@ internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? 
         return policy;
     }
 
-    /// <summary>Why a broker's certificate is not believed, and what to do; null when it is.</summary>
-    /// <param name="name">The name it must have.</param>
-    /// <param name="certificate">The broker's.</param>
+    /// <summary>Returns the reason for rejecting a broker's certificate and the suggested fix, or null if the certificate is trusted.</summary>
+    /// <param name="name">The expected host name.</param>
+    /// <param name="certificate">The broker's certificate.</param>
     /// <param name="chain">Built by <see cref="Policy"/>.</param>
-    /// <param name="errors">What building it and comparing the name gave.</param>
+    /// <param name="errors">The errors from chain building and host name verification.</param>
     internal (string Detail, string Remedy)? ProblemWith(string name, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is not X509Certificate2 own || chain is null) return ("It shows no certificate.", "Look at the broker's TLS settings.");
@@ -39,7 +41,7 @@ internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? 
         if (!IsAnchored(chain))
             return ($"Its certificate leads to {chain.ChainElements.LastOrDefault()?.Certificate.Issuer}, which is no authority in {store}.", setAuthority);
 
-        // An authority that was made anew has the same name and another key.
+        // A regenerated CA has the same name but a different key.
         if (chain.ChainStatus.Any(static s => s.Status == X509ChainStatusFlags.NotSignatureValid))
             return ($"Its certificate was not issued by the authority in {store}, although that has the issuer's name.", setAuthority);
 
@@ -54,7 +56,7 @@ internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? 
             : null;
     }
 
-    /// <summary>To .NET two certificates are equal that have the same issuer and serial number, which anybody can write into one. So their bytes are compared.</summary>
+    /// <summary>Compares raw bytes, because .NET certificate equality uses only the issuer and serial number, which can be forged.</summary>
     private bool IsAnchored(X509Chain chain) => authorities is null
         ? !chain.ChainStatus.Any(static s => (s.Status & LeadsNowhere) != 0)
         : chain.ChainElements.Any(e => authorities.Any(a => a.RawDataMemory.Span.SequenceEqual(e.Certificate.RawDataMemory.Span)));

@@ -3,15 +3,15 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Consuming.Classic;
 
 /// <summary>
-/// A member in the classic protocol, for clusters without the newer one. In each rebalance all members join, one of them assigns, and all fetch what it
-/// decided.
+/// A group member that uses the classic protocol, for clusters without KIP-848. In each rebalance all members send JoinGroup, the leader computes the
+/// assignment, and all receive it through SyncGroup.
 /// </summary>
 /// <remarks>
 /// <code>
-/// joining -- all have joined --> syncing -- the leader has assigned --> stable -- rebalance --> releasing -- consumer let go --> joining
+/// joining -- all have joined --> syncing -- the leader has assigned --> stable -- rebalance --> releasing -- revoked --> joining
 /// </code>
-/// It gives up everything before it joins again, unless all that it offers is the cooperative assignor. Then it keeps what it has, and joins a second time
-/// if it had to give up some of it.
+/// The member revokes all partitions before rejoining (eager), unless it offers only the cooperative assignor. A cooperative member keeps its
+/// partitions, and rejoins a second time if it had to revoke some.
 /// </remarks>
 internal sealed class ClassicProtocolMember(GroupSettings settings, Func<ClusterView> view) : IGroupMember
 {
@@ -63,7 +63,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         if (HasLeft) return null;
         if (_isLeaving)
         {
-            // A static member's place waits for it, for as long as its session lasts.
+            // A static member does not leave on shutdown, so it keeps its assignment until its session expires.
             if (_memberId.Length > 0 && (settings.InstanceId is null || !_isLeavingForGood))
                 return new LeaveGroupRequest { GroupId = settings.GroupId, Members = [new() { MemberId = _memberId, GroupInstanceId = settings.InstanceId }] };
             Depart();
@@ -99,7 +99,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 
     public void Miss()
     {
-        // A join or a sync that is repeated gets the same answer, or the error that leads back.
+        // Nothing to do: a retried JoinGroup or SyncGroup gets the same response, or an error that triggers a rejoin.
     }
 
     public void Expire() => Lose();
@@ -183,7 +183,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
                 (_memberId, _generation, _assignor) = (joined.MemberId, joined.GenerationId, joined.ProtocolName);
                 _leads = joined.Leader == joined.MemberId;
 
-                // A static leader that comes back only looks after the topics (KIP-814).
+                // A returning static leader skips the assignment and only monitors topic metadata (KIP-814).
                 _assigns = _leads && !joined.SkipAssignment;
                 _members = [.. joined.Members.Select(GroupSubscription.Decode)];
                 _missing = [.. _members.SelectMany(static m => m.Topics).Distinct(StringComparer.Ordinal).Where(t => !view().Topics.ContainsKey(t))];
@@ -202,7 +202,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         if (!partitions.SetEquals(Target.Partitions)) Target = new GroupTarget(partitions);
         RejoinIfReleased();
 
-        // A restarted static member gets its old assignment, although its pattern may match other topics now. Alone, it has no other member to notice that.
+        // A restarted static member gets its old assignment, even if its pattern now matches other topics. A sole member must detect that itself.
         if (settings is { Pattern: not null, InstanceId: not null } && !_assigns && _members.Count == 1)
             _hasNewTopics |= !partitions.Select(static p => p.Topic).ToHashSet().SetEquals(_sizes.Where(static s => s.Value > 0).Select(static s => s.Key));
         return null;
@@ -223,7 +223,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
                 if (isStranger) _memberId = "";
                 return null;
             case ErrorCode.FencedInstanceId:
-                // Another one has its name now, and its partitions.
+                // Another consumer has taken over this instance id and its partitions.
                 Lose();
                 _memberId = "";
                 return new Problem(code);
@@ -245,7 +245,9 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         Target = GroupTarget.Nothing();
     }
 
-    /// <summary>The cooperative assignor gives no other member a partition that this one claimed in its join. Once it is released, another rebalance is due.</summary>
+    /// <summary>
+    /// Rejoins after releasing a partition claimed in JoinGroup, because the cooperative assignor withheld it from the other members.
+    /// </summary>
     private void RejoinIfReleased()
     {
         if (_phase == Phase.Stable && _isCooperative && !_claimed.IsSubsetOf(_holdings.With(Target))) _phase = Phase.Joining;
@@ -266,7 +268,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         Target = GroupTarget.Lost();
     }
 
-    /// <summary>How many partitions the topics of the group have. The leader assigns anew when that changes.</summary>
+    /// <summary>Returns the partition count of each subscribed topic. The leader triggers a rebalance when a count changes.</summary>
     private Dictionary<string, int> Sizes()
     {
         var topics = view().Topics;

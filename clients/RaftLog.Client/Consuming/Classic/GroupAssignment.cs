@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Consuming.Classic;
 
-/// <summary>The partitions of a classic group's members, as their leader decides and all of them read it.</summary>
+/// <summary>Encodes and decodes member assignments of the classic protocol.</summary>
 internal static class GroupAssignment
 {
     private const short Version = 3;
@@ -18,7 +18,7 @@ internal static class GroupAssignment
         return WireFormat.EncodePrefixed(Version, assignment, Version);
     }
 
-    /// <summary>A member's partitions. No bytes at all mean none.</summary>
+    /// <summary>Decodes a member's partitions. Empty input means no partitions.</summary>
     internal static HashSet<GroupPartition> Decode(ReadOnlyMemory<byte> bytes)
     {
         if (!WireFormat.TryReadPrefix(bytes, out var version, out var rest) || version < 0) return [];

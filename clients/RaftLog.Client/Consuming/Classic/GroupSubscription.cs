@@ -1,18 +1,18 @@
 namespace RaftLog.Client.Consuming.Classic;
 
-/// <summary>What a member of a classic group wants, as its leader hears it.</summary>
+/// <summary>A classic group member's subscription, as received by the group leader.</summary>
 /// <param name="MemberId">The member.</param>
-/// <param name="InstanceId">Its name over restarts, if any.</param>
-/// <param name="Topics">What it wants to read.</param>
-/// <param name="Owned">What it has, by its own account.</param>
-/// <param name="Generation">Since which generation; -1 when it does not say.</param>
+/// <param name="InstanceId">The static instance id, if any.</param>
+/// <param name="Topics">The subscribed topics.</param>
+/// <param name="Owned">The partitions that the member claims to own.</param>
+/// <param name="Generation">The generation of that claim; -1 if not reported.</param>
 internal sealed record GroupSubscription(
     string MemberId, string? InstanceId, IReadOnlyList<string> Topics, IReadOnlyList<TopicPartition> Owned, int Generation)
 {
-    /// <summary>The version with generations, which Kafka 3.2 brought. Readers of older ones ignore what they do not know.</summary>
+    /// <summary>A version that includes the generation (added in Kafka 3.2). Older readers ignore unknown fields.</summary>
     private const short Version = 3;
 
-    /// <summary>The bytes of a subscription, as all consumers write them.</summary>
+    /// <summary>Encodes a subscription in the standard consumer protocol format.</summary>
     internal static byte[] Encode(IEnumerable<string> topics, IEnumerable<GroupPartition> owned, int generation)
     {
         var subscription = new ConsumerProtocolSubscription
@@ -28,7 +28,7 @@ internal sealed record GroupSubscription(
         return WireFormat.EncodePrefixed(Version, subscription, Version);
     }
 
-    /// <summary>Reads what a member sent; nothing in it when that is no subscription.</summary>
+    /// <summary>Decodes a member's metadata. Returns an empty subscription if the version prefix is invalid.</summary>
     internal static GroupSubscription Decode(JoinGroupResponse.Member member)
     {
         if (!WireFormat.TryReadPrefix(member.Metadata, out var version, out var bytes) || version < 0) return new(member.MemberId, member.GroupInstanceId, [], [], -1);

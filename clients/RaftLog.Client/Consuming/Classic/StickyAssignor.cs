@@ -1,15 +1,15 @@
 namespace RaftLog.Client.Consuming.Classic;
 
 /// <summary>
-/// Gives members equal numbers of partitions and moves as few as it can. What another member still has is given to nobody this time (KIP-429): its owner
-/// learns that it has to go, gives it up and joins again.
+/// Balances partition counts while moving as few partitions as possible. A partition that changes owner stays unassigned for one rebalance (KIP-429),
+/// so that its old owner revokes it and rejoins.
 /// </summary>
 internal static class StickyAssignor
 {
     internal const string Name = "cooperative-sticky";
 
     /// <param name="members">All members.</param>
-    /// <param name="partitionsOf">How many partitions a topic has; 0 when there is none.</param>
+    /// <param name="partitionsOf">Returns a topic's partition count, or 0 if the topic does not exist.</param>
     internal static Dictionary<string, List<TopicPartition>> Assign(IReadOnlyList<GroupSubscription> members, Func<string, int> partitionsOf)
     {
         var loads = members.ToDictionary(static m => m.MemberId, static _ => 0);
@@ -29,7 +29,7 @@ internal static class StickyAssignor
         foreach (var partition in all.Where(p => !next.ContainsKey(p))) Give(partition, Idlest(partition));
         while (Level())
         {
-            // Each move makes the numbers more equal, so there is a last one.
+            // Terminates, because each step reduces the imbalance.
         }
 
         var assignment = members.ToDictionary(static m => m.MemberId, static _ => new List<TopicPartition>());
@@ -46,7 +46,7 @@ internal static class StickyAssignor
             loads[member]++;
         }
 
-        string Idlest(TopicPartition partition) => readers[partition.Topic].MinBy(m => loads[m])!; // a topic here has readers
+        string Idlest(TopicPartition partition) => readers[partition.Topic].MinBy(m => loads[m])!; // every topic here has subscribers
 
         bool Level()
         {
@@ -64,7 +64,7 @@ internal static class StickyAssignor
         }
     }
 
-    /// <summary>Who has what. Of two that claim a partition, one has missed a rebalance; if neither did, the partition is nobody's.</summary>
+    /// <summary>Finds each partition's owner. Among conflicting claims the newest generation wins; a tie leaves the partition unowned.</summary>
     private static Dictionary<TopicPartition, string> FindOwners(IEnumerable<GroupSubscription> members)
     {
         var claims = members.SelectMany(static m => m.Owned, static (m, p) => (Partition: p, m.MemberId, m.Generation)).GroupBy(static c => c.Partition);
