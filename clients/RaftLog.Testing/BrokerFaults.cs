@@ -1,12 +1,11 @@
 namespace RaftLog.Testing;
 
 /// <summary>
-/// What goes wrong with one broker because a test wants it to. Nothing does until it is told so. Thread-safe; each call counts for requests and
-/// writes that begin after it.
+/// Injects faults into one broker. No fault is active by default. Each call affects the requests and writes that start after it. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Requests go by the names of Kafka's protocol: <c>Produce</c>, <c>Fetch</c>, <c>Metadata</c>, <c>OffsetCommit</c>, <c>JoinGroup</c>. Faults for the
-/// same kind of request strike one after the other, in the order in which they were asked for.
+/// APIs use their Kafka protocol names, such as <c>Produce</c>, <c>Fetch</c>, <c>Metadata</c>, <c>OffsetCommit</c> and <c>JoinGroup</c>. Faults for
+/// the same API are applied one at a time, in the order they were added.
 /// </remarks>
 public sealed class BrokerFaults
 {
@@ -14,7 +13,7 @@ public sealed class BrokerFaults
 
     internal BrokerFaults(HostedBroker broker) => _broker = broker;
 
-    /// <summary>How long each sync of the disk takes. A produce with acks=all waits for one.</summary>
+    /// <summary>The delay added to each fsync. A produce with acks=all waits for an fsync.</summary>
     public TimeSpan DiskDelay
     {
         get => Disk.Delay;
@@ -25,19 +24,19 @@ public sealed class BrokerFaults
 
     internal RequestFaults Requests { get; } = new();
 
-    /// <summary>Refuses the next requests of a kind, without carrying them out.</summary>
-    /// <param name="api">The request: <c>Produce</c>.</param>
-    /// <param name="error">Kafka's name of the error, which each item of the answer gets: <c>NOT_LEADER_OR_FOLLOWER</c>.</param>
-    /// <param name="times">How many requests.</param>
-    /// <exception cref="ArgumentException">The broker serves no such request, or Kafka has no such error.</exception>
+    /// <summary>Fails the next requests of an API without executing them.</summary>
+    /// <param name="api">The API name, such as <c>Produce</c>.</param>
+    /// <param name="error">The Kafka error for every item in the response, such as <c>NOT_LEADER_OR_FOLLOWER</c>.</param>
+    /// <param name="times">The number of requests.</param>
+    /// <exception cref="ArgumentException">The API is unknown or unsupported, or the error name is unknown.</exception>
     public void FailNext(string api, string error, int times = 1) =>
         Requests.Add(ProtocolNames.Api(api, _broker.ServedApis), new(ProtocolNames.Error(error)), times);
 
-    /// <summary>Carries the next requests of a kind out, and holds each answer back for a while. Later answers on the same connection wait too.</summary>
-    /// <param name="api">The request: <c>Fetch</c>.</param>
-    /// <param name="delay">How long.</param>
-    /// <param name="times">How many requests.</param>
-    /// <exception cref="ArgumentException">The broker serves no such request.</exception>
+    /// <summary>Executes the next requests of an API but delays their responses. Later responses on the same connection wait too.</summary>
+    /// <param name="api">The API name, such as <c>Fetch</c>.</param>
+    /// <param name="delay">The delay of each response.</param>
+    /// <param name="times">The number of requests.</param>
+    /// <exception cref="ArgumentException">The API is unknown or unsupported.</exception>
     public void DelayNext(string api, TimeSpan delay, int times = 1)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(delay.Ticks, nameof(delay));
@@ -45,19 +44,19 @@ public sealed class BrokerFaults
     }
 
     /// <summary>
-    /// Carries the next requests of a kind out, and closes the connection in place of each answer: the client cannot know whether it was done.
+    /// Executes the next requests of an API but closes the connection instead of responding, so the client cannot know the outcome.
     /// </summary>
-    /// <param name="api">The request: <c>Produce</c>.</param>
-    /// <param name="times">How many requests.</param>
-    /// <exception cref="ArgumentException">The broker serves no such request.</exception>
+    /// <param name="api">The API name, such as <c>Produce</c>.</param>
+    /// <param name="times">The number of requests.</param>
+    /// <exception cref="ArgumentException">The API is unknown or unsupported.</exception>
     public void LoseNextAnswer(string api, int times = 1) => Requests.Add(ProtocolNames.Api(api, _broker.ServedApis), new(LosesAnswer: true), times);
 
-    /// <summary>How many faults for a kind of request have yet to strike: 0 proves that all did.</summary>
-    /// <param name="api">The request: <c>Produce</c>.</param>
-    /// <exception cref="ArgumentException">The broker serves no such request.</exception>
+    /// <summary>Returns the number of pending faults for an API. Zero means that all were triggered.</summary>
+    /// <param name="api">The API name, such as <c>Produce</c>.</param>
+    /// <exception cref="ArgumentException">The API is unknown or unsupported.</exception>
     public int CountLeft(string api) => Requests.CountLeft(ProtocolNames.Api(api, _broker.ServedApis));
 
-    /// <summary>Resets all connections of clients, which may connect again at once.</summary>
+    /// <summary>Resets all client connections. Clients can reconnect immediately.</summary>
     public void CutConnections() => _broker.CutConnections();
 
     /// <summary>
@@ -65,12 +64,12 @@ public sealed class BrokerFaults
     /// Other clients are not affected.
     /// </summary>
     /// <param name="clientId">The client's <c>client.id</c>.</param>
-    /// <param name="apis">The requests that fail, such as <c>Heartbeat</c>; none for all.</param>
-    /// <exception cref="ArgumentException">The broker serves no such request.</exception>
+    /// <param name="apis">The APIs that fail, such as <c>Heartbeat</c>; empty for all.</param>
+    /// <exception cref="ArgumentException">An API is unknown or unsupported.</exception>
     public void DisconnectClient(string clientId, params string[] apis) => CutOff(clientId, apis, isSilent: false);
 
     /// <summary>
-    /// As <see cref="DisconnectClient"/>, but connections stay open, as behind a firewall that drops packets: the client notices only by its timeouts. Later
+    /// Like <see cref="DisconnectClient"/>, but connections stay open, as with a firewall that drops packets, so the client sees only timeouts. Later
     /// responses on the same connection are withheld too.
     /// </summary>
     /// <inheritdoc cref="DisconnectClient"/>
@@ -85,8 +84,8 @@ public sealed class BrokerFaults
     }
 
     /// <summary>
-    /// Leaves no room on the disk. Completes when the broker has noticed: it refuses what is produced from then on, and producers try again. What is
-    /// there can be read.
+    /// Simulates a full disk. Completes once the broker has detected it and rejects produce requests with a retriable error. Existing records remain
+    /// readable.
     /// </summary>
     public Task FillDiskAsync()
     {
@@ -95,8 +94,8 @@ public sealed class BrokerFaults
     }
 
     /// <summary>
-    /// Takes back everything that has yet to strike, and heals the disk and all clients. Completes when the broker has noticed. A response that is
-    /// already delayed still comes when its delay is over.
+    /// Clears all pending request faults, disk faults and client disconnections. Completes once the broker has detected the change. A response that
+    /// is already delayed is still sent only after its delay.
     /// </summary>
     public Task HealAsync()
     {

@@ -1,13 +1,10 @@
 namespace RaftLog.Testing;
 
 /// <summary>
-/// The clock by which a broker's data grow old. It goes like the machine's, and <see cref="AdvanceAsync"/> sets it forward: records pass their
-/// retention, members of consumer groups their session timeout, committed offsets their expiry. Requests, connections and elections
-/// go by the machine's clock, so nothing else notices. Thread-safe.
+/// The broker's clock for retention, group session timeouts and offset expiry. It runs at real speed, and <see cref="AdvanceAsync"/> moves it
+/// forward. Requests, connections and elections use the system clock and are not affected. Thread-safe.
 /// </summary>
-/// <remarks>
-/// Give it to what the test examines where that looks at the clock, or stamps records: records keep the time that their producer gives them.
-/// </remarks>
+/// <remarks>Pass this clock to code under test that reads the time or produces records, because records keep their producer's timestamp.</remarks>
 public sealed class BrokerTime : TimeProvider
 {
     private readonly Lock _gate = new();
@@ -36,10 +33,9 @@ public sealed class BrokerTime : TimeProvider
     }
 
     /// <summary>
-    /// Sets the clock forward. Completes when the broker has done what became due by that: records that are too old can no longer be read, members
-    /// that were not heard of are out of their groups.
+    /// Moves the clock forward. Completes once the broker has deleted the expired records and removed the group members whose sessions timed out.
     /// </summary>
-    /// <param name="by">How far; not back.</param>
+    /// <param name="by">The amount of time. Must not be negative.</param>
     public async Task AdvanceAsync(TimeSpan by)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(by.Ticks, nameof(by));
@@ -56,7 +52,7 @@ public sealed class BrokerTime : TimeProvider
 
     private TimeSpan Ahead => new(Interlocked.Read(ref _aheadTicks));
 
-    /// <summary>A timer of the machine that is set anew whenever the clock jumps. One that repeats comes once after a jump, however far that was.</summary>
+    /// <summary>A system timer that is rescheduled whenever the clock jumps. A periodic timer fires at most once for a jump of any size.</summary>
     private sealed class Timer : ITimer
     {
         private readonly Lock _gate = new();

@@ -4,37 +4,36 @@ using RaftLog.Server;
 namespace RaftLog.Testing;
 
 /// <summary>
-/// A real broker inside this process, on a free port of 127.0.0.1. Any Kafka client can use it. As many as a test needs run beside each other:
-/// they share nothing.
+/// A real in-process broker on a free port of 127.0.0.1, usable by any Kafka client. Instances share no state, so any number can run in parallel.
 /// </summary>
-/// <remarks>Thread-safe, except that one call at a time may stop, crash, start or dispose it.</remarks>
+/// <remarks>Thread-safe, except that calls to stop, crash, start or dispose the broker must not overlap.</remarks>
 public sealed class EmbeddedBroker : IAsyncDisposable
 {
     private readonly HostedBroker _broker;
     private readonly Func<List<NewTopic>, CancellationToken, Task> _createTopics;
 
     /// <param name="broker">The broker.</param>
-    /// <param name="createTopics">For one of several, which cannot do so by itself.</param>
+    /// <param name="createTopics">Creates topics for a cluster member, which may not be the controller.</param>
     internal EmbeddedBroker(HostedBroker broker, Func<List<NewTopic>, CancellationToken, Task>? createTopics = null) =>
         (_broker, _createTopics) = (broker, createTopics ?? broker.CreateTopicsAsync);
 
-    /// <summary>Its address for a client's <c>bootstrap.servers</c>. It stays the same when the broker is started again.</summary>
+    /// <summary>The address for a client's <c>bootstrap.servers</c>. It is stable across restarts.</summary>
     public string BootstrapServers => _broker.BootstrapServers;
 
-    /// <summary>What goes wrong on purpose.</summary>
+    /// <summary>Injects faults into this broker.</summary>
     public BrokerFaults Faults => _broker.Faults;
 
-    /// <summary>The clock by which its data grow old.</summary>
+    /// <summary>The adjustable clock for retention, session timeouts and offset expiry.</summary>
     public BrokerTime Time => _broker.Time;
 
-    /// <summary>What runs at the moment; null while it is down.</summary>
+    /// <summary>The running server; null while the broker is down.</summary>
     internal BrokerServer? Server => _broker.Server;
 
     /// <summary>Starts a broker; completes once clients can use it and its topics.</summary>
-    /// <param name="options">Copied; null for a broker without topics that keeps its data in memory.</param>
-    /// <param name="cancellationToken">Gives up the start.</param>
-    /// <exception cref="BrokerStartException">It cannot start; the message says why.</exception>
-    /// <exception cref="ArgumentException">A topic, user or ACL cannot be created; the message says why.</exception>
+    /// <param name="options">The options, which are copied; null for an in-memory broker without topics.</param>
+    /// <param name="cancellationToken">Cancels the startup.</param>
+    /// <exception cref="BrokerStartException">The broker failed to start.</exception>
+    /// <exception cref="ArgumentException">A topic, user or ACL cannot be created.</exception>
     public static async Task<EmbeddedBroker> StartAsync(EmbeddedBrokerOptions? options = null, CancellationToken cancellationToken = default)
     {
         options ??= new EmbeddedBrokerOptions();
@@ -44,7 +43,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         try
         {
             await broker.StartAsync(cancellationToken).ConfigureAwait(false);
-            await security.WriteAsync(broker.Server!.Member.Metadata, cancellationToken).ConfigureAwait(false); // it has started
+            await security.WriteAsync(broker.Server!.Member.Metadata, cancellationToken).ConfigureAwait(false); // set at startup
             await broker.CreateTopicsAsync(topics, cancellationToken).ConfigureAwait(false);
             return new EmbeddedBroker(broker);
         }
@@ -55,33 +54,33 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         }
     }
 
-    /// <summary>Creates a topic; completes once it can be used. One that exists stays as it is.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="partitions">How many partitions.</param>
-    /// <param name="configs">Kafka's topic configs, by Kafka's names: <c>["cleanup.policy"] = "compact"</c>.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
-    /// <exception cref="ArgumentException">The broker refuses the topic; the message says why.</exception>
+    /// <summary>Creates a topic and waits until it is usable. An existing topic is left unchanged.</summary>
+    /// <param name="name">The topic name.</param>
+    /// <param name="partitions">The number of partitions.</param>
+    /// <param name="configs">Topic configs by Kafka name, such as <c>["cleanup.policy"] = "compact"</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">The broker rejected the topic.</exception>
     public Task CreateTopicAsync(
         string name, int partitions = 1, IReadOnlyDictionary<string, string>? configs = null, CancellationToken cancellationToken = default) =>
         _createTopics([TopicOf(name, partitions, configs)], cancellationToken);
 
     /// <summary>
-    /// Ends the broker as a power cut does. Clients are cut off, and what was not synced is lost: no record that was acknowledged with acks=all.
-    /// A broker whose data are in a folder only ends as if killed, since the files stay as they are.
+    /// Simulates a power loss: disconnects clients and discards data that was not fsynced. Records acknowledged with acks=all survive. With a data
+    /// directory this simulates only a process kill, because the files are left unchanged.
     /// </summary>
     public Task CrashAsync() => _broker.CrashAsync();
 
-    /// <summary>Stops the broker in order, as for an upgrade. Its data stay.</summary>
+    /// <summary>Shuts the broker down gracefully and keeps its data.</summary>
     public Task StopAsync() => _broker.StopAsync();
 
-    /// <summary>Starts it again after <see cref="CrashAsync"/> or <see cref="StopAsync"/>: at the same address, with the data that it had.</summary>
-    /// <param name="cancellationToken">Gives up the start.</param>
-    /// <exception cref="BrokerStartException">It cannot start; the message says why.</exception>
-    /// <exception cref="InvalidOperationException">It runs.</exception>
-    /// <exception cref="ObjectDisposedException">It was disposed.</exception>
+    /// <summary>Restarts the broker after <see cref="CrashAsync"/> or <see cref="StopAsync"/>, with the same address and data.</summary>
+    /// <param name="cancellationToken">Cancels the startup.</param>
+    /// <exception cref="BrokerStartException">The broker failed to start.</exception>
+    /// <exception cref="InvalidOperationException">The broker is already running.</exception>
+    /// <exception cref="ObjectDisposedException">The broker was disposed.</exception>
     public Task StartAgainAsync(CancellationToken cancellationToken = default) => _broker.StartAsync(cancellationToken);
 
-    /// <summary>Ends the broker. Clients that are still connected are cut off. Data in memory are gone, those in a folder stay.</summary>
+    /// <summary>Stops the broker and disconnects its clients. In-memory data is discarded; a data directory is kept.</summary>
     public ValueTask DisposeAsync() => _broker.DisposeAsync();
 
     internal Task CreateHereAsync(List<NewTopic> topics, CancellationToken cancellationToken) =>

@@ -4,25 +4,25 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Testing;
 
-/// <summary>What an <see cref="EmbeddedBroker"/> starts with. Everything has a default that suits a test.</summary>
+/// <summary>Options for an <see cref="EmbeddedBroker"/>. All defaults are suitable for tests.</summary>
 public sealed class EmbeddedBrokerOptions
 {
-    /// <summary>Topics to create, each with its number of partitions. Those that a kept folder already has stay as they are.</summary>
+    /// <summary>The topics to create, with their partition counts. Topics that already exist in the data directory are left unchanged.</summary>
     public IDictionary<string, int> Topics { get; } = new Dictionary<string, int>(StringComparer.Ordinal);
 
-    /// <summary>Kafka's topic configs, by Kafka's names, for topics that do not set them: <c>["retention.ms"] = "1000"</c>.</summary>
+    /// <summary>Default topic configs by Kafka name, such as <c>["retention.ms"] = "1000"</c>.</summary>
     public IDictionary<string, string> TopicDefaults { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
-    /// <summary>Kafka's broker configs of consumer groups, by Kafka's names: <c>["group.min.session.timeout.ms"] = "100"</c>.</summary>
+    /// <summary>Broker configs for consumer groups by Kafka name, such as <c>["group.min.session.timeout.ms"] = "100"</c>.</summary>
     public IDictionary<string, string> Groups { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
-    /// <summary>Kafka's broker configs of transactions, by Kafka's names: <c>["transaction.max.timeout.ms"] = "60000"</c>.</summary>
+    /// <summary>Broker configs for transactions by Kafka name, such as <c>["transaction.max.timeout.ms"] = "60000"</c>.</summary>
     public IDictionary<string, string> Transactions { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
     /// <summary>Whether a topic is created when a client first asks for it.</summary>
     public bool AutoCreateTopics { get; set; } = true;
 
-    /// <summary>The certificate that clients see, for <c>127.0.0.1</c>, and whether they need one; null for no TLS.</summary>
+    /// <summary>The server certificate, which must be valid for <c>127.0.0.1</c>, and the client authentication mode; null for no TLS.</summary>
     public ListenerTlsOptions? Tls { get; set; }
 
     /// <summary>SASL users and their passwords. If there are any, clients have to authenticate: with SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN.</summary>
@@ -34,15 +34,15 @@ public sealed class EmbeddedBrokerOptions
     /// <summary>The names of the users that need no ACLs.</summary>
     public IList<string> SuperUsers { get; } = [];
 
-    /// <summary>A folder for the data, which stays when the broker is disposed; null keeps everything in memory.</summary>
+    /// <summary>The data directory, which is kept after the broker is disposed; null keeps everything in memory.</summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>Where the broker logs; nowhere when null.</summary>
+    /// <summary>The broker's logger factory; null disables logging.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
-    /// <summary>Has the last word on each broker's options, for tests of logins and permissions.</summary>
+    /// <summary>Applies final overrides to each broker's options, for authentication and authorization tests.</summary>
     internal Action<BrokerOptions>? Alter { get; set; }
 
-    /// <summary>How long a broker of a cluster may be silent before it is fenced; null for a few seconds.</summary>
+    /// <summary>The time without heartbeats after which a cluster's broker is fenced; null for a few seconds.</summary>
     internal TimeSpan? SessionTimeout { get; set; }
 }

@@ -3,10 +3,7 @@ using System.Net.Sockets;
 
 namespace RaftLog.Testing;
 
-/// <summary>
-/// Keeps the port of a broker that is down, so that nobody else gets it before the broker is back. Clients are refused, as by a machine without a
-/// broker.
-/// </summary>
+/// <summary>Reserves a stopped broker's port until the broker restarts. Clients get "connection refused".</summary>
 internal sealed class HeldPort : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -19,11 +16,11 @@ internal sealed class HeldPort : IDisposable
         }
         catch (SocketException)
         {
-            // The system still has connections there, and gives the port to nobody for as long.
+            // Lingering connections still occupy the port, so the OS does not reassign it yet.
         }
     }
 
-    /// <summary>Lets go of the port before the broker listens, where the system does not let the two have it together.</summary>
+    /// <summary>Releases the port before the broker binds it, on systems where both sockets cannot share it.</summary>
     internal void BrokerStarts()
     {
         // Only on Linux may a second socket be bound to a port on which the first does not listen.

@@ -11,18 +11,18 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Testing;
 
-/// <summary>One broker that goes down and comes back: its options, its port and its data outlive each run. One call at a time.</summary>
+/// <summary>A restartable broker whose options, port and data persist across runs. Not thread-safe.</summary>
 internal sealed class HostedBroker : IAsyncDisposable
 {
-    /// <summary>What a broker without a folder says that its folder is.</summary>
+    /// <summary>The placeholder data directory of an in-memory broker.</summary>
     private const string NoFolder = "/in-memory";
 
-    /// <summary>A disk in memory keeps nobody waiting.</summary>
+    /// <summary>An in-memory disk does not block, so few threads are enough.</summary>
     private const int DiskThreads = 2;
 
     private const int ReplicasMax = 3;
 
-    /// <summary>Nothing gets lost between brokers in one process, but the machine may be busy.</summary>
+    /// <summary>Short because the in-process network is reliable, but with headroom for a busy machine.</summary>
     private static readonly TimeSpan Heartbeat = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromMilliseconds(300);
 
@@ -34,10 +34,10 @@ internal sealed class HostedBroker : IAsyncDisposable
         DuplicatePatience = TimeSpan.FromSeconds(6),
     };
 
-    /// <summary>What is under way is answered at once, so this is for clients that do not read.</summary>
+    /// <summary>In-flight requests complete immediately, so this timeout matters only for clients that do not read their responses.</summary>
     private static readonly TimeSpan Drain = TimeSpan.FromSeconds(1);
 
-    /// <summary>Partitions are led within milliseconds, or something is wrong.</summary>
+    /// <summary>A generous limit: leaders are normally elected within milliseconds.</summary>
     private static readonly TimeSpan LeadersPatience = TimeSpan.FromSeconds(5);
 
     private readonly BrokerOptions _options;
@@ -50,8 +50,8 @@ internal sealed class HostedBroker : IAsyncDisposable
     private int _boots;
     private bool _isDisposed;
 
-    /// <param name="options">Copied.</param>
-    /// <param name="place">Its place among others; null for one that is alone.</param>
+    /// <param name="options">The options, which are copied.</param>
+    /// <param name="place">The cluster settings; null for a standalone broker.</param>
     internal HostedBroker(EmbeddedBrokerOptions options, ClusterPlace? place = null)
     {
         _place = place;
@@ -75,26 +75,26 @@ internal sealed class HostedBroker : IAsyncDisposable
         Time = place?.Time ?? new BrokerTime(() => _server?.CatchUpWithCalendarAsync() ?? Task.CompletedTask);
     }
 
-    /// <summary>Known from the first start on.</summary>
+    /// <summary>Valid after the first start.</summary>
     internal string BootstrapServers => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_options.Listeners[0].Port}");
 
     internal BrokerFaults Faults { get; }
 
     internal BrokerTime Time { get; }
 
-    /// <summary>The requests that it answers. Known from the first start on.</summary>
+    /// <summary>The supported APIs. Valid after the first start.</summary>
     internal IReadOnlyCollection<ApiKey> ServedApis { get; private set; } = [];
 
-    /// <summary>Null while it is down.</summary>
+    /// <summary>Null while the broker is down.</summary>
     internal BrokerServer? Server => _server;
 
     internal void CutConnections() => _server?.CutConnections();
 
-    /// <summary>Has the broker see at once whether there is room.</summary>
+    /// <summary>Makes the broker check its free disk space now.</summary>
     internal Task LookAtDiskAsync() => _server?.Node.Host.CareNowAsync() ?? Task.CompletedTask;
 
-    /// <exception cref="BrokerStartException">It cannot start; the message says why.</exception>
-    /// <exception cref="ObjectDisposedException">Its data are gone.</exception>
+    /// <exception cref="BrokerStartException">The broker failed to start.</exception>
+    /// <exception cref="ObjectDisposedException">The broker was disposed.</exception>
     internal async Task StartAsync(CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, typeof(EmbeddedBroker));
@@ -108,7 +108,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         _port = null;
     }
 
-    /// <summary>Ends it in order.</summary>
+    /// <summary>Shuts the broker down gracefully.</summary>
     internal async Task StopAsync()
     {
         if (_server is not { } server) return;
@@ -116,12 +116,12 @@ internal sealed class HostedBroker : IAsyncDisposable
         IsDown();
     }
 
-    /// <summary>The power fails: what was not synced is lost. On real files only the process ends.</summary>
+    /// <summary>Simulates a power loss, which discards data that was not fsynced. With real files, simulates only a process kill.</summary>
     internal async Task CrashAsync()
     {
         if (_server is not { } server) return;
 
-        // First the clients: none may get an answer that the disk no longer stands for, nor one that a machine without power would not give.
+        // Cut off clients first, so that none gets an acknowledgment for lost data or any response after the power loss.
         Faults.Requests.IsSilent = true;
         server.CutConnections();
         if (_memory is { } memory) (_memory, _boots) = (memory.CutPower(), _boots + 1);
@@ -130,8 +130,8 @@ internal sealed class HostedBroker : IAsyncDisposable
         IsDown();
     }
 
-    /// <summary>Creates those topics that are not there yet; completes once they can be used.</summary>
-    /// <exception cref="ArgumentException">The broker refuses one; the message says why.</exception>
+    /// <summary>Creates the missing topics and waits until they are usable.</summary>
+    /// <exception cref="ArgumentException">The broker rejected a topic.</exception>
     internal async Task CreateTopicsAsync(List<NewTopic> topics, CancellationToken cancellationToken)
     {
         var metadata = (_server ?? throw new InvalidOperationException("The broker is down.")).Member.Metadata;
@@ -155,7 +155,9 @@ internal sealed class HostedBroker : IAsyncDisposable
         _memory = null;
     }
 
-    /// <summary>Nobody listens at the addresses of the seeds: brokers reach each other through <see cref="MemoryPeers"/>.</summary>
+    /// <summary>
+    /// Configures cluster membership. The seed addresses are placeholders, because brokers communicate through <see cref="MemoryPeers"/>.
+    /// </summary>
     private void Join(ClusterPlace place, string? dataDirectory)
     {
         var replicas = Math.Min(place.Nodes, ReplicasMax).ToString(CultureInfo.InvariantCulture);

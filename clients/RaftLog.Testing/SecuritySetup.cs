@@ -55,8 +55,8 @@ internal sealed class SecuritySetup
         broker.Security.SuperUsers = options.SuperUsers.Count > 0 ? [.. options.SuperUsers] : [UnusedSuperUser];
     }
 
-    /// <summary>Writes the users and ACLs on the controller. It can be repeated.</summary>
-    /// <exception cref="ArgumentException">The controller refuses one; the message says why.</exception>
+    /// <summary>Writes the users and ACLs on the controller. Idempotent.</summary>
+    /// <exception cref="ArgumentException">The controller rejected a user or ACL.</exception>
     internal async Task WriteAsync(IClusterMetadata metadata, CancellationToken cancellationToken)
     {
         if (IsEmpty) return;
@@ -71,7 +71,7 @@ internal sealed class SecuritySetup
         }
     }
 
-    /// <summary>True if a broker with this metadata has all users and ACLs. The salt tells a new password from one in a kept folder.</summary>
+    /// <summary>Returns true if the metadata has all users and ACLs. Salts distinguish new passwords from those in a reused data directory.</summary>
     internal bool IsIn(MetadataImage image) => _acls.All(image.AccessRules.Contains) && _credentials.All(c =>
         image.Users.GetValueOrDefault(c.User)?.Find(c.Mechanism) is { } stored && stored.Salt.SequenceEqual(c.Credential!.Salt)); // none is a deletion
 

@@ -7,10 +7,10 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Testing;
 
 /// <summary>
-/// Several real brokers inside this process that replicate to each other. Each can be stopped, crashed and started again, and the links between them
-/// cut. Topics have a replica on each of up to three brokers.
+/// An in-process cluster of real brokers. Tests can stop, crash and restart each broker, and cut the links between brokers. Topics have up to three
+/// replicas.
 /// </summary>
-/// <remarks>Clients reach every broker that runs, whatever is cut between the brokers. Thread-safe, except that one call at a time may stop, crash or start the same broker.</remarks>
+/// <remarks>Cut links do not affect clients. Thread-safe, except that calls to stop, crash or start the same broker must not overlap.</remarks>
 public sealed class TestCluster : IAsyncDisposable
 {
     private static readonly TimeSpan CreationMax = TimeSpan.FromSeconds(5);
@@ -29,25 +29,27 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>The brokers' addresses for a client's <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => string.Join(',', _brokers.Select(static b => b.BootstrapServers));
 
-    /// <summary>The brokers, in the order of their numbers.</summary>
+    /// <summary>The brokers, sorted by id.</summary>
     public IReadOnlyList<EmbeddedBroker> Brokers => _brokers;
 
-    /// <summary>The clock by which all their data grow old.</summary>
+    /// <summary>The brokers' shared, adjustable clock for retention, session timeouts and offset expiry.</summary>
     public BrokerTime Time { get; }
 
-    /// <summary>One broker.</summary>
-    /// <param name="node">Its number, from 1, as clients see it.</param>
-    /// <exception cref="ArgumentOutOfRangeException">There is no such broker.</exception>
+    /// <summary>Gets a broker by id.</summary>
+    /// <param name="node">The broker id, starting at 1.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The broker does not exist.</exception>
     public EmbeddedBroker this[int node] => node >= 1 && node <= _brokers.Length
         ? _brokers[node - 1]
         : throw new ArgumentOutOfRangeException(nameof(node), node, $"Brokers have the numbers 1 to {_brokers.Length}.");
 
     /// <summary>Starts a cluster; completes once clients can use it and its topics.</summary>
-    /// <param name="nodes">How many brokers.</param>
-    /// <param name="options">Copied, for each broker; null for no topics, and data in memory. Brokers on disk get a folder each below the one given.</param>
-    /// <param name="cancellationToken">Gives up the start.</param>
-    /// <exception cref="BrokerStartException">A broker cannot start; the message says why.</exception>
-    /// <exception cref="ArgumentException">A topic, user or ACL cannot be created; the message says why.</exception>
+    /// <param name="nodes">The number of brokers.</param>
+    /// <param name="options">
+    /// The options, copied for each broker; null for in-memory brokers without topics. Each broker uses a subfolder of the data directory.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the startup.</param>
+    /// <exception cref="BrokerStartException">A broker failed to start.</exception>
+    /// <exception cref="ArgumentException">A topic, user or ACL cannot be created.</exception>
     public static async Task<TestCluster> StartAsync(int nodes = 3, EmbeddedBrokerOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(nodes);
@@ -74,11 +76,11 @@ public sealed class TestCluster : IAsyncDisposable
         string name, int partitions = 1, IReadOnlyDictionary<string, string>? configs = null, CancellationToken cancellationToken = default) =>
         CreateTopicsAsync([EmbeddedBroker.TopicOf(name, partitions, configs)], cancellationToken);
 
-    /// <summary>The number of the broker that leads a partition, once there is one that the others know of too.</summary>
+    /// <summary>Waits until exactly one running broker serves a partition as leader, and returns that broker's id.</summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="partition">The partition, from 0.</param>
-    /// <param name="cancellationToken">Gives up waiting; without a majority of the replicas there is no leader.</param>
-    /// <exception cref="ArgumentException">There is no such topic, or it has no such partition.</exception>
+    /// <param name="partition">The zero-based partition number.</param>
+    /// <param name="cancellationToken">Cancels the wait. No leader is elected without a majority of the replicas.</param>
+    /// <exception cref="ArgumentException">The topic does not exist, or it has no such partition.</exception>
     public async Task<int> LeaderOfAsync(string topic, int partition = 0, CancellationToken cancellationToken = default)
     {
         var since = Stopwatch.GetTimestamp();
@@ -86,7 +88,7 @@ public sealed class TestCluster : IAsyncDisposable
         {
             if (FindLeader(new TopicPartition(topic, partition)) is { } leader) return leader;
 
-            // A producer may be about to create it.
+            // Delay the check, because a producer may be about to auto-create the topic.
             if (Stopwatch.GetElapsedTime(since) > CreationMax) CheckExists(topic, partition);
             await Task.Delay(LookInterval, cancellationToken).ConfigureAwait(false);
         }
@@ -98,17 +100,17 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Cuts a broker off from all others. Clients still reach it.</summary>
     public void Isolate(int node) => _network.Isolate(node, [.. Enumerable.Range(1, _brokers.Length).Where(other => other != node)]);
 
-    /// <summary>Mends all links.</summary>
+    /// <summary>Restores all links.</summary>
     public void Heal() => _network.Heal();
 
-    /// <summary>Ends all brokers. Data in memory are gone, those in a folder stay.</summary>
+    /// <summary>Stops all brokers. In-memory data is discarded; data directories are kept.</summary>
     public async ValueTask DisposeAsync()
     {
         Heal();
         await Task.WhenAll(_brokers.Select(static b => b.DisposeAsync().AsTask())).ConfigureAwait(false);
     }
 
-    /// <summary>The controller knows each topic that somebody has created.</summary>
+    /// <summary>Throws if the partition does not exist according to the controller, which knows every created topic.</summary>
     private void CheckExists(string topic, int partition)
     {
         if (_brokers.Select(static b => b.Server?.Member.Metadata).FirstOrDefault(static m => m?.IsController == true)?.Image is not { } image) return;
@@ -136,7 +138,7 @@ public sealed class TestCluster : IAsyncDisposable
             await Task.Delay(LookInterval, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Changes the metadata. The controller may move, so this retries until the change is done or refused.</summary>
+    /// <summary>Changes the metadata. The controller may move, so this retries until the change is applied or rejected.</summary>
     private async Task OnControllerAsync(Func<EmbeddedBroker, Task> change, CancellationToken cancellationToken)
     {
         while (true)
@@ -152,7 +154,7 @@ public sealed class TestCluster : IAsyncDisposable
             }
             catch (MetadataUnavailableException)
             {
-                // The next look finds another one.
+                // Retry on the next controller.
             }
 
             await Task.Delay(LookInterval, cancellationToken).ConfigureAwait(false);

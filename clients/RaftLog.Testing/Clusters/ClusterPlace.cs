@@ -1,8 +1,8 @@
 namespace RaftLog.Testing;
 
-/// <summary>What a broker of a <see cref="TestCluster"/> has that one alone has not.</summary>
-/// <param name="NodeId">Its number, from 1.</param>
-/// <param name="Nodes">How many brokers form the cluster.</param>
-/// <param name="Network">The way to the others.</param>
-/// <param name="Time">The clock that all of them share.</param>
+/// <summary>The extra settings of a broker that belongs to a <see cref="TestCluster"/>.</summary>
+/// <param name="NodeId">The broker id, starting at 1.</param>
+/// <param name="Nodes">The number of brokers in the cluster.</param>
+/// <param name="Network">The inter-broker network.</param>
+/// <param name="Time">The clock shared by all brokers.</param>
 internal sealed record ClusterPlace(int NodeId, int Nodes, MemoryPeers Network, BrokerTime Time);

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
 using RaftLog.Coordination.Metadata;
-#pragma warning disable IDE0005 // The command line compiles this file, too, and has this one for all its files.
+#pragma warning disable IDE0005 // The CLI also compiles this file, and has this namespace as a global using.
 using RaftLog.Primitives;
 #pragma warning restore IDE0005
 using RaftLog.Raft;
@@ -12,19 +12,19 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Testing;
 
 /// <summary>
-/// The network of several brokers in one process: messages arrive in order and are lost where it is cut. Brokers of different clusters do not
-/// hear each other, as with the real one.
+/// An in-process network between brokers. Messages arrive in order and are dropped on cut links. As on the real network, brokers of different
+/// clusters cannot communicate.
 /// </summary>
 internal sealed class MemoryPeers
 {
     private readonly ConcurrentDictionary<NodeId, Port> _ports = [];
     private readonly ConcurrentDictionary<(NodeId From, NodeId To), bool> _cuts = [];
 
-    /// <summary>How many calls of each kind arrived.</summary>
+    /// <summary>The number of delivered calls of each kind.</summary>
     internal ConcurrentDictionary<PeerCallKind, int> Calls { get; } = [];
 
-    /// <param name="self">Who connects.</param>
-    /// <param name="isImpostor">True for a second broker of a number: others reach the first, and it reaches others.</param>
+    /// <param name="self">The connecting broker.</param>
+    /// <param name="isImpostor">True for a second broker with a duplicate id. It can send, but messages to that id go to the first broker.</param>
     internal IPeerNetwork Open(PeerIdentity self, bool isImpostor = false)
     {
         var port = new Port(this, self);
@@ -32,7 +32,7 @@ internal sealed class MemoryPeers
         return port;
     }
 
-    /// <summary>Cuts a broker off from all others, in both directions.</summary>
+    /// <summary>Cuts the links between a broker and the given brokers, in both directions.</summary>
     internal void Isolate(int node, params int[] from)
     {
         foreach (var other in from)

@@ -1,6 +1,6 @@
 namespace RaftLog.Testing;
 
-/// <summary>What is wrong with a broker's disk at the moment. Thread-safe.</summary>
+/// <summary>The active faults of a broker's disk. Thread-safe.</summary>
 internal sealed class DiskFaults
 {
     private readonly object _gate = new();
@@ -26,7 +26,7 @@ internal sealed class DiskFaults
         }
     }
 
-    /// <summary>True while the broker is going down at once: nothing takes any time.</summary>
+    /// <summary>True during a simulated crash, which skips all delays.</summary>
     internal bool IsOff
     {
         set
@@ -45,7 +45,7 @@ internal sealed class DiskFaults
         set => _isFull = value;
     }
 
-    /// <summary>Takes as long as the disk does; a disk that gets faster meanwhile is waited for no longer.</summary>
+    /// <summary>Blocks for the configured delay. Lowering the delay also shortens a wait in progress.</summary>
     internal void Wait()
     {
         var began = TimeProvider.System.GetTimestamp();

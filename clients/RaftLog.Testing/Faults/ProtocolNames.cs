@@ -3,7 +3,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Testing;
 
-/// <summary>Kafka's names of requests and errors, as tests write them.</summary>
+/// <summary>Parses Kafka API and error names.</summary>
 internal static class ProtocolNames
 {
     private static readonly Dictionary<string, ApiKey> Apis = Enum.GetValues<ApiKey>().ToDictionary(static api => api.ToString(), StringComparer.Ordinal);
@@ -11,14 +11,16 @@ internal static class ProtocolNames
     private static readonly Dictionary<string, ErrorCode> Errors =
         Enum.GetValues<ErrorCode>().Where(static e => e != ErrorCode.None).ToDictionary(static e => e.ProtocolName(), StringComparer.Ordinal);
 
-    /// <exception cref="ArgumentException">There is none of this name, and the message says which is near; or it is not served, and no fault would ever strike.</exception>
+    /// <exception cref="ArgumentException">
+    /// The name is unknown (the message suggests the closest), or the API is unsupported and would never trigger a fault.
+    /// </exception>
     internal static ApiKey Api(string name, IReadOnlyCollection<ApiKey> served)
     {
         var api = Find(Apis, name, "request", nameof(Api));
         return served.Contains(api) ? api : throw new ArgumentException($"The broker does not serve '{name}', so such a request never gets that far.", nameof(name));
     }
 
-    /// <exception cref="ArgumentException">There is none of this name; the message says which is near.</exception>
+    /// <exception cref="ArgumentException">The name is unknown. The message suggests the closest.</exception>
     internal static ErrorCode Error(string name) => Find(Errors, name, "error", nameof(Error));
 
     private static T Find<T>(Dictionary<string, T> known, string name, string kind, string parameter)

@@ -3,7 +3,7 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Testing;
 
-/// <summary>The faults that wait for requests to come, one queue for each API.</summary>
+/// <summary>The pending request faults, in one queue per API.</summary>
 internal sealed class RequestFaults : IRequestFaults
 {
     private static readonly RequestFault Silence = new(LosesAnswer: true);
@@ -11,7 +11,7 @@ internal sealed class RequestFaults : IRequestFaults
     private readonly Dictionary<ApiKey, Queue<Series>> _waiting = [];
     private volatile bool _isSilent;
 
-    /// <summary>True while no request is answered: the broker is about to lose power, and must not promise anything more.</summary>
+    /// <summary>True to drop all responses, so that the broker acknowledges nothing more before a simulated power loss.</summary>
     internal bool IsSilent
     {
         get => _isSilent;
@@ -30,7 +30,7 @@ internal sealed class RequestFaults : IRequestFaults
         }
     }
 
-    /// <summary>How many requests of an API are yet to be struck.</summary>
+    /// <summary>Returns the number of pending faults for an API.</summary>
     internal int CountLeft(ApiKey api)
     {
         lock (_waiting) return _waiting.TryGetValue(api, out var queue) ? queue.Sum(static s => s.Left) : 0;
