@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# docs/operating/security/README.md, as it is written: makes the certificates, starts a broker with them, and has kcat (librdkafka) produce and consume with a certificate.
+# docs/operating/security/tls.md, as it is written: makes the certificates, starts a broker with them, and has kcat (librdkafka) produce and consume with a certificate.
 #   tests/interop/tls.sh BROKER
 # Only the host and the port are others than on the page.
 set -u
@@ -18,7 +18,7 @@ cd "$work" || exit 1
 port=
 
 block() { # LANGUAGE NUMBER : a block of the page
-  awk -v start="\`\`\`$1" -v wanted="$2" '$0 == "```" { on = 0 } on { print } $0 == start { on = ++n == wanted }' "$here/../../docs/operating/security/README.md" |
+  awk -v start="\`\`\`$1" -v wanted="$2" '$0 == "```" { on = 0 } on { print } $0 == start { on = ++n == wanted }' "$here/../../docs/operating/security/tls.md" |
     sed -e 's/DNS:node1.example/IP:127.0.0.1/' -e "s/node1.example:9092/127.0.0.1:$port/g" -e 's/0\.0\.0\.0/127.0.0.1/' -e 's/port: 9092/port: 0/' -e '/advertised:/d'
 }
 

@@ -21,17 +21,21 @@ public class DeploymentSamplesTests
         Assert.Equal(9, brokers.SelectMany(static b => (int[])[b.Listeners[0].Port, b.Admin.Port, PeerListener.PortOf(b)]).Distinct().Count());
     }
 
-    [Fact]
-    public void What_the_page_on_configuration_shows_is_valid_for_each_broker()
+    [Theory]
+    [InlineData("cluster.md")]
+    [InlineData("security/tls.md")]
+    public void Cluster_samples_in_the_manual_are_valid_for_each_broker(string name)
     {
         const string Begin = "\n```yaml\n";
-        var page = File.ReadAllText(Path.Combine(ConfigurationReferenceTests.RepositoryRoot(), "docs", "reference", "configuration.md"));
-        var samples = page.Split(Begin).Skip(1).Select(static text => text[..text.IndexOf("\n```", StringComparison.Ordinal)]).ToList();
+        var page = File.ReadAllText(Path.Combine(ConfigurationReferenceTests.RepositoryRoot(), "docs", "operating", name));
+        var samples = page.Split(Begin).Skip(1)
+            .Where(static text => text.StartsWith("cluster:", StringComparison.Ordinal))
+            .Select(static text => text[..text.IndexOf("\n```", StringComparison.Ordinal)]).ToList();
 
         Assert.NotEmpty(samples);
         foreach (var sample in samples)
         {
-            for (var id = 1; id <= 3; id++) Valid("configuration.md", sample, id);
+            for (var id = 1; id <= 3; id++) Valid(name, sample, id);
         }
     }
 
