@@ -8,34 +8,34 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server;
 
-/// <summary>What a broker takes from its host.</summary>
+/// <summary>The dependencies that a host supplies to a broker.</summary>
 public sealed class BrokerDependencies
 {
-    /// <summary>Where logs go; nowhere when null.</summary>
+    /// <summary>The logger factory. Null disables logging.</summary>
     public ILoggerFactory? LoggerFactory { get; init; }
 
-    /// <summary>The clock; the system's when null.</summary>
+    /// <summary>The clock. Null selects the system clock.</summary>
     public TimeProvider? Time { get; init; }
 
     /// <summary>
-    /// The clock by which data grow old: retention, the members and offsets of consumer groups, the timestamps of records. <see cref="Time"/> when
-    /// null. It may be ahead and jump forwards, while requests, connections and elections go on by <see cref="Time"/>.
+    /// The clock for retention, expiry of consumer group members and offsets, and record timestamps. Null selects <see cref="Time"/>. It may run
+    /// ahead and jump forward; requests, connections and elections keep using <see cref="Time"/>.
     /// </summary>
     internal TimeProvider? Calendar { get; init; }
 
-    /// <summary>Opens the way to other brokers; TCP when null. Not asked for a broker that is alone.</summary>
+    /// <summary>Creates the inter-broker network. Null selects TCP. Not called for a standalone broker.</summary>
     internal Func<PeerIdentity, IPeerNetwork>? OpenPeerNetwork { get; init; }
 
-    /// <summary>Times of brokers' sessions with the controller; the defaults when null.</summary>
+    /// <summary>Timing of broker sessions with the controller. Null selects the defaults.</summary>
     internal SessionOptions? Sessions { get; init; }
 
-    /// <summary>The newest format level that the broker says it can run: a later release's, for tests of upgrades.</summary>
+    /// <summary>The highest format level that the broker advertises. Upgrade tests set it to simulate a later release.</summary>
     internal int FormatLevelMax { get; init; } = ClusterFeatures.FormatLevelMax;
 
-    /// <summary>What goes wrong with clients' requests on purpose; nothing when null.</summary>
+    /// <summary>Faults to inject into client requests, or null for none.</summary>
     internal IRequestFaults? RequestFaults { get; init; }
 
-    /// <summary>Tells one boot of the machine from the next, for a disk that loses power by itself; the machine's when null.</summary>
+    /// <summary>Overrides the machine's boot id, for a simulated disk that loses power. Null uses the real boot id.</summary>
     internal string? BootId { get; init; }
 
     /// <summary>True when the process runs nothing but this broker, which may then start garbage collections to return memory.</summary>
@@ -44,11 +44,9 @@ public sealed class BrokerDependencies
     /// <summary>The number of brokers that share the limits of this process.</summary>
     internal int BrokersInProcess { get; init; } = 1;
 
-    /// <summary>Threads that write to the disk, and as many that read from it; chosen by the processors when null.</summary>
+    /// <summary>The number of disk writer threads, and also of reader threads. Null derives it from the CPU count.</summary>
     internal int? DiskThreads { get; init; }
 
-    /// <summary>
-    /// Opens the disk below an absolute folder; real files when null. Not asked for a broker that keeps everything in memory.
-    /// </summary>
+    /// <summary>Opens the disk rooted at an absolute path. Null selects the real filesystem. Not called for an in-memory broker.</summary>
     public Func<string, IDisk>? OpenDisk { get; init; }
 }

@@ -10,8 +10,8 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server;
 
 /// <summary>
-/// A running broker: storage, Raft groups, listeners. The executable and tests host it the same way; several fit in one process, nothing
-/// of it is static.
+/// A running broker: storage, Raft groups and listeners. The executable and the tests host it the same way. It has no static state, so one process
+/// can run several.
 /// </summary>
 public sealed class BrokerServer : IAsyncDisposable
 {
@@ -33,16 +33,16 @@ public sealed class BrokerServer : IAsyncDisposable
         _reclaimer = new MemoryReclaimer(node.Payloads, node.TailCache, endpoints.SocketBlocks, node.Limits.Memory, node.OwnsProcess, _logger);
     }
 
-    /// <summary>The metadata as this broker sees them, for tests in the same process.</summary>
+    /// <summary>This broker's view of the metadata, for in-process tests.</summary>
     internal ClusterMember Member => _member;
 
-    /// <summary>The storage and groups, for tests in the same process.</summary>
+    /// <summary>The storage and Raft groups, for in-process tests.</summary>
     internal BrokerNode Node => _node;
 
-    /// <summary>Where the Kafka listeners are bound, in the order of the options.</summary>
+    /// <summary>The bound addresses of the Kafka listeners, in configuration order.</summary>
     public IReadOnlyList<IPEndPoint> KafkaEndpoints => _endpoints.Kafka;
 
-    /// <summary>Where the admin endpoint is bound.</summary>
+    /// <summary>The bound address of the admin endpoint.</summary>
     public IPEndPoint AdminEndpoint => _endpoints.Admin;
 
     /// <summary>True when the admin endpoint speaks HTTPS.</summary>
@@ -51,17 +51,17 @@ public sealed class BrokerServer : IAsyncDisposable
     /// <summary>Host and port of the first listener, for a client's <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => KafkaEndpoints[0].ToString();
 
-    /// <summary>True when this start made the data directory; always for a broker that keeps everything in memory.</summary>
+    /// <summary>True when this start created the data directory. Always true for an in-memory broker.</summary>
     public bool IsFirstStart => _node.IsFirstStart;
 
-    /// <summary>How it is, for who hosts it.</summary>
+    /// <summary>The broker's health, for the hosting application.</summary>
     public IBrokerHealth Health => _health;
 
-    /// <summary>Ends when the broker has stopped; fails when it cannot go on, and is to be started anew.</summary>
+    /// <summary>Completes when the broker has stopped. Faults when the broker cannot continue and must be restarted.</summary>
     public Task Completion => _completion.Task;
 
     /// <summary>Starts a broker; completes once Kafka clients can be served.</summary>
-    /// <exception cref="BrokerStartException">It cannot start; the message says why and what to do.</exception>
+    /// <exception cref="BrokerStartException">The broker cannot start. The message gives the cause and the fix.</exception>
     public static async Task<BrokerServer> StartAsync(
         BrokerOptions options, BrokerDependencies? dependencies = null, CancellationToken cancellationToken = default)
     {
@@ -82,8 +82,8 @@ public sealed class BrokerServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Stops: hands over what this broker leads, stops accepting, finishes what is in flight, all within about <paramref name="drain"/>; then
-    /// flushes and closes every log.
+    /// Stops the broker. Transfers leadership, stops accepting connections and finishes in-flight requests, all within about
+    /// <paramref name="drain"/>. Then flushes and closes every log.
     /// </summary>
     public async Task StopAsync(TimeSpan drain)
     {
@@ -93,7 +93,7 @@ public sealed class BrokerServer : IAsyncDisposable
             return;
         }
 
-        // The process may be killed before the stop has ended, so write the log lines that are held back first.
+        // The process may be killed during shutdown, so write the suppressed log lines first.
         _lines.WriteHeld();
         _reclaimer.Dispose();
         try
@@ -115,23 +115,21 @@ public sealed class BrokerServer : IAsyncDisposable
         }
     }
 
-    /// <summary>After the clock of <see cref="BrokerDependencies.Calendar"/> was set: does what has become due, and completes when that is done.</summary>
+    /// <summary>Runs all work that became due when <see cref="BrokerDependencies.Calendar"/> was advanced, and waits for it.</summary>
     internal async Task CatchUpWithCalendarAsync()
     {
         await _node.Host.CareNowAsync();
-        await _node.Host.EnforceRetentionAsync(); // a round does so only when its interval is over
+        await _node.Host.EnforceRetentionAsync(); // a maintenance round enforces retention only after its interval
         await _endpoints.SweepCoordinatorsAsync();
     }
 
-    /// <summary>What clients can ask for.</summary>
+    /// <summary>The Kafka APIs that this broker serves.</summary>
     internal IReadOnlyCollection<ApiKey> ServedApis => _endpoints.ApiKeys;
 
-    /// <summary>Cuts off the clients that are connected, for tests of clients; they may come back at once.</summary>
+    /// <summary>Drops all client connections, for client tests. Clients may reconnect immediately.</summary>
     internal void CutConnections() => _endpoints.CutConnections();
 
-    /// <summary>
-    /// Ends as a kill would, for tests in the same process: no broker is told, no leadership is handed over, and no mark of a clean stop is left.
-    /// </summary>
+    /// <summary>Simulates a kill for in-process tests: notifies no broker, transfers no leadership and writes no clean-shutdown marker.</summary>
     internal async Task CrashAsync()
     {
         if (Interlocked.Exchange(ref _isStopping, 1) != 0) return;
@@ -199,7 +197,10 @@ public sealed class BrokerServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Without votes on record no partition changes its leader here again, and nobody else would notice.</summary>
+    /// <summary>
+    /// Faults <c>Completion</c> when the state journal fails. Without persisted votes no partition here can change leader, and nothing else would
+    /// detect that.
+    /// </summary>
     private async Task FollowJournalAsync()
     {
         var failure = await _node.JournalFailed;
@@ -207,14 +208,18 @@ public sealed class BrokerServer : IAsyncDisposable
         _completion.TrySetException(failure);
     }
 
-    /// <summary>The metadata in memory cannot go back to an earlier state, so the host has to start the broker again.</summary>
+    /// <summary>
+    /// Faults <c>Completion</c> when a recovery supersedes the metadata. In-memory metadata cannot roll back, so the host must restart the broker.
+    /// </summary>
     private async Task FollowRecoveryAsync()
     {
         await _node.Recovery.Superseded;
         if (Volatile.Read(ref _isStopping) == 0) _completion.TrySetException(new MetadataSupersededException());
     }
 
-    /// <summary>Once the journal has failed, or the metadata is superseded, a start that waits for other brokers would wait for ever.</summary>
+    /// <summary>
+    /// Joins the cluster, but aborts if the journal fails or the metadata is superseded. Startup would otherwise wait for other brokers forever.
+    /// </summary>
     private static async Task<ClusterMember> FormOrFailAsync(
         BrokerNode node, Endpoints endpoints, BrokerMetrics metrics, BrokerHealth health, ILoggerFactory loggers, CancellationToken cancellationToken)
     {

@@ -16,12 +16,15 @@ internal static class UserText
     /// <summary>The text on one line, with escapes for unsafe characters other than tabs.</summary>
     internal static string Escape(string text) => Escape(text, static c => c != '\t');
 
-    /// <summary>For a JSON or YAML document whose writer has escaped the ASCII controls. The others stand in quoted strings, so no value changes.</summary>
+    /// <summary>
+    /// Escapes a JSON or YAML document whose ASCII control characters are already escaped. The remaining unsafe characters occur only in quoted
+    /// strings, so no value changes.
+    /// </summary>
     internal static string EscapeDocument(string document) => Escape(document, static c => c >= 0x7F);
 
     /// <summary>
-    /// The text as one word of a POSIX shell. Unsafe characters act on the line editor even inside quotes, so a text with any is replaced by
-    /// <paramref name="placeholder"/>.
+    /// Quotes text as one POSIX shell word. Text with unsafe characters is replaced by <paramref name="placeholder"/>, because they affect the line
+    /// editor even inside quotes.
     /// </summary>
     internal static string ShellWord(string text, string placeholder)
     {

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Server;
 
-/// <summary>Numbers as people read them.</summary>
+/// <summary>Formats numbers and times in human-readable form.</summary>
 internal static class Wording
 {
     private static readonly string[] Sizes = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];

@@ -1,9 +1,8 @@
 namespace RaftLog.Server.Cluster;
 
-/// <summary>What the controller answered.</summary>
-/// <param name="Bytes">The answer.</param>
+/// <summary>A response from the controller.</summary>
+/// <param name="Bytes">The response body.</param>
 /// <param name="IsRepeated">
-/// True when the request was sent more than once, because an answer did not come: the controller, or the one before, may have carried it out
-/// already.
+/// True when the request was resent because no response arrived. The current or previous controller may already have executed it.
 /// </param>
 internal readonly record struct ControllerAnswer(ReadOnlyMemory<byte> Bytes, bool IsRepeated);

@@ -1,8 +1,8 @@
 namespace RaftLog.Server.Cluster;
 
-/// <summary>Threads that may wait for a disk: cold reads belong there and never on a socket's thread.</summary>
+/// <summary>Threads that may block on disk I/O. Cold reads must run here, never on a socket thread.</summary>
 internal interface IBlockingThreads
 {
-    /// <summary>Has <paramref name="work"/> executed soon; false when more is queued than is bearable, and the work is not taken.</summary>
+    /// <summary>Queues <paramref name="work"/>. Returns false, without queuing it, when the queue is full.</summary>
     bool TryRun(IThreadPoolWorkItem work);
 }

@@ -5,7 +5,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>The cluster's metadata as handlers see it: the committed image, and the way to have it changed.</summary>
+/// <summary>Gives handlers the committed metadata image and the operations that change it.</summary>
 internal interface IClusterMetadata
 {
     /// <summary>The metadata as of the last committed entry. Immutable; take it once per request.</summary>
@@ -26,40 +26,43 @@ internal interface IClusterMetadata
     /// <summary>True when this broker has lost contact with the controller, so that other brokers may have newer metadata.</summary>
     bool IsStale { get; }
 
-    /// <summary>True when this broker is the controller, as far as it knows: decisions are taken here, not forwarded.</summary>
+    /// <summary>True when this broker considers itself the controller, so metadata changes are decided locally instead of forwarded.</summary>
     bool IsController { get; }
 
     /// <summary>
-    /// Has this broker decide, which works only while it is the controller: look at <see cref="IsController"/> first, and forward otherwise.
-    /// Completes when the decision is committed and this broker has applied it: new partitions are open, deleted ones are found no more.
+    /// Runs a controller decision on this broker. Check <see cref="IsController"/> first, and forward the request if it is false. Completes once the
+    /// decision is committed and applied locally: new partitions are open and deleted partitions are no longer found.
     /// </summary>
-    /// <exception cref="MetadataUnavailableException">No controller here and now; carries the error code to answer with.</exception>
+    /// <exception cref="MetadataUnavailableException">
+    /// This broker cannot currently act as controller. Carries the error code for the response.
+    /// </exception>
     Task<TResult> DecideAsync<TResult>(Func<MetadataMachine, Decision<TResult>> decide, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Asks the controller, wherever it is: this broker too. Finds it, and tries again when it moves, for a few seconds. When the answer
-    /// arrives, this broker has applied everything the controller had committed when it answered, so that a client reads what it wrote.
+    /// Calls the controller, which may be this broker, retrying for a few seconds if the controller changes. On return, this broker has applied
+    /// everything the controller had committed when it responded, so clients read their own writes.
     /// </summary>
-    /// <param name="kind">Something registered with <see cref="PeerCallDispatcher.RegisterController"/>.</param>
+    /// <param name="kind">A kind registered with <see cref="PeerCallDispatcher.RegisterController"/>.</param>
     /// <param name="request">Not kept after the returned task completes.</param>
-    /// <param name="cancellationToken">Gives up waiting; the controller may carry the request out nevertheless.</param>
+    /// <param name="cancellationToken">Cancels the wait. The controller may still execute the request.</param>
     /// <exception cref="MetadataUnavailableException">
-    /// No controller in time, or it refused; carries the error code to answer with. After REQUEST_TIMED_OUT it may have acted.
+    /// No controller responded in time, or it rejected the call. Carries the error code for the response. After REQUEST_TIMED_OUT the request may
+    /// have taken effect.
     /// </exception>
     Task<ControllerAnswer> CallControllerAsync(PeerCallKind kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Completes when this broker knows who leads its replicas of the partitions that these topics have gained, and after some seconds in any
-    /// case: a client that creates a topic waits for the leaders of that topic only.
+    /// Waits until the local replicas of these topics' new partitions know their leaders, or until the timeout. A client that creates a topic
+    /// therefore waits only for that topic's leaders.
     /// </summary>
     /// <param name="before">The metadata before the change.</param>
-    /// <param name="topics">The topics that the change is about.</param>
-    /// <param name="patience">How long to wait at most.</param>
+    /// <param name="topics">The changed topics.</param>
+    /// <param name="patience">The timeout.</param>
     Task LedAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan patience);
 
     /// <summary>
-    /// Creates a coordinator's topic, by asking the controller; a success when it exists. The error is retriable for the coordinator's
-    /// clients as long as too few brokers are registered. Requests for the same name share one creation.
+    /// Creates a coordinator's internal topic through the controller; succeeds if it already exists. While too few brokers are registered, the error
+    /// is retriable for the coordinator's clients. Concurrent requests for the same name share one creation.
     /// </summary>
     Task<CreateTopicResult> CreateInternalTopicAsync(string name, CancellationToken cancellationToken);
 
@@ -68,15 +71,15 @@ internal interface IClusterMetadata
     /// same name share one creation.
     /// </summary>
     /// <param name="names">The topics.</param>
-    /// <param name="askedBy">Who asked, for the log (<see cref="TopicNews"/>).</param>
-    /// <param name="created">Told of each topic that this request has created, also when nobody waits any more; null for nobody.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
+    /// <param name="askedBy">The requester, for logging (<see cref="TopicNews"/>).</param>
+    /// <param name="created">Optional callback for each topic that this request creates. Invoked even after the wait is cancelled.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(
         IReadOnlyCollection<string> names, string askedBy, Action<string>? created, CancellationToken cancellationToken);
 
-    /// <summary>A producer id that is used nowhere else (KP-38); -1 with an error when the controller gives none.</summary>
+    /// <summary>Returns a unique producer id (KP-38), or -1 and an error if the controller cannot allocate one.</summary>
     ValueTask<(long ProducerId, ErrorCode Error)> NextProducerIdAsync(CancellationToken cancellationToken);
 
-    /// <summary>A new topic's id: random and usable.</summary>
+    /// <summary>Generates a random, valid topic id.</summary>
     Guid NewTopicId();
 }

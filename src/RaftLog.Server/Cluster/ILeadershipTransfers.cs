@@ -4,16 +4,15 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>Has partitions' leaders hand over, wherever they are.</summary>
+/// <summary>Transfers the leadership of partitions led by any broker.</summary>
 internal interface ILeadershipTransfers
 {
     /// <summary>
-    /// Tells each leader, all at once. Completes when each has handed over or has not: at the latest when a transfer aborts, after about an
-    /// election timeout.
+    /// Starts all transfers in parallel and waits until each succeeds or fails. A transfer aborts after about one election timeout.
     /// </summary>
     /// <returns>
-    /// For each partition NONE when the other one leads, PREFERRED_LEADER_NOT_AVAILABLE when it could not take over, or why its leader was
-    /// not reached.
+    /// Per partition: NONE if the target now leads, PREFERRED_LEADER_NOT_AVAILABLE if it could not take over, or the error from contacting the
+    /// leader.
     /// </returns>
     Task<IReadOnlyDictionary<RaftGroupId, ErrorCode>> TransferAsync(
         IReadOnlyCollection<LeadershipTransfer> transfers, CancellationToken cancellationToken);

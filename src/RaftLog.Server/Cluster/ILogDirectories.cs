@@ -2,7 +2,7 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>What DescribeLogDirs tells of this broker's disk. Figures may be some seconds old.</summary>
+/// <summary>This broker's disk usage, for DescribeLogDirs. Values may be a few seconds old.</summary>
 internal interface ILogDirectories
 {
     /// <summary>The data directory's absolute path.</summary>
@@ -11,6 +11,6 @@ internal interface ILogDirectories
     /// <summary>Size and free bytes of its filesystem; -1 when unknown. Does not block.</summary>
     (long TotalBytes, long UsableBytes) Space { get; }
 
-    /// <summary>The replicas in it.</summary>
+    /// <summary>The replicas in the data directory.</summary>
     IEnumerable<Partition> Partitions { get; }
 }

@@ -6,11 +6,11 @@ namespace RaftLog.Server.Cluster;
 /// <summary>The metadata group's Raft state, for DescribeQuorum.</summary>
 internal interface IMetadataQuorum
 {
-    /// <summary>What this broker knows of the group now.</summary>
+    /// <summary>This broker's current view of the group.</summary>
     StateMachineReplicaStatus Status { get; }
 
     /// <summary>
-    /// How far each member has come, as its leader knows it, which a quorum has confirmed to lead; empty when this broker does not lead the group.
+    /// Returns each member's replication progress, after a quorum confirms this broker's leadership. Empty if this broker is not the leader.
     /// </summary>
     Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync();
 }

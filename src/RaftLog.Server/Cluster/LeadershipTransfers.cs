@@ -8,19 +8,19 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>Leadership transfers on this broker, and on others through calls between brokers.</summary>
+/// <summary>Transfers leadership locally, or by RPC when another broker is the leader.</summary>
 /// <remarks>
-/// A call carries, and its answer returns in the same order:
+/// Wire format (response rows are in request order):
 /// <code>
 /// request   count : int32 | count x { topic id : uuid | partition : int32 | epoch : int32 | to : int32 }
-/// answer    count x error : int16
+/// response  count x error : int16
 /// </code>
 /// </remarks>
 internal sealed class LeadershipTransfers : ILeadershipTransfers
 {
     private const int RowBytes = 28;
 
-    /// <summary>Raft gives a transfer up after an election timeout; the new leader needs another moment to make itself known.</summary>
+    /// <summary>Covers the election timeout after which Raft aborts a transfer, plus time for the new leader to announce itself.</summary>
     private static readonly TimeSpan HandoverMax = TimeSpan.FromSeconds(5);
 
     private readonly NodeId _self;
@@ -29,8 +29,8 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     private readonly TimeProvider _time;
 
     /// <param name="self">This broker.</param>
-    /// <param name="partitions">Its partitions.</param>
-    /// <param name="peers">Calls to the others.</param>
+    /// <param name="partitions">The local partitions.</param>
+    /// <param name="peers">The inter-broker RPC client.</param>
     /// <param name="time">The broker's clock.</param>
     internal LeadershipTransfers(NodeId self, IPartitionLookup partitions, IPeerCalls peers, TimeProvider time) =>
         (_self, _partitions, _peers, _time) = (self, partitions, peers, time);
@@ -49,7 +49,7 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
         return outcomes.SelectMany(static rows => rows).ToDictionary(static row => row.Group, static row => row.Error);
     }
 
-    /// <summary>Answers another broker's call, see <see cref="PeerCall"/>: this broker leads, and is to hand over.</summary>
+    /// <summary>Handles a <see cref="PeerCall"/> to transfer partitions that this broker leads.</summary>
     internal async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         var errors = await TransferHereAsync(Read(request), cancellationToken);
@@ -103,7 +103,7 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
         }
         catch (PeerCallException)
         {
-            // A leader that cannot be reached is about to be replaced by its own group.
+            // The Raft group will soon replace an unreachable leader anyway.
             return Fail(ErrorCode.BrokerNotAvailable);
         }
 
@@ -137,7 +137,7 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
         }
     }
 
-    /// <summary>Watches a partition until another term has a leader.</summary>
+    /// <summary>Watches a partition until a later term has a leader.</summary>
     private sealed class Handover : IPartitionWatcher, IDisposable
     {
         private readonly TaskCompletionSource<ErrorCode> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>What the log says about the cluster's topics. Event ids 4300-4399.</summary>
+/// <summary>Log messages about topics. Event ids 4300-4399.</summary>
 internal static partial class Log
 {
     [LoggerMessage(4300, LogLevel.Information, "Created topic {Topic} (partitions: {Partitions}, replicas: {Replicas}), asked for by {Who}")]

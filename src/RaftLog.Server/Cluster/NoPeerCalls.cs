@@ -3,7 +3,7 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>The calls of a broker that is alone: nobody answers.</summary>
+/// <summary>The RPC client of a standalone broker. Every call fails.</summary>
 internal sealed class NoPeerCalls : IPeerCalls
 {
     /// <inheritdoc/>

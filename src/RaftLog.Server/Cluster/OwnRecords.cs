@@ -7,18 +7,18 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>Writes records of the broker's own to a topic, through the leader of one of its partitions: always the same for one broker.</summary>
+/// <summary>Produces broker-generated records to a topic through a partition leader. The broker's id selects the partition.</summary>
 /// <remarks>
-/// A call carries:
+/// Wire format:
 /// <code>
 /// request   topic id : uuid | partition : int32 | count : int32 | count x { milliseconds since 1970 : int64 | value : compact bytes }
-/// answer    status : int8, see <see cref="ProduceStatus"/>
+/// response  status : int8, see <see cref="ProduceStatus"/>
 /// </code>
 /// </remarks>
 internal sealed class OwnRecords(IClusterMetadata cluster, IPartitionLookup partitions, IPeerCalls peers, PayloadPool payloads)
 {
-    /// <summary>Writes records, in one batch and in their order.</summary>
-    /// <returns>What keeps them from being written; null when they are committed. Those of a failed attempt may be there nevertheless.</returns>
+    /// <summary>Appends the records in order, as one batch.</summary>
+    /// <returns>Null once the records are committed, otherwise the failure reason. A failed attempt may still have written them.</returns>
     internal async Task<string?> AppendAsync(string topicName, IReadOnlyList<OwnRecord> records, CancellationToken cancellationToken)
     {
         var image = cluster.Image;
@@ -27,7 +27,7 @@ internal sealed class OwnRecords(IClusterMetadata cluster, IPartitionLookup part
         var group = topic.GroupOf(partition.Index);
         try
         {
-            // This broker's own replica knows first, and the controller of a broker that is alone is told of no leader.
+            // Prefer the local replica's status: it is more current than the metadata, and a standalone broker reports no leaders to its controller.
             var leadsHere = partitions.TryGet(group, out var replica) && replica.Status.IsLeader;
             var status = leadsHere
                 ? await AppendHereAsync(group, records, cancellationToken)
@@ -40,8 +40,8 @@ internal sealed class OwnRecords(IClusterMetadata cluster, IPartitionLookup part
         }
     }
 
-    /// <summary>Answers another broker's call, see <see cref="PeerCall"/>.</summary>
-    /// <exception cref="InvalidDataException">It is malformed.</exception>
+    /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
+    /// <exception cref="InvalidDataException">The request is malformed.</exception>
     internal async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         var (group, records) = Read(request);
@@ -119,5 +119,5 @@ internal sealed class OwnRecords(IClusterMetadata cluster, IPartitionLookup part
 
 /// <summary>A record without a key.</summary>
 /// <param name="TimestampMs">Milliseconds since 1970.</param>
-/// <param name="Value">Its value.</param>
+/// <param name="Value">The record value.</param>
 internal readonly record struct OwnRecord(long TimestampMs, byte[] Value);

@@ -7,14 +7,14 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Server.Cluster;
 
 /// <summary>
-/// Finds the high watermarks of partitions, also of those led elsewhere. It asks the leaders, with one call for each broker. Meant for figures that
-/// people look at, such as a group's lag: partitions whose leader does not answer are left out.
+/// Reads high watermarks from partition leaders, with one RPC per remote broker. Intended for monitoring values such as consumer lag: partitions
+/// whose leader does not respond are omitted.
 /// </summary>
 /// <remarks>
-/// A call carries, and its answer returns in the same order:
+/// Wire format (response rows are in request order):
 /// <code>
 /// request   count : int32 | count x { topic id : uuid | partition : int32 }
-/// answer    count x high watermark : int64, -1 where the broker asked does not lead, or does not know yet
+/// response  count x high watermark : int64, -1 if the broker is not the leader or does not know the value yet
 /// </code>
 /// </remarks>
 internal sealed class PartitionEnds(IClusterMetadata cluster, IPartitionLookup partitions, IPeerCalls peers)
@@ -22,8 +22,8 @@ internal sealed class PartitionEnds(IClusterMetadata cluster, IPartitionLookup p
     private const int RowBytes = 20;
 
     /// <summary>
-    /// Finds the high watermarks of partitions; those that are missing from the answer are not known now, or were not before
-    /// <paramref name="cancellationToken"/> ended the wait.
+    /// Returns the partitions' high watermarks. Omits any that are unknown or did not arrive before <paramref name="cancellationToken"/> was
+    /// cancelled.
     /// </summary>
     internal async Task<IReadOnlyDictionary<TopicPartition, long>> FindAsync(
         IReadOnlyCollection<TopicPartition> asked, CancellationToken cancellationToken)
@@ -50,7 +50,7 @@ internal sealed class PartitionEnds(IClusterMetadata cluster, IPartitionLookup p
         }
     }
 
-    /// <summary>Answers another broker's call, see <see cref="PeerCall"/>.</summary>
+    /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
     internal ValueTask<ReadOnlyMemory<byte>> AnswerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         var reader = new KafkaReader(request);
@@ -81,7 +81,7 @@ internal sealed class PartitionEnds(IClusterMetadata cluster, IPartitionLookup p
     private long EndHere(RaftGroupId group) =>
         partitions.TryGet(group, out var partition) && partition.Status is { CanServe: true } status ? status.HighWatermark.Value : -1;
 
-    /// <summary>The newer of what the controller was told and what this broker's own replica knows.</summary>
+    /// <summary>Returns the leader according to the metadata or the local replica, whichever has the newer epoch.</summary>
     private NodeId LeaderOf(PartitionImage reported, RaftGroupId group) =>
         partitions.TryGet(group, out var partition) && partition.Status is { Leader.IsNone: false } status && status.LeaderEpoch > reported.LeaderEpoch
             ? status.Leader
@@ -97,7 +97,7 @@ internal sealed class PartitionEnds(IClusterMetadata cluster, IPartitionLookup p
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException)
         {
-            // That broker is gone, too slow, or of a release without this call. The answers of the others still count.
+            // The broker is down, too slow, or too old to support this call. Responses from other brokers are still used.
             return [];
         }
     }

@@ -2,39 +2,37 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>Answers one kind of call.</summary>
-/// <param name="from">The broker that asks.</param>
+/// <summary>Handles one kind of inter-broker RPC.</summary>
+/// <param name="from">The calling broker.</param>
 /// <param name="request">Valid until the returned task completes.</param>
-/// <param name="cancellationToken">Cancelled when nobody waits any more.</param>
+/// <param name="cancellationToken">Cancelled when the caller stops waiting.</param>
 internal delegate ValueTask<ReadOnlyMemory<byte>> PeerCall(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);
 
 /// <summary>
-/// Hands other brokers' calls to the handler registered for their kind. Everything is registered while the broker starts; a call without a handler is
-/// refused. Any thread.
+/// Routes inter-broker RPCs to the handler for their kind, and rejects kinds with no handler. All handlers are registered at startup. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Calls to the controller are registered with <see cref="RegisterController"/> and made with
-/// <see cref="IClusterMetadata.CallControllerAsync"/>: both sides share an envelope that says "not the controller" and up to where the
-/// caller's metadata has to follow before the answer may be used.
+/// Controller RPCs are registered with <see cref="RegisterController"/> and sent with <see cref="IClusterMetadata.CallControllerAsync"/>. Their
+/// response envelope can signal "not the controller", and carries the metadata position that the caller must reach before using the response.
 /// </remarks>
 internal sealed class PeerCallDispatcher : IPeerCallHandler
 {
-    /// <summary>How every release begins its refusal of a kind that it does not know.</summary>
+    /// <summary>The prefix of the error message for an unknown kind. It is the same in every release.</summary>
     internal const string Unanswered = "This broker does not answer calls of kind";
 
     private readonly Entry?[] _entries = new Entry?[256];
 
     private sealed record Entry(PeerCall Call, bool NeedsController);
 
-    /// <summary>What a controller call's answer is wrapped with; set once, before the first such call is let in.</summary>
+    /// <summary>Wraps controller responses in their envelope. Set once, before the first controller call is accepted.</summary>
     internal Func<PeerCall, PeerCall> ControllerEnvelope { get; set; } = static call => call;
 
-    /// <summary>Has <paramref name="call"/> answer a kind, on any broker.</summary>
+    /// <summary>Registers <paramref name="call"/> as the handler for a kind that any broker serves.</summary>
     internal void Register(PeerCallKind kind, PeerCall call) => Add(kind, new Entry(call, NeedsController: false));
 
     /// <summary>
-    /// Has <paramref name="call"/> answer a kind while this broker is the controller. It may throw
-    /// <see cref="MetadataUnavailableException"/>, which the caller meets as one.
+    /// Registers <paramref name="call"/> as the handler for a kind that only the controller serves. A <see cref="MetadataUnavailableException"/> from
+    /// the handler is rethrown on the caller.
     /// </summary>
     internal void RegisterController(PeerCallKind kind, PeerCall call) => Add(kind, new Entry(call, NeedsController: true));
 

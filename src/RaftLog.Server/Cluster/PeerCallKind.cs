@@ -1,83 +1,89 @@
 namespace RaftLog.Server.Cluster;
 
-/// <summary>What a broker asks another one. The numbers are on the peer wire: they are never reused.</summary>
+/// <summary>The kinds of inter-broker RPC. The numbers are part of the wire format and are never reused.</summary>
 /// <remarks>
-/// What a kind's request and answer look like never changes, since brokers of two releases talk to each other during an upgrade. Another form is
-/// another kind, which the old one is answered beside; it is called once the cluster's format level says that every broker answers it.
+/// A kind's request and response formats never change, because two releases interoperate during an upgrade. A new format needs a new kind, and the
+/// old kind stays supported. Brokers send the new kind only once the format level guarantees that every broker supports it.
 /// </remarks>
 internal enum PeerCallKind : byte
 {
     /// <summary>Not a call.</summary>
     None = 0,
 
-    /// <summary>Forming: who are you, and how was the cluster formed that you know of?</summary>
+    /// <summary>Bootstrap: returns the seed's identity and how its cluster was formed.</summary>
     DescribeSeed = 1,
 
-    /// <summary>Who leads the metadata group, as far as you know?</summary>
+    /// <summary>Returns the metadata leader known to the receiver.</summary>
     FindController = 2,
 
-    /// <summary>Remember how old my data directory is. Earlier releases refuse it, which costs nothing.</summary>
+    /// <summary>Stores the generation of the caller's data directory on the receiver. Earlier releases reject it, which is harmless.</summary>
     RememberAge = 3,
 
-    /// <summary>Which brokers are registered, as far as you know, and where are they? Earlier releases refuse it, and the asking one is no worse off.</summary>
+    /// <summary>Returns the registered brokers known to the receiver, with their addresses. Earlier releases reject it, which is harmless.</summary>
     ListBrokers = 4,
 
-    /// <summary>Exchanges metadata terms, to detect a metadata recovery (ADR 0030). Earlier releases refuse it.</summary>
+    /// <summary>Exchanges metadata terms, to detect a metadata recovery (ADR 0030). Earlier releases reject it.</summary>
     CompareMetadataHistory = 5,
 
-    /// <summary>To the controller: a broker registers.</summary>
+    /// <summary>To the controller: register a broker.</summary>
     RegisterBroker = 16,
 
-    /// <summary>To the controller: a broker lives.</summary>
+    /// <summary>To the controller: a broker heartbeat.</summary>
     BrokerHeartbeat = 17,
 
-    /// <summary>To the controller: a broker wants producer ids to hand out.</summary>
+    /// <summary>To the controller: allocate a block of producer ids.</summary>
     AllocateProducerIds = 18,
 
-    /// <summary>To the controller: clients asked for topics that do not exist.</summary>
+    /// <summary>To the controller: auto-create topics that clients requested.</summary>
     AutoCreateTopics = 19,
 
-    /// <summary>To the controller: a coordinator needs its topic.</summary>
+    /// <summary>To the controller: create a coordinator's internal topic.</summary>
     CreateInternalTopic = 20,
 
     /// <summary>To the controller: a broker has applied deletions.</summary>
     ConfirmTopicDeletions = 21,
 
-    /// <summary>To the controller: who leads, is in sync and belongs to partitions, as their leaders see it.</summary>
+    /// <summary>To the controller: leaders report their partitions' leadership, ISR and membership.</summary>
     ReportPartitions = 22,
 
     /// <summary>
-    /// To the controller: have a quorum confirm that your metadata are the latest. From <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/> on.
+    /// To the controller: confirm with a quorum that its metadata is current. Requires
+    /// <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.
     /// </summary>
     ConfirmMetadata = 23,
 
-    /// <summary>To the controller: a client's whole Kafka request that only the controller can answer.</summary>
+    /// <summary>To the controller: a forwarded Kafka request that only the controller can handle.</summary>
     ForwardRequest = 32,
 
-    /// <summary>To a leader: hand partitions over to other replicas.</summary>
+    /// <summary>To a leader: transfer partition leadership to other replicas.</summary>
     TransferLeadership = 33,
 
-    /// <summary>To a leader: up to where may consumers read these partitions?</summary>
+    /// <summary>To a leader: return the high watermarks of partitions.</summary>
     ReadPartitionEnds = 34,
 
-    /// <summary>What do you hold of these partitions? From <see cref="Coordination.Configs.ClusterFeatures.SurvivorsLevel"/> on.</summary>
+    /// <summary>
+    /// Describes the receiver's replicas of the given partitions. Requires <see cref="Coordination.Configs.ClusterFeatures.SurvivorsLevel"/>.
+    /// </summary>
     DescribeReplicas = 35,
 
-    /// <summary>To a leader: append records of mine. Earlier releases refuse it, and the records wait.</summary>
+    /// <summary>To a leader: append broker-generated records. Earlier releases reject it, and the records stay queued.</summary>
     AppendOwnRecords = 36,
 
     /// <summary>
-    /// To a coordinator: are these partitions in their transactions, or may they join? From <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/> on.
+    /// To a coordinator: verify that partitions are in their transactions, or add them. Requires
+    /// <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.
     /// </summary>
     JoinTransactions = 37,
 
-    /// <summary>To a leader: end transactions in these partitions. From <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/> on.</summary>
+    /// <summary>To a leader: append transaction markers. Requires <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.</summary>
     AppendMarkers = 38,
 
-    /// <summary>Handle this Kafka request for a caller of my admin API. Earlier releases refuse it, and the caller is told so.</summary>
+    /// <summary>Handles a Kafka request on behalf of an admin API caller. Earlier releases reject it, and the caller gets an error.</summary>
     HandleAsClient = 39,
 
-    /// <summary>Report how you do, for a caller of my admin API. Earlier releases refuse it, and the answer goes without them.</summary>
+    /// <summary>
+    /// Returns the receiver's status for the admin API. Brokers on earlier releases reject it and are omitted from the API response.
+    /// </summary>
     Report = 40,
 
     /// <summary>To a leader: list or discard a partition's corrupt ranges. Earlier releases reject it, and the admin API returns 503.</summary>

@@ -7,15 +7,15 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Cluster;
 
 /// <summary>
-/// What a broker asks and hears of others' replicas. Big-endian:
+/// Encodes and decodes the DescribeReplicas RPC. Big-endian:
 /// <code>
 /// request   count : int32 | count x { topic id : uuid | partition : int32 }
-/// answer    count : int32 | count x { topic id : uuid | partition : int32 | replica : uuid | flags : int8 | term : int32 | last term : int32
+/// response  count : int32 | count x { topic id : uuid | partition : int32 | replica : uuid | flags : int8 | term : int32 | last term : int32
 ///           | last index : int64 | end offset : int64 | voters | outgoing voters }
 /// voters    count : int32 | count x { node : int32 | uuid }
-/// flags     1 leads | 2 damaged | 4 suspect | 8 being filled | 16 closed
+/// flags     1 leader | 2 corrupt | 4 suspect | 8 refilling | 16 closed | 32 missed a configuration
 /// </code>
-/// A broker leaves out what it has no replica of.
+/// A broker omits partitions for which it has no replica.
 /// </summary>
 internal static class ReplicaLogsCodec
 {
@@ -29,7 +29,7 @@ internal static class ReplicaLogsCodec
         writer.WriteInt32(group.Partition);
     });
 
-    /// <exception cref="InvalidDataException">The bytes are no request.</exception>
+    /// <exception cref="InvalidDataException">The request is malformed.</exception>
     internal static List<RaftGroupId> DecodeRequest(ReadOnlyMemory<byte> bytes)
     {
         var reader = new KafkaReader(bytes);
@@ -54,9 +54,9 @@ internal static class ReplicaLogsCodec
         WriteMembers(ref writer, log.OutgoingVoters);
     });
 
-    /// <param name="from">Who answered: the replicas are its own.</param>
-    /// <param name="bytes">The answer.</param>
-    /// <exception cref="InvalidDataException">The bytes are no answer.</exception>
+    /// <param name="from">The responding broker, which hosts the replicas.</param>
+    /// <param name="bytes">The response.</param>
+    /// <exception cref="InvalidDataException">The response is malformed.</exception>
     internal static List<ReplicaLog> DecodeAnswer(NodeId from, ReadOnlyMemory<byte> bytes)
     {
         var reader = new KafkaReader(bytes);

@@ -6,21 +6,19 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>
-/// Logs which topics are created, altered and deleted, and which client asked for it. Only the broker that carried the request out logs it.
-/// </summary>
-/// <param name="logger">The log.</param>
-/// <param name="configs">Says which topics are to be compacted.</param>
+/// <summary>Logs topic creations, changes and deletions, with the requesting client. Only the broker that executed the request logs it.</summary>
+/// <param name="logger">The logger.</param>
+/// <param name="configs">Provides each topic's cleanup policy.</param>
 internal sealed class TopicNews(ILogger logger, ConfigLookup configs)
 {
-    /// <summary>Who asks when no client does: a coordinator that needs its topic.</summary>
+    /// <summary>The requester name logged when a coordinator creates its internal topic.</summary>
     internal const string Ourselves = "the cluster itself";
 
-    /// <summary>A client as the log names it.</summary>
+    /// <summary>Describes a client for log messages.</summary>
     internal static string NameOf(RequestContext context) =>
         context.ClientId.Length == 0 ? $"a client at {context.Client.Address}" : $"client '{LoggedId.Of(context.ClientId)}' at {context.Client.Address}";
 
-    /// <summary>A topic is there that was not.</summary>
+    /// <summary>Logs a topic's creation.</summary>
     internal void Created(MetadataImage after, string name, string askedBy)
     {
         if (!after.TryGetTopic(name, out var topic)) return;
@@ -29,7 +27,7 @@ internal sealed class TopicNews(ILogger logger, ConfigLookup configs)
         if (AwaitsCompaction(after, topic)) TellOfCompaction(after, topic);
     }
 
-    /// <summary>A topic may have more partitions than before.</summary>
+    /// <summary>Logs an increase in a topic's partition count, if there was one.</summary>
     internal void Grown(MetadataImage before, MetadataImage after, string name, string askedBy)
     {
         if (!before.TryGetTopic(name, out var old) || !after.TryGetTopic(old.Id, out var topic) || topic.Partitions.Length <= old.Partitions.Length) return;
@@ -37,24 +35,26 @@ internal sealed class TopicNews(ILogger logger, ConfigLookup configs)
         TellOfWitnesses(after, name, topic.Partitions.Skip(old.Partitions.Length));
     }
 
-    /// <summary>A topic is there no more.</summary>
+    /// <summary>Logs a topic's deletion.</summary>
     internal void Deleted(MetadataImage before, Guid id, string askedBy)
     {
         if (before.TryGetTopic(id, out var topic)) Log.TopicDeleted(logger, topic.Name, topic.Partitions.Length, topic.ReplicationFactor, askedBy);
     }
 
-    /// <summary>A topic's configs may have changed.</summary>
+    /// <summary>Warns if a config change enabled compaction before the cluster supports it.</summary>
     internal void Altered(MetadataImage before, MetadataImage after, string name)
     {
         if (!after.TryGetTopic(name, out var topic) || !AwaitsCompaction(after, topic)) return;
         if (!before.TryGetTopic(topic.Id, out var old) || !AwaitsCompaction(before, old)) TellOfCompaction(after, topic);
     }
 
-    /// <summary>Some broker could not read a compacted log. Of internal topics their coordinators tell.</summary>
+    /// <summary>
+    /// True for a compacted topic while the format level is too low for compaction. Internal topics are excluded because their coordinators log this.
+    /// </summary>
     private bool AwaitsCompaction(MetadataImage image, TopicImage topic) =>
         image.FormatLevel < ClusterFeatures.CompactionLevel && !topic.IsInternal && configs.TopicSettings(image, topic).CleanupPolicy.HasFlag(CleanupPolicy.Compact);
 
-    /// <summary>Partitions that were created without the witness that they need (ADR 0012). Below its format level none is expected.</summary>
+    /// <summary>Warns about partitions created without a required witness (ADR 0012), unless the format level does not support witnesses.</summary>
     private void TellOfWitnesses(MetadataImage image, string topic, IEnumerable<PartitionImage> created)
     {
         if (image.FormatLevel < ClusterFeatures.WitnessLevel || created.FirstOrDefault(static partition => partition.LacksWitness) is not { } partition) return;

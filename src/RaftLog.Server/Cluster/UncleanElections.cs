@@ -10,33 +10,33 @@ using RaftLog.Replication;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>Finds what this broker holds of a partition (<see cref="Survivors.Describe"/>). May block.</summary>
+/// <summary>Describes this broker's replicas of a partition (<see cref="Survivors.Describe"/>). May block.</summary>
 internal delegate IReadOnlyList<ReplicaDescription> ReplicaFinder(RaftGroupId group, TopicPartition name, Term survivedIn);
 
 /// <summary>
-/// Has partitions go on from the best log that is left when their majority is lost for good (ADR 0013): asks who holds what, says what may be missing, has the
-/// controller decide, and waits for the new leaders.
+/// Recovers partitions that have permanently lost their majority from the best surviving log (ADR 0013). Surveys the replicas, logs the possible data
+/// loss, runs the controller's decision and waits for the new leaders.
 /// </summary>
 /// <param name="cluster">The metadata.</param>
-/// <param name="find">What this broker holds.</param>
-/// <param name="peers">Calls to the others.</param>
+/// <param name="find">Describes the local replicas.</param>
+/// <param name="peers">The inter-broker RPC client.</param>
 /// <param name="time">The broker's clock.</param>
-/// <param name="logger">The log.</param>
+/// <param name="logger">The logger.</param>
 internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder find, IPeerCalls peers, TimeProvider time, ILogger logger)
 {
-    /// <summary>A live broker answers within milliseconds, unless it has to open a log for that.</summary>
+    /// <summary>The survey timeout. A live broker responds within milliseconds unless it must open a log first.</summary>
     private static readonly TimeSpan AskPatience = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Elects; for the controller only.</summary>
-    /// <param name="asked">Which partitions; null for all that have no leader.</param>
-    /// <param name="patience">How long whoever asks waits.</param>
+    /// <summary>Runs unclean elections. Controller only.</summary>
+    /// <param name="asked">The partitions, or null for all leaderless partitions.</param>
+    /// <param name="patience">The request timeout.</param>
     /// <exception cref="MetadataUnavailableException">This broker is not the controller any more.</exception>
-    /// <exception cref="TimeoutException">The patience ended before it was decided.</exception>
+    /// <exception cref="TimeoutException">The timeout expired before the decision was committed.</exception>
     internal async Task<ImmutableArray<ElectionResult>> ElectAsync(ImmutableArray<(string Topic, int Partition)>? asked, TimeSpan patience)
     {
-        // Before anything else: the survey takes a part of the patience.
+        // Start the timer first: the survey counts toward the timeout.
         var limit = Task.Delay(patience, time);
         var survey = await SurveyAsync(cluster.Image, asked);
         var decided = cluster.DecideAsync(
@@ -58,14 +58,14 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
         return results;
     }
 
-    /// <summary>Answers another broker's call, see <see cref="PeerCall"/>.</summary>
+    /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
     internal async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         var groups = ReplicaLogsCodec.DecodeRequest(request);
         return ReplicaLogsCodec.EncodeAnswer(await DescribeHereAsync(cluster.Image, groups));
     }
 
-    /// <summary>Before anything is decided, so that it is on record whatever becomes of the decision.</summary>
+    /// <summary>Logs the possible data loss before the decision is proposed, so that it is recorded whatever the outcome.</summary>
     private void Announce(ElectionResult result)
     {
         if (result.Survivor is not { } survivor) return;
@@ -85,10 +85,10 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
             where names is null || names[topic.Name].Contains(partition.Index)
             select (Group: topic.GroupOf(partition.Index), Partition: partition)).ToList();
 
-        // Fenced brokers are asked too: what they say is welcome, and nobody waits for them.
+        // Fenced brokers are surveyed too, but their responses are optional.
         var answers = await Task.WhenAll(image.Brokers.Values.Select(async broker =>
         {
-            // Older releases don't answer; the decision says so.
+            // Older releases do not support the call; the decision reports that.
             if (image.FormatLevel < ClusterFeatures.SurvivorsLevel && broker.Id != cluster.SelfId) return (Broker: broker, Logs: []);
             List<RaftGroupId> groups = [.. partitions.Where(row => row.Partition.HasReplicaOn(broker.Id)).Select(static row => row.Group)];
             return (Broker: broker, Logs: groups.Count == 0 ? [] : await AskAsync(image, broker.Id, groups));
@@ -101,7 +101,7 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
         };
     }
 
-    /// <summary>Null when there is no answer.</summary>
+    /// <summary>Returns null if the broker does not respond.</summary>
     private async Task<IReadOnlyList<ReplicaLog>?> AskAsync(MetadataImage image, NodeId broker, List<RaftGroupId> groups)
     {
         if (broker == cluster.SelfId) return await DescribeHereAsync(image, groups);
@@ -117,7 +117,7 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
         }
     }
 
-    /// <summary>Finding a replica may wait for its pump, or for the disk.</summary>
+    /// <summary>Runs on the thread pool, because describing a replica may block on its pump or on the disk.</summary>
     private Task<List<ReplicaLog>> DescribeHereAsync(MetadataImage image, List<RaftGroupId> groups) => Task.Run(() =>
     {
         var logs = new List<ReplicaLog>();
@@ -149,7 +149,7 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
 
     private static ReplicaIdentity Identity(Member member) => new(member.Node, member.ReplicaUuid);
 
-    /// <summary>True when the survivor leads, which it has reported then, and where there is nothing to wait for.</summary>
+    /// <summary>True once the surviving replica has reported that it leads, or if there is nothing to wait for.</summary>
     private bool IsLed(ElectionResult result) =>
         result.Survivor is not { } survivor
         || !cluster.Image.TryGetTopic(result.Topic, out var topic)

@@ -7,18 +7,20 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Connections;
 
 /// <summary>
-/// One client connection: cuts the stream into requests and hands each to its handler on the thread that received it, in order. Answers
-/// go through the <see cref="ResponseQueue"/>.
+/// A client connection. Splits the byte stream into requests and dispatches them in order on the receiving thread. Responses go through the
+/// <see cref="ResponseQueue"/>.
 /// </summary>
 /// <remarks>
-/// What bounds a connection: frames by length before they are waited for; bytes being read or worked on by the broker's budget;
-/// requests in flight and bytes unsent by the queue, over whose bounds nothing is read; time by <see cref="CheckTimeouts"/>.
+/// A frame's length is checked before its body is awaited. Request bytes count against the broker's memory budget. Reading pauses while the response
+/// queue exceeds its limit on in-flight requests or unsent bytes. <see cref="CheckTimeouts"/> enforces the time limits.
 /// </remarks>
 internal sealed class ClientConnection
 {
     private const long None = 0;
 
-    /// <summary>The request memory that a connection gets without waiting, so that slow, large requests of others do not hold up its heartbeats.</summary>
+    /// <summary>
+    /// The request memory that a connection gets without waiting, so that other clients' slow, large requests do not delay its heartbeats.
+    /// </summary>
     private const int GuaranteedBytes = 4 << 10;
 
     private static readonly TimeSpan ReportedMemoryWait = TimeSpan.FromSeconds(5);
@@ -53,22 +55,22 @@ internal sealed class ClientConnection
         _lastActivityTimestamp = services.Time.GetTimestamp();
     }
 
-    /// <summary>Who is connected.</summary>
+    /// <summary>The connected client.</summary>
     internal ClientIdentity Client { get; }
 
-    /// <summary>Requests read and not yet answered.</summary>
+    /// <summary>The number of requests read whose responses are not yet written.</summary>
     internal int InFlight => _answers.InFlight;
 
-    /// <summary>Serves the connection until it ends; returns why it did.</summary>
+    /// <summary>Serves the connection until it closes, and returns the close reason.</summary>
     internal async Task<ConnectionEnd> RunAsync()
     {
-        // Who is gone must not keep a place for as long as it is muted.
+        // A disconnected client must not hold its connection slot until its throttle time expires.
         using var closed = _transport.ConnectionClosed.UnsafeRegister(static state => ((ClientConnection)state!)._answers.EndMutes(), this);
         try
         {
             await ReadAsync();
 
-            // What was read is finished, also for a client that has closed its own direction only.
+            // Finish the requests already read: the client may only have half-closed the connection.
             Note(ConnectionEnd.ByClient);
             _answers.Hurry();
             await _answers.WaitUntilEmptyAsync();
@@ -77,7 +79,7 @@ internal sealed class ClientConnection
         {
             Note(ConnectionEnd.ByClient);
         }
-#pragma warning disable CA1031 // The connection's one seam: whatever breaks here ends this connection and nothing else.
+#pragma warning disable CA1031 // Exception boundary: any failure closes only this connection.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -89,7 +91,7 @@ internal sealed class ClientConnection
         return Reason ?? ConnectionEnd.ByClient;
     }
 
-    /// <summary>Reads nothing more; answers that are ready still leave.</summary>
+    /// <summary>Stops reading. Responses that are ready are still sent.</summary>
     internal void End(ConnectionEnd reason)
     {
         Note(reason);
@@ -104,10 +106,10 @@ internal sealed class ClientConnection
         _services.RequestMemory.Return(this, bytes);
     }
 
-    /// <summary>Hears the client again, whatever quota it is over.</summary>
+    /// <summary>Unmutes the connection, even if the client is over a quota.</summary>
     internal void EndMute() => _answers.EndMute();
 
-    /// <summary>Cuts the connection off.</summary>
+    /// <summary>Aborts the connection.</summary>
     internal void Abort(ConnectionEnd reason)
     {
         Note(reason);
@@ -115,14 +117,14 @@ internal sealed class ClientConnection
         _transport.Abort();
     }
 
-    /// <summary>Lets what is in flight finish, then closes.</summary>
+    /// <summary>Lets in-flight requests finish, then closes.</summary>
     internal void Drain()
     {
         End(ConnectionEnd.Drained);
         _answers.Hurry();
     }
 
-    /// <summary>Cuts the connection off when the certificate that it came in with has been withdrawn. Any thread.</summary>
+    /// <summary>Aborts the connection if the client certificate has been revoked. Thread-safe.</summary>
     internal void CheckCertificate()
     {
         if (_certificate?.Problem() is not { } problem) return;
@@ -130,7 +132,7 @@ internal sealed class ClientConnection
         Abort(ConnectionEnd.LoginFailed);
     }
 
-    /// <summary>Ends the connection when the client takes longer than it may. Any thread.</summary>
+    /// <summary>Closes the connection if the client has exceeded a timeout. Thread-safe.</summary>
     internal void CheckTimeouts()
     {
         var options = _services.Options;
@@ -148,7 +150,7 @@ internal sealed class ClientConnection
         }
         else if (_answers.InFlight == 0 && HasPassed(Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _answers.LastHeldUpTimestamp), options.IdleTimeout))
         {
-            // Nothing is under way, so this is an end like the client's own and no reset: clients report those as errors (KP-6).
+            // Nothing is in flight, so close gracefully. Clients report a TCP reset as an error (KP-6).
             Log.ConnectionTimedOut(_services.Logger, Client, "it was idle");
             End(ConnectionEnd.Idle);
         }
@@ -183,7 +185,7 @@ internal sealed class ClientConnection
             var arrived = buffer.Length;
             var taken = Reason is null ? TakeFrames(ref buffer) : Taken.Refused;
 
-            // When full, what is left has not been looked at: it must be offered again without waiting for more.
+            // If the queue is full, leave the remaining bytes unexamined so that the next read returns them without waiting for more data.
             _input.AdvanceTo(buffer.Start, taken == Taken.UntilFull ? buffer.Start : buffer.End);
             if (taken == Taken.Refused || (taken == Taken.All && result.IsCompleted)) break;
             if (taken == Taken.UntilFull) await WaitForRoomAsync();
@@ -192,13 +194,13 @@ internal sealed class ClientConnection
         }
     }
 
-    /// <summary>Dispatches the whole frames of what was read, as far as there is room.</summary>
+    /// <summary>Dispatches the complete frames in the buffer until the response queue is full.</summary>
     private Taken TakeFrames(ref ReadOnlySequence<byte> buffer)
     {
         var isHeld = _answers.TryHold();
         try
         {
-            // Nothing is left: the next request is waited for where it arrives, and by then there may be room.
+            // With an empty buffer, wait on the socket even if the queue is full: it may have room by the time the next request arrives.
             while (buffer.IsEmpty || !_answers.IsFull)
             {
                 _frames.ContentBytesMax = RequestBytesMax;
@@ -248,7 +250,7 @@ internal sealed class ClientConnection
         }
 
         var charged = IsBeforeLogin ? 0 : Math.Max(_frameChargedBytes, frame.Memory.Length);
-        // A frame that has arrived as a whole is in memory already, so it is charged even beyond the budget. Then the next read waits.
+        // A complete frame is already in memory, so charge it even if that exceeds the budget. The next read then waits.
         if (charged > _frameChargedBytes) _services.RequestMemory.Take(charged - _frameChargedBytes);
         _frameChargedBytes = 0;
         Interlocked.Add(ref _dispatchedBytes, charged);
@@ -267,10 +269,10 @@ internal sealed class ClientConnection
         Interlocked.CompareExchange(ref _frameStartedTimestamp, _services.Time.GetTimestamp(), None);
     }
 
-    /// <summary>Charges what an incomplete frame takes before more of it is read; a new one is not begun while the budget is exceeded.</summary>
+    /// <summary>Reserves memory for a partial frame before reading more of it. No new frame starts while the budget is exceeded.</summary>
     private Task PrepareAsync()
     {
-        // Unauthenticated clients must not use up the budget of the others. Their number and their requests are limited instead.
+        // Unauthenticated clients must not consume the shared budget. Their connections and requests have separate limits.
         if (IsBeforeLogin) return Task.CompletedTask;
         var wanted = _frames.WantedBytes;
         var more = Math.Max(wanted - _frameChargedBytes, 0);
@@ -306,14 +308,14 @@ internal sealed class ClientConnection
         _frames.Prepare();
     }
 
-    /// <summary>After a wait that was ours and not the client's.</summary>
+    /// <summary>Restarts the frame timeout after a delay that the broker caused.</summary>
     private void RestartFrameClock()
     {
         if (Interlocked.Read(ref _frameStartedTimestamp) != None)
             Interlocked.Exchange(ref _frameStartedTimestamp, _services.Time.GetTimestamp());
     }
 
-    /// <summary>What the first bytes of a connection say when they are not Kafka's; they read as an absurd length.</summary>
+    /// <summary>Identifies a non-Kafka protocol from the connection's first bytes, which would otherwise parse as an absurd frame length.</summary>
     private string? ForeignStart(in ReadOnlySequence<byte> buffer)
     {
         if (Interlocked.Read(ref _requestsRead) > 0 || buffer.Length < FrameReader.PrefixBytes) return null;
@@ -350,13 +352,13 @@ internal sealed class ClientConnection
 
     private enum Taken : byte
     {
-        /// <summary>Every whole frame.</summary>
+        /// <summary>All complete frames were dispatched.</summary>
         All,
 
-        /// <summary>As many as there was room for; more may be there.</summary>
+        /// <summary>The response queue filled up; more frames may be buffered.</summary>
         UntilFull,
 
-        /// <summary>The connection ends.</summary>
+        /// <summary>The connection is closing.</summary>
         Refused,
     }
 }

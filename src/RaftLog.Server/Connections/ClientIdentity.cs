@@ -7,15 +7,15 @@ using RaftLog.Server.Security.Logins;
 
 namespace RaftLog.Server.Connections;
 
-/// <summary>Who is at the other end of a connection, as far as handlers and the log may know.</summary>
-/// <param name="listener">The listener the connection came in by; what clients are told about brokers depends on it (KP-13).</param>
+/// <summary>Identifies a connection's client for handlers and log messages.</summary>
+/// <param name="listener">The listener that accepted the connection. It determines the advertised broker addresses (KP-13).</param>
 /// <param name="address">The remote address.</param>
 internal sealed class ClientIdentity(string listener, IPEndPoint address) : INamesRepeats
 {
     /// <summary>The principal of a connection that did not authenticate, in Kafka's form.</summary>
     internal const string Anonymous = "User:ANONYMOUS";
 
-    /// <summary>What comes before a user's name in a principal.</summary>
+    /// <summary>The prefix of a user principal.</summary>
     internal const string UserPrefix = "User:";
 
     /// <summary>The listener's name.</summary>
@@ -24,33 +24,33 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : INam
     /// <summary>The remote address.</summary>
     internal IPEndPoint Address => address;
 
-    /// <summary>What protects the connection.</summary>
+    /// <summary>The connection's security protocol.</summary>
     internal ListenerSecurity Security { get; init; }
 
-    /// <summary>Kafka's form of the principal; changes once, when the client logs in.</summary>
+    /// <summary>The principal, in Kafka's format. Changes once, when the client authenticates.</summary>
     internal string Principal { get; set; } = Anonymous;
 
-    /// <summary>How it logs in; null on a listener that asks nobody who they are.</summary>
+    /// <summary>The SASL state, or null on a listener without SASL.</summary>
     internal Login? Login { get; set; }
 
-    /// <summary>What it may do, as far as that was asked; null before.</summary>
+    /// <summary>Cached authorization results; null until the first check.</summary>
     internal KnownAnswers? KnownAnswers { get; set; }
 
-    /// <summary>Which permissions it was said to lack of late; null while none is missing.</summary>
+    /// <summary>Recently logged authorization denials; null until the first denial.</summary>
     internal ToldRefusals? ToldRefusals { get; set; }
 
-    /// <summary>When stale metadata first left this connection without a leader; null if that never happened.</summary>
+    /// <summary>The time at which stale metadata first left this connection without a leader; null if that never happened.</summary>
     internal long? FirstStaleResponse { get; set; }
 
-    /// <summary>The client library by its own account (KIP-511); null until it has said so.</summary>
+    /// <summary>The client's self-reported library (KIP-511); null until reported.</summary>
     internal (string Name, string Version)? Software { get; set; }
 
-    /// <summary>The beginning of the <c>client.id</c> of its first request; null until there is one.</summary>
+    /// <summary>The first <c>client.id</c> seen on this connection, truncated; null until a request has one.</summary>
     internal string? Id { get; private set; }
 
     /// <summary>
-    /// The client without what is new with each connection: the port, and the number that libraries put behind the id of each new client. Who has yet to
-    /// log in is an address only: with names of their own choice, strangers could fill the log.
+    /// The key for rate-limiting log lines about this client. Omits the parts that change with each connection: the port and the client id's numeric
+    /// suffix. Unauthenticated clients are keyed by address only, so that they cannot flood the log by varying their names.
     /// </summary>
     public string RepeatName
     {
@@ -63,13 +63,13 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : INam
         }
     }
 
-    /// <summary>Keeps the id of the first request that has one.</summary>
+    /// <summary>Records the first non-empty client id.</summary>
     internal void NoteId(string? clientId)
     {
         if (Id is null && !string.IsNullOrEmpty(clientId)) Id = LoggedId.Of(clientId);
     }
 
-    /// <summary><c>127.0.0.1:51234 (client.id 'orders', apache-kafka-java 3.9.0)</c>, as far as it is known.</summary>
+    /// <summary>Formats as <c>127.0.0.1:51234 (client.id 'orders', apache-kafka-java 3.9.0)</c>, omitting unknown parts.</summary>
     public override string ToString()
     {
         var id = Id is null ? null : $"client.id '{Id}'";

@@ -2,20 +2,20 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Connections;
 
-/// <summary>A client as people know it, whichever connection it uses.</summary>
-/// <param name="Id">Its <c>client.id</c>, or the beginning of a long one.</param>
-/// <param name="Host">Its IP address.</param>
+/// <summary>A client's display name, which is the same across its connections.</summary>
+/// <param name="Id">The <c>client.id</c>, truncated if long.</param>
+/// <param name="Host">The client's IP address.</param>
 internal readonly record struct ClientName(string Id, string Host)
 {
-    /// <summary>Those of Kafka Streams are long, and differ at the end.</summary>
+    /// <summary>Generous, because Kafka Streams client ids are long and differ only at the end.</summary>
     private const int IdCharsMax = 256;
 
     internal static ClientName Of(RequestContext request) => new(Cut(request.ClientId), ConnectionLimiter.Normalise(request.Client.Address.Address).ToString());
 
-    /// <summary>From what a coordinator says of a member.</summary>
+    /// <summary>Creates the name from a coordinator's description of a group member.</summary>
     internal static ClientName OfMember(string clientId, string clientHost) => new(Cut(clientId), HostOfMember(clientHost));
 
-    /// <summary>Kafka writes the addresses of members with a slash before them.</summary>
+    /// <summary>Strips the leading slash that Kafka puts on member addresses.</summary>
     internal static string HostOfMember(string clientHost) => clientHost.TrimStart('/');
 
     /// <inheritdoc/>

@@ -1,21 +1,21 @@
 namespace RaftLog.Server.Connections;
 
-/// <summary>Why a connection ended.</summary>
+/// <summary>The reason a connection closed.</summary>
 internal enum ConnectionEnd : byte
 {
-    /// <summary>The client closed it, or the network did.</summary>
+    /// <summary>The client disconnected, or the network failed.</summary>
     ByClient,
 
-    /// <summary>The bytes were not Kafka's, or asked for what this broker does not speak.</summary>
+    /// <summary>The client sent non-Kafka data or an unsupported request.</summary>
     Protocol,
 
-    /// <summary>Silent for too long, a frame or the first request took too long, or an answer stayed unread.</summary>
+    /// <summary>A timeout expired: the connection was idle, a request or handshake was too slow, or a response stayed unread.</summary>
     Idle,
 
-    /// <summary>A request failed in a way its API can only answer by closing, such as acks=0.</summary>
+    /// <summary>A request failed, and closing is the only way to report it, as with acks=0.</summary>
     RequestFailed,
 
-    /// <summary>The client could not log in, or its certificate was withdrawn.</summary>
+    /// <summary>Authentication failed, or the client certificate was revoked.</summary>
     LoginFailed,
 
     /// <summary>The broker has no controller, and the client kept asking it for a leader.</summary>
@@ -27,6 +27,6 @@ internal enum ConnectionEnd : byte
     /// <summary>The broker is stopping.</summary>
     Drained,
 
-    /// <summary>RaftLog failed; the log says how.</summary>
+    /// <summary>An internal broker error, which is logged.</summary>
     OwnFault,
 }

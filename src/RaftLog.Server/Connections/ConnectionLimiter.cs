@@ -2,9 +2,9 @@ using System.Net;
 
 namespace RaftLog.Server.Connections;
 
-/// <summary>Counts open connections, in all and by IP address. Thread-safe.</summary>
-/// <param name="connectionsMax">Bound on all.</param>
-/// <param name="connectionsPerIpMax">Bound on one address; null for none.</param>
+/// <summary>Limits open connections, in total and per IP address. Thread-safe.</summary>
+/// <param name="connectionsMax">The total limit.</param>
+/// <param name="connectionsPerIpMax">The limit per address; null for unlimited.</param>
 internal sealed class ConnectionLimiter(int connectionsMax, int? connectionsPerIpMax)
 {
     internal const string TotalLimit = "connectionsMax";
@@ -25,13 +25,13 @@ internal sealed class ConnectionLimiter(int connectionsMax, int? connectionsPerI
         }
     }
 
-    /// <summary>Takes over altered bounds; connections that are open stay.</summary>
+    /// <summary>Applies new limits. Existing connections stay open.</summary>
     internal void Change(int max, int? perIpMax)
     {
         lock (_lock) (_connectionsMax, _connectionsPerIpMax) = (max, perIpMax);
     }
 
-    /// <summary>Counts a connection; returns the limit that forbids it, or null when it may stay.</summary>
+    /// <summary>Counts a new connection and returns null, or returns the limit that it would exceed.</summary>
     internal (string Name, int Allowed)? Enter(IPAddress address)
     {
         var key = Normalise(address);
@@ -58,6 +58,6 @@ internal sealed class ConnectionLimiter(int connectionsMax, int? connectionsPerI
         }
     }
 
-    /// <summary>One client is one address, whether the socket speaks IPv4 or IPv6 to it.</summary>
+    /// <summary>Converts IPv4-mapped IPv6 addresses to IPv4, so that a client has the same address on either socket type.</summary>
     internal static IPAddress Normalise(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 }

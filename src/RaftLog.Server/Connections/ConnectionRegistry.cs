@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Server.Connections;
 
 /// <summary>
-/// The open connections: looks at their timeouts and certificates, one timer for all, and lets them finish when the broker stops. The timer
-/// runs only while there are connections.
+/// Tracks open connections, checks their timeouts and certificates on one shared timer, and drains them at shutdown. The timer runs only while there
+/// are connections.
 /// </summary>
 internal sealed class ConnectionRegistry : IDisposable
 {
@@ -35,7 +35,7 @@ internal sealed class ConnectionRegistry : IDisposable
         }
     }
 
-    /// <summary>Adds a connection; false when the broker is stopping and the connection has to go.</summary>
+    /// <summary>Adds a connection. Returns false if the broker is stopping and the connection must close.</summary>
     internal bool TryAdd(ClientConnection connection)
     {
         lock (_lock)
@@ -47,7 +47,6 @@ internal sealed class ConnectionRegistry : IDisposable
         }
     }
 
-    /// <summary>Takes a connection out.</summary>
     internal void Remove(ClientConnection connection)
     {
         lock (_lock)
@@ -58,11 +57,8 @@ internal sealed class ConnectionRegistry : IDisposable
         }
     }
 
-    /// <summary>
-    /// Stops reading from every connection, lets what is in flight finish, long polls at once, and closes. What is not done by then is
-    /// cut off.
-    /// </summary>
-    /// <param name="cutOff">When the patience ends.</param>
+    /// <summary>Stops reading from all connections and closes each when its in-flight requests finish. Long polls complete immediately.</summary>
+    /// <param name="cutOff">Aborts the remaining connections when cancelled.</param>
     internal async Task DrainAsync(CancellationToken cutOff)
     {
         Task empty;
@@ -87,13 +83,13 @@ internal sealed class ConnectionRegistry : IDisposable
         }
     }
 
-    /// <summary>Has every client heard again that is over a quota: others hold from now on.</summary>
+    /// <summary>Unmutes all throttled clients, because the quotas have changed.</summary>
     internal void EndMutes()
     {
         foreach (var connection in Snapshot()) connection.EndMute();
     }
 
-    /// <summary>Cuts all connections off, as a network that fails does.</summary>
+    /// <summary>Aborts all connections, simulating a network failure.</summary>
     internal void Abort()
     {
         foreach (var connection in Snapshot()) connection.Abort(ConnectionEnd.ByClient);

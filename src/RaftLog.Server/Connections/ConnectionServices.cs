@@ -8,12 +8,12 @@ using RaftLog.Server.Security.Logins;
 
 namespace RaftLog.Server.Connections;
 
-/// <summary>What all client connections of one broker share.</summary>
+/// <summary>The state and services shared by a broker's client connections.</summary>
 internal sealed class ConnectionServices
 {
     private long _unsentBytes;
 
-    /// <summary>Shared parts of connections that are served by <paramref name="apis"/>.</summary>
+    /// <summary>Creates the shared state for connections served by <paramref name="apis"/>.</summary>
     internal ConnectionServices(
         ConnectionOptions options, ApiTable apis, IRequestMetrics metrics, PayloadPool payloads, ClientQuotas quotas, TimeProvider time, ILogger logger)
     {
@@ -43,7 +43,7 @@ internal sealed class ConnectionServices
 
     internal ILogger Logger { get; }
 
-    /// <summary>Bytes of requests being read or worked on.</summary>
+    /// <summary>The memory budget for requests being read or processed.</summary>
     internal ByteBudget RequestMemory { get; }
 
     /// <summary>The memory of the unsent responses of all connections.</summary>
@@ -60,24 +60,23 @@ internal sealed class ConnectionServices
 
     internal UnauthenticatedConnections Unauthenticated { get; }
 
-    /// <summary>What clients are held to.</summary>
     internal ClientQuotas Quotas { get; }
 
-    /// <summary>Where the writers of connections come from.</summary>
+    /// <summary>Creates the connections' output writers.</summary>
     internal GatheringWriters Writers { get; }
 
-    /// <summary>What goes wrong on purpose; null but in tests of clients.</summary>
+    /// <summary>Injected faults; null except in client tests.</summary>
     internal IRequestFaults? Faults { get; init; }
 
-    /// <summary>What logins share; null for a broker none of whose listeners wants any.</summary>
+    /// <summary>Shared SASL services; null if no listener uses SASL.</summary>
     internal LoginServices? Logins { get; init; }
 
-    /// <summary>Notes who changes the cluster; null for nobody.</summary>
+    /// <summary>The audit log; null if disabled.</summary>
     internal AuditTrail? Audit { get; init; }
 
     /// <summary>The open connections.</summary>
     internal ConnectionRegistry Connections { get; }
 
-    /// <summary>Answers hold so many bytes more, or less.</summary>
+    /// <summary>Adjusts the broker-wide count of unsent response bytes.</summary>
     internal void CountUnsent(long change) => Interlocked.Add(ref _unsentBytes, change);
 }

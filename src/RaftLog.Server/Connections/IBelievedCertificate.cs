@@ -1,8 +1,11 @@
 namespace RaftLog.Server.Connections;
 
-/// <summary>The certificate that a client came in with. Any thread.</summary>
+/// <summary>A client certificate that was validated in the TLS handshake. Thread-safe.</summary>
 internal interface IBelievedCertificate
 {
-    /// <summary>Why it is not believed any more; null while it is. Cheap unless the listener's files have changed since the last call.</summary>
+    /// <summary>
+    /// Returns the reason the certificate is no longer trusted, or null if it still is. Cheap unless the listener's files changed since the last
+    /// call.
+    /// </summary>
     string? Problem();
 }

@@ -3,15 +3,15 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.Server.Connections;
 
-/// <summary>What a listener shows to clients that connect over TLS, and whose certificates it believes. Any thread.</summary>
+/// <summary>A listener's TLS settings: its server certificate and its validation of client certificates. Thread-safe.</summary>
 internal interface IClientTls
 {
-    /// <summary>For the connection that is made now.</summary>
-    /// <param name="refuse">Is told why the client does not come in, when that is for want of a certificate that is believed.</param>
-    /// <param name="believe">Gets the certificate that it comes in with, to be asked every second for as long as the connection is open.</param>
+    /// <summary>Returns the handshake options for a new connection.</summary>
+    /// <param name="refuse">Receives the reason if the client is rejected for lacking a trusted certificate.</param>
+    /// <param name="believe">Receives the accepted client certificate, which is then rechecked every second while the connection is open.</param>
     SslServerAuthenticationOptions ForAccepting(Action<Refusal> refuse, Action<IBelievedCertificate> believe);
 
-    /// <summary>Who the client is, in Kafka's form.</summary>
-    /// <param name="certificate">What it has shown and <see cref="ForAccepting"/> has believed; null for nothing.</param>
+    /// <summary>Returns the client's principal in Kafka's format.</summary>
+    /// <param name="certificate">The client certificate validated by <see cref="ForAccepting"/>, or null if there is none.</param>
     string PrincipalOf(X509Certificate2? certificate);
 }

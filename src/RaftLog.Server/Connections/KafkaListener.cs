@@ -7,13 +7,13 @@ using RaftLog.Server.Security.Logins;
 namespace RaftLog.Server.Connections;
 
 /// <summary>
-/// What Kestrel hands accepted connections to: <c>listenOptions.Run(new KafkaListener(name, services).OnConnectedAsync)</c>. Refuses
-/// what is over a limit, serves the rest until they end.
+/// Kestrel's connection handler for a Kafka listener: <c>listenOptions.Run(new KafkaListener(name, services).OnConnectedAsync)</c>. Rejects
+/// connections that exceed a limit and serves the rest until they close.
 /// </summary>
 /// <param name="name">The listener's name, as in <c>listeners</c>.</param>
-/// <param name="services">What all connections share.</param>
-/// <param name="tls">What clients are shown; null for a listener without TLS.</param>
-/// <param name="logins">How clients log in; null when nobody is asked who they are.</param>
+/// <param name="services">The services shared by all connections.</param>
+/// <param name="tls">The TLS settings; null for a listener without TLS.</param>
+/// <param name="logins">The SASL settings; null for a listener without SASL.</param>
 internal sealed class KafkaListener(string name, ConnectionServices services, IClientTls? tls = null, LoginRules? logins = null) : ConnectionHandler
 {
     private static readonly IPEndPoint Unknown = new(IPAddress.None, 0);
@@ -46,7 +46,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         }
         finally
         {
-            // Room is made before anybody is told that there is some.
+            // Free the connection's slots before metrics and logs report it as closed.
             services.Unauthenticated.Remove(pending);
             services.Limiter.Leave(address.Address);
             services.Metrics.ConnectionClosed(name, end);
@@ -54,7 +54,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         }
     }
 
-    /// <returns>False when the connection has ended before its address might open another one.</returns>
+    /// <returns>False if the connection-rate quota rejected the connection, or it closed while delayed by that quota.</returns>
     private async Task<bool> AdmitAsync(ConnectionContext connection, IPEndPoint address)
     {
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
@@ -118,7 +118,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         if (!services.Connections.TryAdd(connection)) return ConnectionEnd.Drained;
         try
         {
-            // Kestrel asks for this when the server stops.
+            // Kestrel requests the close when the server stops.
             var lifetime = transport.Features.Get<IConnectionLifetimeNotificationFeature>();
             using var stopping = lifetime?.ConnectionClosedRequested.UnsafeRegister(
                 static state => ((ClientConnection)state!).Drain(), connection);

@@ -3,10 +3,10 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Connections;
 
 /// <summary>
-/// Keeps a client from being heard for a while, because it is over a quota. Answers still leave, and say how long it is (KIP-219): clients that understand
-/// send nothing meanwhile, and the others wait without knowing. Any thread.
+/// Pauses reading from a client that has exceeded a quota. Responses are still sent and carry the throttle time (KIP-219). Clients that support it
+/// stop sending; other clients' requests simply wait. Thread-safe.
 /// </summary>
-/// <param name="queue">The queue whose connection is not read.</param>
+/// <param name="queue">The response queue of the connection to mute.</param>
 /// <param name="time">The broker's clock.</param>
 internal sealed class Mute(ResponseQueue queue, TimeProvider time)
 {
@@ -16,11 +16,11 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
     private bool _isOn;
     private bool _isOver;
 
-    /// <summary>When it ends or has ended, on the broker's monotonic clock.</summary>
+    /// <summary>The end of the current or last mute, on the broker's monotonic clock.</summary>
     internal long EndTimestamp => Interlocked.Read(ref _endTimestamp);
 
-    /// <summary>Has it last for <paramref name="duration"/> from now on, unless it lasts longer already.</summary>
-    /// <returns>By how much it is longer now.</returns>
+    /// <summary>Mutes the connection for at least <paramref name="duration"/> from now.</summary>
+    /// <returns>The time by which the mute was extended.</returns>
     internal TimeSpan Extend(TimeSpan duration)
     {
         lock (_lock)
@@ -38,7 +38,7 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
         }
     }
 
-    /// <summary>Has the client heard again.</summary>
+    /// <summary>Unmutes the connection.</summary>
     internal void End()
     {
         lock (_lock)
@@ -52,14 +52,14 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
         }
     }
 
-    /// <summary>Has the client heard for the rest of the connection: a timer would keep it in memory, and the last requests unread.</summary>
+    /// <summary>Unmutes permanently. A pending timer would keep a closing connection in memory and leave its last requests unread.</summary>
     internal void EndForGood()
     {
         lock (_lock) _isOver = true;
         End();
     }
 
-    /// <summary>Says in an answer how long it still is.</summary>
+    /// <summary>Sets the remaining throttle time on a response.</summary>
     internal void Tell(IWireMessage response)
     {
         var left = time.GetElapsedTime(time.GetTimestamp(), EndTimestamp);
@@ -71,7 +71,7 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
     {
         lock (_lock)
         {
-            // Timers and timestamps are not of one clock, and it may have become longer meanwhile.
+            // Recheck: timers and timestamps use different clocks, and the mute may have been extended.
             var left = time.GetElapsedTime(time.GetTimestamp(), _endTimestamp);
             if (left > TimeSpan.Zero) _timer?.Change(TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
             else End();

@@ -6,17 +6,17 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.Connections;
 
 /// <summary>The reason for closing a connection. The factory methods give text that follows "it sent".</summary>
-/// <param name="What">What it was; the same for each time it happens.</param>
-/// <param name="Detail">What may differ each time, and what to do.</param>
+/// <param name="What">The kind of violation; identical for every occurrence.</param>
+/// <param name="Detail">Details of this occurrence, and the fix.</param>
 internal sealed record Refusal(string What, string Detail = "") : INamesRepeats
 {
     /// <inheritdoc/>
     public string RepeatName { get; private init; } = What;
 
-    /// <summary>What does not begin as TLS does, where TLS is spoken.</summary>
+    /// <summary>Non-TLS data on a TLS listener.</summary>
     internal static Refusal Unencrypted(ClientIdentity client) => new("something else than TLS", "; this listener speaks TLS" + Advice(client));
 
-    /// <summary>SASL, with a request or in the form from before there were requests for it, at the wrong place. What it contains is never shown.</summary>
+    /// <summary>An unexpected SASL request or legacy raw SASL token. Its content is never logged.</summary>
     internal static Refusal Sasl(ClientIdentity client) => new("SASL credentials", client.Security switch
     {
         ListenerSecurity.Plaintext => Plaintext(client),
@@ -29,31 +29,31 @@ internal sealed record Refusal(string What, string Detail = "") : INamesRepeats
         ? "; this port speaks Kafka's protocol, and metrics and health are at the admin endpoint (admin.port)"
         : Plaintext(client));
 
-    /// <summary>A frame whose length says that it cannot be read.</summary>
+    /// <summary>A frame with an invalid or excessive length.</summary>
     internal static Refusal Length(int bytes, int bytesMax, bool isBeforeLogin) => bytes <= 0
         ? new("something else than Kafka's protocol", $": a request of {bytes} bytes")
         : isBeforeLogin ? new("a request that is too large before a login", $": {bytes} bytes, and at most {bytesMax} are accepted")
         : new("a request that is too large", $": {bytes} bytes, and at most {bytesMax} are accepted (network.requestBytesMax)");
 
-    /// <summary>A request from a client that has not said who it is, where it has to.</summary>
+    /// <summary>A request from an unauthenticated client on a SASL listener.</summary>
     internal static Refusal BeforeLogin(ApiKey api, ClientIdentity client) => new($"a {api} request before a login", "; this listener wants one" + Advice(client));
 
     /// <summary>More requests than any authentication needs.</summary>
     internal static Refusal TooManyBeforeLogin(int countMax) => new($"more than {countMax} requests without authenticating");
 
-    /// <summary>A request that came after the login had failed.</summary>
+    /// <summary>A request after failed authentication.</summary>
     internal static Refusal AfterFailedLogin(ApiKey api) => new($"a {api} request after a login that failed");
 
-    /// <summary>A request from a client that was to log in again and did not.</summary>
+    /// <summary>A request from a client that did not re-authenticate before its session expired.</summary>
     internal static Refusal SessionOver(ApiKey api) => new($"a {api} request after the time that a login lasts", " (the lifetime of its token, or sasl.sessionLifetime of the listener)");
 
-    /// <summary>A version that this broker does not read.</summary>
+    /// <summary>An unsupported API version.</summary>
     internal static Refusal Version(ApiKey api, short version)
     {
         var known = MessageTable.Get(api).Versions;
         return new($"version {version} of {api}", $", which is not supported: {known.Lowest} to {known.Highest} are. Use a client {(version < known.Lowest ? "of a later" : "of an earlier")} release")
         {
-            // There are 65,536 numbers, and strangers can send them all.
+            // Keep the version out of the log rate-limit key: unauthenticated clients could send all 65,536 values.
             RepeatName = $"a version of {api}",
         };
     }

@@ -1,11 +1,10 @@
 namespace RaftLog.Server.Connections;
 
-/// <summary>Where a request's time went, from its last byte to its answer in the pipe.</summary>
-/// <param name="Local">Decoding and the handler's own work, on the thread that received it.</param>
-/// <param name="Waiting">From there to the answer: for a commit, for data, for a blocking thread. Zero when the handler answered itself.</param>
-/// <param name="Sending">From there to the answer being written, in its turn.</param>
+/// <summary>A request's latency breakdown, from receiving its last byte to writing its response to the pipe.</summary>
+/// <param name="Local">Time spent decoding and in the handler, on the receiving thread.</param>
+/// <param name="Waiting">Time spent waiting for a commit, data or an I/O thread. Zero if the handler responded synchronously.</param>
+/// <param name="Sending">Time from the response being ready until it is written, in request order.</param>
 internal readonly record struct RequestTimes(TimeSpan Local, TimeSpan Waiting, TimeSpan Sending)
 {
-    /// <summary>All of it.</summary>
     internal TimeSpan Total => Local + Waiting + Sending;
 }

@@ -8,15 +8,14 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Connections;
 
 /// <summary>
-/// The answers of one connection: completed in any order by any thread, written in the order of the requests (KP-1) by one thread at
-/// a time, and flushed once for as many as are ready.
+/// Orders one connection's responses. Any thread may complete them in any order. One thread at a time writes them in request order (KP-1), with a
+/// single flush for all that are ready.
 /// </summary>
 /// <remarks>
-/// The thread that completes the request at the head writes, unless another one is writing. While the read loop works through what one read brought,
-/// it holds the writer's place, so that a pipelined burst leaves in one send. Record batches are sent from where they lie if the output can (<see
-/// cref="GatheringWriter"/>): their answers are released after the flush. Invariants: requests leave in the order they entered; at most one thread is
-/// between taking and leaving the writer's place, and a flush under way has it too; every request that entered is released exactly once, and none
-/// while the output still reads what it borrowed.
+/// The thread that completes the head request takes the writer role, unless another thread holds it. The read loop holds the role while it dispatches
+/// the frames of one read, so a pipelined burst needs only one send. With a <see cref="GatheringWriter"/>, record batches are sent without copying,
+/// and their responses are released after the flush. Invariants: requests leave in arrival order. At most one thread or pending flush holds the
+/// writer role. Every request is released exactly once, and never while the output still references its buffers.
 /// </remarks>
 internal sealed class ResponseQueue : IResponseQueue
 {
@@ -54,7 +53,7 @@ internal sealed class ResponseQueue : IResponseQueue
         _flushed = Flushed;
     }
 
-    /// <summary>Requests that entered and have not been written.</summary>
+    /// <summary>The number of queued requests whose responses are not yet written.</summary>
     internal int InFlight
     {
         get
@@ -63,7 +62,7 @@ internal sealed class ResponseQueue : IResponseQueue
         }
     }
 
-    /// <summary>True when the connection must not take on more before something has left.</summary>
+    /// <summary>True when the connection must stop reading requests.</summary>
     internal bool IsFull
     {
         get
@@ -72,7 +71,7 @@ internal sealed class ResponseQueue : IResponseQueue
         }
     }
 
-    /// <summary>Since when the client has left an answer unread, on the broker's monotonic clock; null when it does not.</summary>
+    /// <summary>The monotonic timestamp since which the client has left a response unread; null if no flush is pending.</summary>
     internal long? UnreadSince
     {
         get
@@ -103,22 +102,22 @@ internal sealed class ResponseQueue : IResponseQueue
         return MakeMute().Extend(duration);
     }
 
-    /// <summary>Ends what <see cref="Mute"/> began.</summary>
+    /// <summary>Ends the current <see cref="Mute"/>.</summary>
     internal void EndMute() => _mute?.End();
 
-    /// <summary>Ends it, and lets no other begin.</summary>
+    /// <summary>Ends the current mute and prevents further mutes.</summary>
     internal void EndMutes() => MakeMute().EndForGood();
 
     /// <inheritdoc/>
     public MemoryPressure MemoryPressure => _services.MemoryPressure;
 
     /// <summary>
-    /// Until when the client had a reason to be silent, on the broker's monotonic clock: when the last answer was there that has been written, or when it
-    /// was or will be heard again. 0 before the first answer.
+    /// The monotonic timestamp until which the client was waiting for the broker, and so not idle. It is the completion of the last written response
+    /// or the end of the mute, whichever is later. 0 before the first response.
     /// </summary>
     internal long LastHeldUpTimestamp => Math.Max(Interlocked.Read(ref _lastAnsweredTimestamp), _mute?.EndTimestamp ?? 0);
 
-    /// <summary>A request takes its place at the end.</summary>
+    /// <summary>Appends a request to the queue.</summary>
     internal void Enter(RequestContext request)
     {
         lock (_lock)
@@ -131,7 +130,7 @@ internal sealed class ResponseQueue : IResponseQueue
         }
     }
 
-    /// <summary>An exclusive request is about to start: answers that wait for their turn say what is known before it.</summary>
+    /// <summary>Builds all deferred responses before an exclusive request starts, so that they do not reflect its changes.</summary>
     internal void PutTogetherWhatWaits()
     {
         RequestContext? first;
@@ -176,7 +175,7 @@ internal sealed class ResponseQueue : IResponseQueue
         Write();
     }
 
-    /// <summary>Takes the writer's place for the read loop; false when somebody writes already.</summary>
+    /// <summary>Takes the writer role for the read loop. Returns false if the role is already held.</summary>
     internal bool TryHold()
     {
         lock (_lock)
@@ -187,19 +186,19 @@ internal sealed class ResponseQueue : IResponseQueue
         }
     }
 
-    /// <summary>Gives the place from <see cref="TryHold"/> back, after writing what is ready.</summary>
+    /// <summary>Writes the ready responses and releases the writer role taken by <see cref="TryHold"/>.</summary>
     internal void Release() => Write();
 
     /// <summary>Completes when there is room again, or the queue is closed.</summary>
     internal Task WaitForRoomAsync() => WaitAsync(() => !IsFullLocked());
 
-    /// <summary>Completes when every request has been answered and written, or the queue is closed.</summary>
+    /// <summary>Completes when every response has been written, or the queue is closed.</summary>
     internal Task WaitUntilEmptyAsync() => WaitAsync(() => _head is null && !_isWriting);
 
-    /// <summary>After <see cref="Close"/>: completes when nobody touches the pipe any more.</summary>
+    /// <summary>Completes when no thread uses the pipe any more. Call after <see cref="Close"/>.</summary>
     internal Task WaitUntilIdleAsync() => WaitAsync(() => !_isWriting, evenIfClosed: true);
 
-    /// <summary>Writes nothing more, and tells the requests in flight that their answers are no longer wanted.</summary>
+    /// <summary>Stops writing and abandons the in-flight requests.</summary>
     internal void Close()
     {
         RequestContext? first;
@@ -220,7 +219,7 @@ internal sealed class ResponseQueue : IResponseQueue
         if (TryHold()) Write();
     }
 
-    /// <summary>Has every waiting request answer with what it has.</summary>
+    /// <summary>Makes every waiting request respond now with the data it has.</summary>
     internal void Hurry()
     {
         RequestContext? first;
@@ -244,7 +243,7 @@ internal sealed class ResponseQueue : IResponseQueue
         || (_isFlushPending && _isFlushLarge)
         || Interlocked.Read(ref _retainedBytes) > _services.Options.UnsentBytesMax;
 
-    /// <summary>Only the thread in the writer's place is here.</summary>
+    /// <summary>Writes the ready responses. The caller must hold the writer role.</summary>
     private void Write()
     {
         try
@@ -267,7 +266,7 @@ internal sealed class ResponseQueue : IResponseQueue
                 isDirty = false;
             }
         }
-#pragma warning disable CA1031 // The writer's one seam: whatever breaks here ends this connection and nothing else.
+#pragma warning disable CA1031 // Exception boundary: any write failure closes only this connection.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -278,8 +277,7 @@ internal sealed class ResponseQueue : IResponseQueue
     }
 
     /// <summary>
-    /// The next request whose answer is there; null when there is none. Without one, and with nothing left to flush, the writer's place is
-    /// free again.
+    /// Dequeues the head request if its response is ready. Otherwise returns null, and releases the writer role if nothing needs flushing.
     /// </summary>
     private RequestContext? TakeReady(bool isDirty)
     {
@@ -301,7 +299,9 @@ internal sealed class ResponseQueue : IResponseQueue
         }
     }
 
-    /// <summary>Encodes one answer. What it borrowed is given back at once, unless the output refers to it until it is sent.</summary>
+    /// <summary>
+    /// Encodes one response. Releases its borrowed buffers immediately, unless the output references them until the send completes.
+    /// </summary>
     /// <returns>True when bytes were written.</returns>
     private bool WriteOne(RequestContext request)
     {
@@ -315,7 +315,7 @@ internal sealed class ResponseQueue : IResponseQueue
                 return true;
             }
 
-            // Answers that describe the cluster are put together only now, which is most of their work.
+            // Responses that describe the cluster are built only now, which is most of their cost, so charge the time to the quota.
             var started = _services.Quotas.AreSet ? _services.Time.GetTimestamp() : (long?)null;
             if (request.Response is { } response)
             {
@@ -346,16 +346,16 @@ internal sealed class ResponseQueue : IResponseQueue
         return hasWritten;
     }
 
-    /// <summary>Sends; false when the send is under way and <see cref="Flushed"/> will go on.</summary>
+    /// <summary>Flushes the output. Returns false if the flush is pending; <see cref="Flushed"/> then continues.</summary>
     private bool TryFlush()
     {
-        // A pipe has us wait only when it is full.
+        // A pipe's flush is pending only when the pipe is full.
         var isLarge = _output is not GatheringWriter || _output.UnflushedBytes > _services.Options.UnsentBytesMax;
         var bufferedBytes = (_output as GatheringWriter)?.BufferedBytes ?? 0;
         var written = _written;
         var started = written is null ? 0 : _services.Time.GetTimestamp();
         _written = null;
-#pragma warning disable CA2012 // The result is read once: here when it is there, otherwise in the continuation.
+#pragma warning disable CA2012 // The result is read once: here if already complete, otherwise in the continuation.
         _flushAwaiter = _output.FlushAsync().GetAwaiter();
 #pragma warning restore CA2012
         if (written is not null) _services.Quotas.Spent(written, _services.Time.GetElapsedTime(started));
@@ -388,7 +388,7 @@ internal sealed class ResponseQueue : IResponseQueue
             ReleaseSent();
             AfterFlush(_flushAwaiter.GetResult());
         }
-#pragma warning disable CA1031 // A send that failed is the end of the connection, however it failed.
+#pragma warning disable CA1031 // Any send failure closes the connection.
         catch (Exception)
 #pragma warning restore CA1031
         {
@@ -404,7 +404,9 @@ internal sealed class ResponseQueue : IResponseQueue
         else if (_endAfterFlush is { } end) _connection.End(end);
     }
 
-    /// <summary>No flush is under way, and none will follow. So the output no longer reads bytes that answers have borrowed.</summary>
+    /// <summary>
+    /// Releases the written responses. Call only after their flush has finished or been abandoned, when the output no longer reads their buffers.
+    /// </summary>
     private void ReleaseSent()
     {
         while (_unsent is { } request)
@@ -415,7 +417,7 @@ internal sealed class ResponseQueue : IResponseQueue
         }
     }
 
-    /// <summary>After a failure: releases what is answered and leaves the writer's place.</summary>
+    /// <summary>Releases the completed requests and the writer role after a failure.</summary>
     private void Discard()
     {
         ReleaseSent();

@@ -6,13 +6,13 @@ using RaftLog.Net;
 
 namespace RaftLog.Server.Connections;
 
-/// <summary>Takes a connection through its TLS handshake before anything of Kafka's is read, and says why one does not come in.</summary>
-/// <param name="tls">What clients are shown.</param>
-/// <param name="services">What all connections share.</param>
+/// <summary>Runs a connection's TLS handshake before any Kafka request is read, and logs failures.</summary>
+/// <param name="tls">The listener's TLS settings.</param>
+/// <param name="services">The services shared by all connections.</param>
 internal sealed class TlsEntrance(IClientTls tls, ConnectionServices services)
 {
-    /// <summary>Puts the connection under TLS. A certificate that the client shows becomes its feature <see cref="IBelievedCertificate"/>.</summary>
-    /// <returns>Its new transport; or null and why the connection is to end.</returns>
+    /// <summary>Runs the handshake. A client certificate is stored as the connection's <see cref="IBelievedCertificate"/> feature.</summary>
+    /// <returns>The TLS transport, or null and the close reason.</returns>
     internal async Task<(TlsTransport? Secured, ConnectionEnd End)> EnterAsync(ConnectionContext connection, ClientIdentity client)
     {
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
@@ -48,7 +48,7 @@ internal sealed class TlsEntrance(IClientTls tls, ConnectionServices services)
         }
     }
 
-    /// <summary>Why what the client begins with is refused; null when that is TLS.</summary>
+    /// <summary>Returns null if the client's first bytes are TLS, otherwise the reason for rejecting them.</summary>
     private static async Task<Refusal?> ReadForeignStartAsync(PipeReader input, ClientIdentity client, CancellationToken cancellationToken) =>
         await ForeignProtocol.RecogniseAsync(input, cancellationToken) switch
         {

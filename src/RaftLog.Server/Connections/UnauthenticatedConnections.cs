@@ -7,8 +7,8 @@ namespace RaftLog.Server.Connections;
 /// every client. Any thread.
 /// </summary>
 /// <remarks>
-/// When many clients reconnect at once, each would be closed before it has finished. So up to half of the limit goes to connections that arrive at
-/// the limit and are then exempt. Only their timeout closes them.
+/// When many clients reconnect at once, each would be evicted before it finished authenticating. So connections that arrive at the limit are exempt
+/// from eviction, up to half of the limit. Only their timeout closes them.
 /// </remarks>
 internal sealed class UnauthenticatedConnections(int countMax)
 {
@@ -32,7 +32,7 @@ internal sealed class UnauthenticatedConnections(int countMax)
         }
     }
 
-    /// <summary>The connection has authenticated or ended. May be called again, and with null.</summary>
+    /// <summary>Removes a connection that has authenticated or closed. Idempotent; accepts null.</summary>
     internal void Remove(LinkedListNode<ConnectionContext>? entry)
     {
         lock (_lock) entry?.List?.Remove(entry);

@@ -6,8 +6,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Server.Fetching;
 
 /// <summary>
-/// Batches of a log as the records of an answer: written from where they lie, without a copy in between. Where the output can, they are
-/// sent from there too, and must stay borrowed until then.
+/// Exposes log batches as a response's records, with no intermediate copy. If the output supports zero-copy sends, the batches must stay leased until
+/// they are sent.
 /// </summary>
 internal sealed class BatchRecords(BatchLease batches) : IRecordsSource
 {

@@ -2,7 +2,7 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Server.Fetching;
 
-/// <summary>All the batches an answer borrows; given back together when it has been written.</summary>
+/// <summary>The batch leases of one response, released together after it is written.</summary>
 internal sealed class BorrowedBatches : IDisposable
 {
     private readonly List<BatchLease> _leases = [];

@@ -7,11 +7,11 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Fetching;
 
-/// <summary>Puts what a fetch found into its answer.</summary>
-/// <param name="services">Where leaders are known; its metrics are told what is sent.</param>
+/// <summary>Builds a fetch response from the read results.</summary>
+/// <param name="services">Provides leader hints and records the bytes sent.</param>
 /// <param name="listener">The listener the request came in on.</param>
-/// <param name="version">Its version.</param>
-/// <param name="onlyStable">Whether it reads committed records only.</param>
+/// <param name="version">The request version.</param>
+/// <param name="onlyStable">True for read_committed.</param>
 internal sealed class FetchAnswer(HandlerServices services, string listener, short version, bool onlyStable)
 {
     private const short LeaderHintsFromVersion = 16;
@@ -19,16 +19,15 @@ internal sealed class FetchAnswer(HandlerServices services, string listener, sho
     private FetchResponse.FetchableTopicResponse? _topic;
     private List<(FetchResponse.PartitionData Row, RaftGroupId Group)>? _misdirected;
 
-    /// <summary>The answer.</summary>
     internal FetchResponse Response { get; } = new();
 
-    /// <summary>What its bytes are borrowed from.</summary>
+    /// <summary>The leases on the response's record batches.</summary>
     internal BorrowedBatches Borrowed { get; } = new();
 
-    /// <summary>The first error in it.</summary>
+    /// <summary>The first error in the response.</summary>
     internal ErrorCode FirstError { get; private set; }
 
-    /// <summary>Adds a partition, taking over its batches.</summary>
+    /// <summary>Adds a partition and takes ownership of its batches.</summary>
     internal void Add(FetchTarget target)
     {
         var row = new FetchResponse.PartitionData
@@ -43,7 +42,7 @@ internal sealed class FetchAnswer(HandlerServices services, string listener, sho
         TopicOf(target.Query).Partitions.Add(row);
     }
 
-    /// <summary>Gives the finished answer. One that tells where the leaders are looks when its turn has come.</summary>
+    /// <summary>Completes the request. Leader hints are looked up later, just before the response is written.</summary>
     internal void GiveTo(RequestContext context)
     {
         context.Note(FirstError);
@@ -53,7 +52,7 @@ internal sealed class FetchAnswer(HandlerServices services, string listener, sho
 
     private FetchResponse ResponseWithHints()
     {
-        foreach (var (row, group) in _misdirected!) // only asked for when there are some
+        foreach (var (row, group) in _misdirected!) // called only when the list exists
         {
             if (Leadership.HintAt(services, group, listener) is { } hint) HintAtLeader(row, hint);
         }
@@ -71,7 +70,7 @@ internal sealed class FetchAnswer(HandlerServices services, string listener, sho
             row.LogStartOffset = status.LogStartOffset.Value;
         }
 
-        // Null for those who read everything: an empty list would promise that nothing was aborted (KP-32).
+        // Null for read_uncommitted: an empty list would claim that nothing was aborted (KP-32).
         row.AbortedTransactions = onlyStable ? ListAborted(target) : null;
         if (target.Diverging is { } end)
         {
@@ -85,7 +84,7 @@ internal sealed class FetchAnswer(HandlerServices services, string listener, sho
         if (target.KnownName is { } name) services.Metrics.Sent(name, batches.TotalBytes);
     }
 
-    /// <summary>By first offset: some clients go through the list once, beside the batches.</summary>
+    /// <summary>Lists aborted transactions by first offset, because some clients scan the list once, in step with the batches.</summary>
     private static List<FetchResponse.AbortedTransaction> ListAborted(FetchTarget target)
     {
         var aborted = new PartitionRead(ReadStatus.Ok, target.Status, target.Batches).ListAborted();

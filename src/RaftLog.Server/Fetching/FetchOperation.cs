@@ -11,13 +11,13 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Fetching;
 
 /// <summary>
-/// One Fetch request on its way: looks at its partitions, answers when there is enough, otherwise waits until one of them moves or the
-/// client's patience ends (KP-27). Nothing polls.
+/// An in-flight Fetch request. Reads its partitions and responds if there is enough data. Otherwise waits, without polling, until a partition changes
+/// or the maximum wait expires (KP-27).
 /// </summary>
 /// <remarks>
-/// Every event is a signal. The first signal that finds no thread at work starts one. So one thread at a time is inside: the socket's at first, then
-/// that of a partition that moved while there is little to send, otherwise the pool's, or one that may block when batches have to come from disk. A
-/// signal that arrives meanwhile has it go round once more.
+/// Every event sets a signal bit, and a signal that finds the operation idle starts a worker, so only one thread runs it at a time. The socket thread
+/// runs the first pass. Later passes run on the changed partition's thread if there is little to send, on an I/O thread for disk reads, and otherwise
+/// on the thread pool. A signal that arrives during a pass causes another pass.
 /// </remarks>
 internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork, IThreadPoolWorkItem
 {
@@ -26,14 +26,14 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private const int Over = 4;
     private const int Abandoned = 8;
 
-    /// <summary>What is looked at and sent on a partition's thread at most: about as much work as two wake-ups.</summary>
+    /// <summary>Limits the work done inline on a partition's thread to about the cost of two thread wake-ups.</summary>
     private const int BorrowedPartitionsMax = 32;
     private const int BorrowedBytesMax = 64 << 10;
 
-    /// <summary>The most record bytes in an answer while all answers together hold too much.</summary>
+    /// <summary>The maximum record bytes per response under high memory pressure.</summary>
     private const int ScarceBytesMax = 64 << 10;
 
-    /// <summary>The same while the memory is exhausted, without the exception for a first batch.</summary>
+    /// <summary>The maximum record bytes per response while memory is exhausted. Even the first batch must fit.</summary>
     private const int ExhaustedBytesMax = 8 << 10;
 
     /// <summary>The longest wait of a fetch whose records do not fit in memory. It then gets an empty response, and the client fetches again.</summary>
@@ -85,7 +85,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         _isOver = _isThrottled || _patience == TimeSpan.Zero || plan.Targets.Count == 0;
     }
 
-    /// <summary>Begins, on the socket's thread.</summary>
+    /// <summary>Runs the first pass, on the socket thread.</summary>
     internal void Start() => Work();
 
     /// <inheritdoc/>
@@ -129,14 +129,14 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         {
             do
             {
-                // Moved is taken away, or a partition that moves again during this look would change nothing, and be missed.
+                // Clear Moved first, or a partition change during this pass would leave the bits unchanged and be missed.
                 Interlocked.Or(ref _signals, Working);
                 _seen = Interlocked.And(ref _signals, ~Moved) & ~Moved;
                 if (!_isFinished && !React()) return;
             }
             while (Interlocked.CompareExchange(ref _signals, 0, _seen) != _seen);
         }
-#pragma warning disable CA1031 // The request's one seam on the threads it continues on.
+#pragma warning disable CA1031 // The request's exception boundary on continuation threads.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -163,7 +163,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         }
     }
 
-    /// <returns>False when another thread goes on.</returns>
+    /// <returns>False if the work was handed to another thread.</returns>
     private bool React()
     {
         if ((_seen & Abandoned) != 0)
@@ -177,10 +177,10 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         return Look(mayBlock: false);
     }
 
-    /// <returns>False when another thread goes on.</returns>
+    /// <returns>False if the work was handed to another thread.</returns>
     private bool Look(bool mayBlock)
     {
-        // A little lets a consumer go on.
+        // Under memory pressure, a small response still lets the consumer make progress.
         var pressure = _context.MemoryPressure;
         if (pressure == MemoryPressure.Exhausted) return LookWithoutMemory();
         var isMemoryShort = pressure == MemoryPressure.High;
@@ -196,7 +196,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             Reserve(_bytesMax);
             if (_services.Blocking.TryRun(new DiskWork(this))) return false;
 
-            // More cold reads wait than is bearable: the client gets nothing now and comes again.
+            // The disk read queue is full: return an empty response, and the client fetches again.
             _isOver = true;
         }
 
@@ -239,7 +239,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         _services.Deadlines.Add(this, _patience);
         _context.Pend(this);
 
-        // A partition may have moved between the look and the watch.
+        // A partition may have changed between the read and the watch registration.
         foreach (var target in _plan.Targets)
         {
             if (target.Partition is null || target.Partition.Status == target.Status) continue;
@@ -280,7 +280,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         }
     }
 
-    /// <summary>The request may have waited for long, and what its client had the permission for is not to reach it afterwards.</summary>
+    /// <summary>Rechecks the ACLs, so that a waiting fetch returns no records after the client's access is revoked.</summary>
     private void AuthorizeAgain()
     {
         foreach (var target in _plan.Targets)
@@ -316,7 +316,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         foreach (var target in _plan.Targets) target.Release();
     }
 
-    /// <summary>Counts the bytes the answer holds, or will, against what the connection may hold unsent.</summary>
+    /// <summary>Charges the response's actual or expected bytes against the connection's limit on unsent bytes.</summary>
     private void Reserve(long bytes)
     {
         _context.Retain(bytes - _reservedBytes);

@@ -1,24 +1,27 @@
 namespace RaftLog.Server.Fetching;
 
-/// <summary>Bounds of fetches.</summary>
+/// <summary>Fetch limits.</summary>
 internal sealed record FetchOptions
 {
     /// <summary>
-    /// The most record bytes in one answer, unless a single batch is larger. Below Kafka's 55 MiB (<c>fetch.max.bytes</c>): an answer is in
-    /// memory as a whole while it is sent, what is little stays in the processor's cache between reading and sending, and a client that wants
-    /// more asks again at once.
+    /// The maximum record bytes per response, unless a single batch is larger. Lower than Kafka's 55 MiB (<c>fetch.max.bytes</c>), because the whole
+    /// response is in memory while it is sent, and a small response stays in the CPU cache between read and send. Clients fetch the rest immediately.
     /// </summary>
     public int ResponseBytesMax { get; init; } = 2 << 20;
 
-    /// <summary>The memory after which a response takes no further partition. Even a small read from disk keeps a buffer of up to 64 KiB.</summary>
+    /// <summary>
+    /// The retained memory above which a response reads no more partitions. Even a small disk read retains a buffer of up to 64 KiB.
+    /// </summary>
     public long RetainedBytesMax { get; init; } = 64 << 20;
 
-    /// <summary>Fetch sessions kept at once (<c>max.incremental.fetch.session.cache.slots</c>); beyond, clients are served without.</summary>
+    /// <summary>
+    /// The maximum number of fetch sessions (<c>max.incremental.fetch.session.cache.slots</c>). Further clients get sessionless fetches.
+    /// </summary>
     public int SessionsMax { get; init; } = 1000;
 
-    /// <summary>Partitions of all sessions together, each some 200 bytes of memory.</summary>
+    /// <summary>The maximum number of partitions across all sessions. Each uses about 200 bytes.</summary>
     public int SessionPartitionsMax { get; init; } = 1_000_000;
 
-    /// <summary>How long a session must have been unused before it makes room for another.</summary>
+    /// <summary>The minimum idle time before a session may be evicted.</summary>
     public TimeSpan SessionEvictionAge { get; init; } = TimeSpan.FromMinutes(2);
 }

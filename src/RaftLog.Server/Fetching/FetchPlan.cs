@@ -2,11 +2,11 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Fetching;
 
-/// <summary>Which partitions a request is about, and how its answer is to look.</summary>
-/// <param name="Error">Why there is no plan: an error for the whole answer.</param>
-/// <param name="Targets">The partitions in the order of the answer.</param>
+/// <summary>The partitions that a fetch reads, and the form of its response.</summary>
+/// <param name="Error">The top-level error, if the request cannot be served.</param>
+/// <param name="Targets">The partitions, in response order.</param>
 /// <param name="Session">The session in use; null for none.</param>
-/// <param name="IsIncremental">Whether the answer leaves out partitions without news.</param>
+/// <param name="IsIncremental">True if the response omits unchanged partitions.</param>
 internal sealed record FetchPlan(ErrorCode Error, List<FetchTarget> Targets, FetchSession? Session, bool IsIncremental)
 {
     internal static FetchPlan Failed(ErrorCode error) => new(error, [], null, false);

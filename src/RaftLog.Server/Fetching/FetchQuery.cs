@@ -2,11 +2,13 @@ using System.Runtime.InteropServices;
 
 namespace RaftLog.Server.Fetching;
 
-/// <summary>What a fetch asks of one partition. Topics go by id from v13 on, by name before; the other one is empty.</summary>
+/// <summary>
+/// The fetch parameters for one partition. Topics are identified by id starting at v13, and by name before; the unused field is empty.
+/// </summary>
 internal readonly record struct FetchQuery(
     string TopicName, Guid TopicId, int Partition, int CurrentLeaderEpoch, long FetchOffset, int LastFetchedEpoch, int BytesMax)
 {
-    /// <summary>What identifies the partition within a request or a session.</summary>
+    /// <summary>The partition's key within a request or session.</summary>
     internal FetchKey Key => new(TopicName, TopicId, Partition);
 }
 

@@ -5,13 +5,13 @@ using RaftLog.Server.Handlers;
 
 namespace RaftLog.Server.Fetching;
 
-/// <summary>Looks at the partitions of a fetch, once over all of them within one bound of bytes.</summary>
-/// <param name="bytesMax">The bound; the first batch found is returned even if larger (KP-28).</param>
+/// <summary>Makes one read pass over a fetch's partitions, within a shared byte limit.</summary>
+/// <param name="bytesMax">The byte limit. The first batch is returned even if it is larger (KP-28).</param>
 /// <param name="onlyStable">True for read_committed.</param>
 /// <param name="mayBlock">Whether batches may be read from disk on this thread.</param>
 internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
 {
-    /// <summary>With less room than this left, what a disk is read for would rarely fit.</summary>
+    /// <summary>Disk reads are skipped when fewer bytes than this remain, because the result would rarely fit.</summary>
     private readonly int _roomMin = Math.Max(1, bytesMax / 16);
 
     private int _remaining = bytesMax;
@@ -20,22 +20,22 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     /// <summary>See <see cref="FetchOptions.RetainedBytesMax"/>.</summary>
     internal long RetainedBytesMax { get; init; } = long.MaxValue;
 
-    /// <summary>True for a client that gets no records now, not even a first batch.</summary>
+    /// <summary>True to enforce the byte limit even for the first batch, as for a throttled client.</summary>
     internal bool TakesNothing { get; init; }
 
     /// <summary>Record bytes found.</summary>
     internal long Bytes { get; private set; }
 
-    /// <summary>What counts towards the client's least: a partition that has more than there was room for counts with all its room (KP-27).</summary>
+    /// <summary>The bytes that count toward <c>min.bytes</c>. A partition with more data than fits counts as its full limit (KP-27).</summary>
     internal long BytesReady { get; private set; }
 
-    /// <summary>True when a partition has an error, or a reader with another history.</summary>
+    /// <summary>True when a partition has an error or a diverging epoch.</summary>
     internal bool HasTrouble { get; private set; }
 
-    /// <summary>True when batches that are on disk only were left out.</summary>
+    /// <summary>True when batches were skipped because they require a disk read.</summary>
     internal bool NeedsDisk { get; private set; }
 
-    /// <summary>Looks at one partition.</summary>
+    /// <summary>Reads one partition.</summary>
     internal void Read(FetchTarget target)
     {
         if (target.Partition is not { } partition)
@@ -63,7 +63,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         return fencing != ErrorCode.None ? fencing : Leadership.CheckLeader(status);
     }
 
-    /// <summary>KIP-595: a reader that names the epoch of its last record learns whether we have the same history.</summary>
+    /// <summary>Detects log divergence from the client's last fetched epoch (KIP-595).</summary>
     private static bool FindDivergence(Partition partition, FetchTarget target)
     {
         var lastFetchedEpoch = target.Query.LastFetchedEpoch;
@@ -109,7 +109,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     {
         target.Found(read.Partition, read.Batches);
         var bytes = target.Bytes;
-        var end = bytes > 0 ? read.Batches!.EndOffset.Value : target.Query.FetchOffset; // bytes lie in batches
+        var end = bytes > 0 ? read.Batches!.EndOffset.Value : target.Query.FetchOffset; // not null when bytes > 0
         Bytes += bytes;
         var readable = onlyStable ? read.Partition.LastStableOffset : read.Partition.HighWatermark;
         BytesReady += end < readable.Value ? Math.Max(bytes, limit) : bytes;

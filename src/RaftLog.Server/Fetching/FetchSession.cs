@@ -1,8 +1,8 @@
 namespace RaftLog.Server.Fetching;
 
 /// <summary>
-/// A fetch session (KIP-227): the partitions a client follows, so that each of its requests names only what changed and each answer only
-/// what is new. Guarded by the cache's lock, but for the targets, which belong to the operation that has the session in use.
+/// A fetch session (KIP-227). Remembers a client's partitions, so that requests and responses carry only changes. Guarded by the cache's lock, except
+/// the targets, which are owned by the operation using the session.
 /// </summary>
 /// <param name="id">Positive; unguessable, as nothing ties a session to a connection.</param>
 /// <param name="usesTopicIds">Whether its requests name topics by id.</param>
@@ -19,16 +19,16 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     /// <summary>The epoch of the next request.</summary>
     internal int NextEpoch { get; private set; } = 1;
 
-    /// <summary>True while a request of the session is under way. Clients have one at a time.</summary>
+    /// <summary>True while a request in this session is in flight. Clients send one at a time.</summary>
     internal bool IsInUse { get; set; }
 
-    /// <summary>When it was last used, on the broker's monotonic clock.</summary>
+    /// <summary>The time of last use, on the broker's monotonic clock.</summary>
     internal long LastUsedTimestamp { get; set; }
 
-    /// <summary>The partitions in the order in which they are read: the longest without records first.</summary>
+    /// <summary>The partitions in read order, least recently served first.</summary>
     internal IReadOnlyList<FetchTarget> Targets => _targets;
 
-    /// <summary>Adds a partition or changes what is asked of it.</summary>
+    /// <summary>Adds a partition or updates its fetch parameters.</summary>
     internal void Put(FetchQuery query)
     {
         if (_byKey.TryGetValue(query.Key, out var target))
@@ -50,8 +50,8 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     }
 
     /// <summary>
-    /// Moves the partitions that the last response had records of to the end. Every partition thus comes first in time, which a batch above the byte limits
-    /// needs (KP-28).
+    /// Moves partitions that returned records in the last response to the end. Every partition eventually comes first, which is the only position
+    /// where an oversized batch is returned (KP-28).
     /// </summary>
     internal void Rotate()
     {
@@ -66,6 +66,6 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
         _served.Clear();
     }
 
-    /// <summary>The epoch moves on; it wraps to 1, since 0 asks for a new session.</summary>
+    /// <summary>Increments the epoch. It wraps to 1, because 0 requests a new session.</summary>
     internal void Advance() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
 }

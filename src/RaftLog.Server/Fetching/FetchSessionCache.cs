@@ -6,8 +6,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Fetching;
 
 /// <summary>
-/// The fetch sessions of a broker, bounded in number and in partitions. When full, the session that was unused longest makes room,
-/// provided that is long; otherwise the newcomer is served without a session, which clients accept. Thread-safe.
+/// A broker's fetch sessions, limited by session and partition count. When full, evicts the least recently used session if it has been idle long
+/// enough. Otherwise the new client is served without a session, which clients accept. Thread-safe.
 /// </summary>
 internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
 {
@@ -27,7 +27,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         }
     }
 
-    /// <summary>Finds out what a request asks for, its session considered.</summary>
+    /// <summary>Resolves a request's partitions, taking its session into account.</summary>
     internal FetchPlan Plan(FetchRequest request, short version)
     {
         var usesTopicIds = version >= 13;
@@ -35,7 +35,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         {
             if (request.SessionEpoch is not (FinalEpoch or InitialEpoch)) return Continue(request, usesTopicIds);
 
-            // Either epoch ends the session it names, also while its last fetch still waits.
+            // The initial and final epochs both close the named session, even if its last fetch is still waiting.
             if (request.SessionId != 0 && _sessions.TryGetValue(request.SessionId, out var old)) Remove(old);
             if (request.SessionEpoch == FinalEpoch) return FetchPlan.Full(TargetsOf(request), null);
             var session = TryOpen(request, usesTopicIds);
@@ -43,7 +43,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         }
     }
 
-    /// <summary>A request of a session has been answered.</summary>
+    /// <summary>Releases a session after its request has completed.</summary>
     internal void Return(FetchSession session)
     {
         lock (_lock)

@@ -6,8 +6,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Server.Fetching;
 
 /// <summary>
-/// One partition of a fetch: the question, and the answer so far. Lives as long as its session when there is one. Not thread-safe: one
-/// operation at a time has it.
+/// One partition of a fetch: its parameters and the result so far. Lives as long as its session, if any. Not thread-safe: one operation owns it at a
+/// time.
 /// </summary>
 internal sealed class FetchTarget(FetchQuery query)
 {
@@ -16,34 +16,34 @@ internal sealed class FetchTarget(FetchQuery query)
     private long _sentHighWatermark = NeverSent;
     private long _sentLogStartOffset = NeverSent;
 
-    /// <summary>The question.</summary>
+    /// <summary>The fetch parameters.</summary>
     internal FetchQuery Query { get; set; } = query;
 
     /// <summary>The topic's name when it is known, for metrics.</summary>
     internal string? KnownName { get; private set; }
 
-    /// <summary>Which group the question is about; null when there is none.</summary>
+    /// <summary>The partition's Raft group; null if unknown.</summary>
     internal RaftGroupId? Group { get; private set; }
 
-    /// <summary>The replica; null when <see cref="Error"/> says why there is none.</summary>
+    /// <summary>The local replica. If null, <see cref="Error"/> gives the reason.</summary>
     internal Partition? Partition { get; private set; }
 
-    /// <summary>What is wrong, if anything.</summary>
+    /// <summary>The partition-level error, if any.</summary>
     internal ErrorCode Error { get; private set; }
 
-    /// <summary>The status the answer was judged by; meaningful with a <see cref="Partition"/>.</summary>
+    /// <summary>The partition's status at the time of the read. Valid only if <see cref="Partition"/> is set.</summary>
     internal PartitionStatus Status { get; private set; }
 
     /// <summary>The batches found; null when there are none.</summary>
     internal BatchLease? Batches { get; private set; }
 
-    /// <summary>Where the reader's history departs from ours; null when it does not, or did not say.</summary>
+    /// <summary>The point where the client's log diverges from this replica's. Null if it does not diverge or the client sent no epoch.</summary>
     internal EpochEnd? Diverging { get; private set; }
 
     /// <summary>Record bytes found.</summary>
     internal long Bytes => Batches?.TotalBytes ?? 0;
 
-    /// <summary>Begins a fetch: this is the replica to ask, or why there is none.</summary>
+    /// <summary>Sets the replica to read, or the lookup error, at the start of a fetch.</summary>
     internal void Resolve(string? name, RaftGroupId? group, Partition? partition, ErrorCode error)
     {
         KnownName = name;
@@ -52,10 +52,10 @@ internal sealed class FetchTarget(FetchQuery query)
         Begin(error, default);
     }
 
-    /// <summary>The client may not read it any more; what was found for it is given back.</summary>
+    /// <summary>Fails the partition with an authorization error and releases its batches.</summary>
     internal void Forbid() => Begin(ErrorCode.TopicAuthorizationFailed, default);
 
-    /// <summary>Begins a look at the partition.</summary>
+    /// <summary>Resets the result for a new read pass.</summary>
     internal void Begin(ErrorCode error, in PartitionStatus status)
     {
         Release();
@@ -64,24 +64,24 @@ internal sealed class FetchTarget(FetchQuery query)
         Diverging = null;
     }
 
-    /// <summary>The look found batches, or none.</summary>
+    /// <summary>Stores the read result, which may have no batches.</summary>
     internal void Found(in PartitionStatus status, BatchLease? batches)
     {
         Status = status;
         Batches = batches;
     }
 
-    /// <summary>The look found that the reader's history is another one.</summary>
+    /// <summary>Records that the client's log has diverged.</summary>
     internal void Diverges(EpochEnd end) => Diverging = end;
 
-    /// <summary>Gives the batches back.</summary>
+    /// <summary>Releases the batches.</summary>
     internal void Release()
     {
         Batches?.Dispose();
         Batches = null;
     }
 
-    /// <summary>Hands the batches over; whoever takes them disposes them.</summary>
+    /// <summary>Transfers ownership of the batches to the caller, which must dispose them.</summary>
     internal BatchLease? TakeBatches()
     {
         var batches = Batches;
@@ -90,22 +90,22 @@ internal sealed class FetchTarget(FetchQuery query)
     }
 
     /// <summary>
-    /// False while a new leader may know a lower high watermark than its predecessor had told clients. They would see it go back, and take an offset
-    /// in the middle for the end. They are told -1, which is "not known", or nothing (KP-23).
+    /// False while a new leader's high watermark may be lower than the previous leader reported. Clients would see it go backwards and mistake an
+    /// earlier offset for the log end. They get -1 (unknown) or no row instead (KP-23).
     /// </summary>
     internal bool KnowsEnds => Error == ErrorCode.None && Status.CanServe;
 
-    /// <summary>True when an incremental answer has to mention this partition (KIP-227).</summary>
+    /// <summary>True when an incremental response must include this partition (KIP-227).</summary>
     internal bool HasNews =>
         Error != ErrorCode.None
         || Bytes > 0
         || Diverging is not null
         || (KnowsEnds && (Status.HighWatermark.Value != _sentHighWatermark || Status.LogStartOffset.Value != _sentLogStartOffset));
 
-    /// <summary>True from a response with records until the session has rotated.</summary>
+    /// <summary>Set when a response includes records for this partition; cleared when the session rotates.</summary>
     internal bool WasServed { get; set; }
 
-    /// <summary>Remembers what the client has been told. What it was not told, after an error for one, it is told next time.</summary>
+    /// <summary>Records the offsets sent to the client. Offsets that were withheld, for example after an error, are sent next time.</summary>
     internal void Told()
     {
         WasServed = Bytes > 0;

@@ -5,13 +5,15 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Forwarding;
 
-/// <summary>A request that is handled apart from any connection, so that its answer can be looked at before a client gets it.</summary>
+/// <summary>Runs a request without a connection, so that the caller can inspect the response before a client receives it.</summary>
 internal sealed class Attempt : IResponseQueue
 {
     private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Has <paramref name="handler"/> handle a request in the name of <paramref name="client"/>; completes with its answer.</summary>
-    /// <remarks>What the handler throws before it first waits is thrown here; afterwards it answers by itself.</remarks>
+    /// <summary>Runs <paramref name="handler"/> on behalf of <paramref name="client"/> and waits for the response.</summary>
+    /// <remarks>
+    /// Exceptions that the handler throws synchronously propagate. After its first await, the handler turns failures into responses itself.
+    /// </remarks>
     internal static async Task<RequestContext> RunAsync(
         IRequestHandler handler, ClientIdentity client, RequestHeader header, IWireMessage request, TimeProvider time)
     {
@@ -28,6 +30,6 @@ internal sealed class Attempt : IResponseQueue
     /// <inheritdoc/>
     public void Retain(long bytes)
     {
-        // Nothing is kept back: what is forwarded has small answers.
+        // No backpressure is needed: forwarded requests have small responses.
     }
 }

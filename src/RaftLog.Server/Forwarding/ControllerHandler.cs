@@ -8,19 +8,18 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Forwarding;
 
 /// <summary>
-/// Stands before the handler of an API that only the controller can answer. Where this broker is the controller the handler answers;
-/// elsewhere the request travels to the controller as a whole, and its answer is relayed once this broker has applied all that the
-/// controller had committed by then, so that a client that asks here next sees what it changed.
+/// Wraps the handler of a controller-only API. Runs the handler locally if this broker is the controller, and otherwise forwards the request. The
+/// response is relayed only after this broker has applied everything the controller had committed, so the client reads its own writes.
 /// </summary>
-/// <param name="services">What handlers are built from.</param>
-/// <param name="handler">The handler.</param>
-/// <param name="formatLevel">The format level from which on every broker knows the API. Below it the controller may be one that does not.</param>
+/// <param name="services">The shared handler dependencies.</param>
+/// <param name="handler">The wrapped handler.</param>
+/// <param name="formatLevel">The lowest format level at which every broker, and therefore the controller, supports the API.</param>
 internal sealed class ControllerHandler(HandlerServices services, IRequestHandler handler, int formatLevel = 0) : IRequestHandler
 {
-    /// <summary>What a forwarded request may take beyond the client's own patience, which the controller keeps.</summary>
+    /// <summary>Extra time allowed for forwarding, on top of the client's timeout, which the controller enforces.</summary>
     private static readonly TimeSpan TravelMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>The handler itself, for requests that have arrived.</summary>
+    /// <summary>The wrapped handler, for requests forwarded to this broker.</summary>
     internal IRequestHandler Handler => handler;
 
     /// <inheritdoc/>
@@ -56,7 +55,7 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
             // The client's own timeout has passed. Its request may still be carried out.
             Fail(context, request, ErrorCode.RequestTimedOut);
         }
-#pragma warning disable CA1031 // The request's one seam, see RequestDispatcher.
+#pragma warning disable CA1031 // The request's exception boundary; see RequestDispatcher.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -94,7 +93,7 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
         Respond(context, response);
     }
 
-    /// <summary>Who has changed more topics than a quota allows is not heard for a while, here and not only on the controller.</summary>
+    /// <summary>Sends the response and applies its throttle time (controller mutation quota) to the client's connection on this broker.</summary>
     private void Respond(RequestContext context, IWireMessage response)
     {
         if (response is IThrottledResponse { ThrottleTimeMs: > 0 and var pauseMs })
@@ -102,7 +101,7 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
         context.Respond(response);
     }
 
-    /// <summary>The topics that may have new partitions, whose leaders a client that asks here next wants to know.</summary>
+    /// <summary>Returns the topics that may have new partitions. The client's next request to this broker will need their leaders.</summary>
     private static IEnumerable<string> GrownBy(IWireMessage response) => response switch
     {
         CreateTopicsResponse creation => creation.Topics.Select(static row => row.Name),

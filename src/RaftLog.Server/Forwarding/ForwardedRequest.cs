@@ -7,20 +7,20 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Forwarding;
 
-/// <summary>A client's request as one broker hands it to another: who asks, and the whole of what they ask.</summary>
+/// <summary>A client request forwarded between brokers, with the client's identity.</summary>
 /// <remarks>
 /// <code>
 /// request   version(1) listener principal address : compact strings | port : int32 | Kafka request header and body
-/// answer    first error : int16 | Kafka response header and body
+/// response  first error : int16 | Kafka response header and body
 /// </code>
-/// The principal is believed: whoever calls has authenticated as a broker of this cluster. The first error is what the handler noted, for
-/// the metrics of the broker that the client is connected to.
+/// The principal is trusted because the caller has authenticated as a broker of this cluster. The first error is recorded by the handler, for the
+/// forwarding broker's metrics.
 /// </remarks>
 internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Header, IWireMessage Body)
 {
     private const byte EnvelopeVersion = 1;
 
-    /// <summary>Kafka's frames begin with their size, which the peer protocol states already.</summary>
+    /// <summary>The size prefix of a Kafka frame. It is stripped because the peer protocol already carries the length.</summary>
     private const int FrameSizeBytes = sizeof(int);
 
     /// <summary>Writes a request.</summary>
@@ -40,7 +40,7 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
     }
 
     /// <summary>Reads a request.</summary>
-    /// <exception cref="InvalidDataException">It is not one, or of a release that says more.</exception>
+    /// <exception cref="InvalidDataException">The request is malformed or has an unsupported envelope version.</exception>
     internal static ForwardedRequest Read(ReadOnlyMemory<byte> bytes)
     {
         try
@@ -56,7 +56,7 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
                 throw new InvalidDataException("A forwarded request from nowhere.");
             var status = RequestDecoder.TryDecode(bytes[reader.Position..], out var header, out var body);
             if (status != DecodeStatus.Done) throw new InvalidDataException($"A forwarded request that cannot be read: {status}.");
-            return new ForwardedRequest(new ClientIdentity(listener, new IPEndPoint(ip, port)) { Principal = principal }, header, body!); // done
+            return new ForwardedRequest(new ClientIdentity(listener, new IPEndPoint(ip, port)) { Principal = principal }, header, body!); // not null when Done
         }
         catch (MalformedMessageException e)
         {
@@ -64,7 +64,7 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
         }
     }
 
-    /// <summary>Writes the answer that <paramref name="context"/> was given.</summary>
+    /// <summary>Encodes the response to <paramref name="context"/>.</summary>
     internal static ReadOnlyMemory<byte> WriteAnswer(RequestContext context, IWireMessage response)
     {
         var output = new ArrayBufferWriter<byte>(256);
@@ -75,8 +75,8 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
         return output.WrittenMemory;
     }
 
-    /// <summary>Reads the answer to a request of this API and version.</summary>
-    /// <exception cref="InvalidDataException">It is not one.</exception>
+    /// <summary>Decodes a response of the given API and version.</summary>
+    /// <exception cref="InvalidDataException">The response is malformed.</exception>
     internal static (ErrorCode FirstError, IWireMessage Response) ReadAnswer(ReadOnlyMemory<byte> bytes, ApiKey api, short version)
     {
         try
@@ -85,7 +85,7 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
             var firstError = (ErrorCode)reader.ReadInt16();
             var status = ResponseDecoder.TryDecode(bytes[reader.Position..], api, version, out _, out var response);
             return status == DecodeStatus.Done
-                ? (firstError, response!) // done
+                ? (firstError, response!) // not null when Done
                 : throw new InvalidDataException($"An answer to a forwarded {api} that cannot be read: {status}.");
         }
         catch (MalformedMessageException e)

@@ -5,15 +5,15 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Forwarding;
 
-/// <summary>The controller's end: answers requests that other brokers' clients made.</summary>
-/// <param name="apis">What is served.</param>
+/// <summary>Handles, on the controller, the client requests that other brokers forward.</summary>
+/// <param name="apis">The supported APIs.</param>
 /// <param name="time">The broker's clock.</param>
 internal sealed class ForwardedRequests(ApiTable apis, TimeProvider time)
 {
-    /// <summary>Answers one request, see <see cref="PeerCall"/>. Authorizes the client, not the broker that forwards.</summary>
-    /// <exception cref="MetadataUnavailableException">This broker is not the controller any more: the caller looks for the next.</exception>
-    /// <exception cref="InvalidDataException">The request cannot be read.</exception>
-    /// <exception cref="NotSupportedException">It is not one that is forwarded.</exception>
+    /// <summary>Handles one <see cref="PeerCall"/>. Authorizes the client, not the forwarding broker.</summary>
+    /// <exception cref="MetadataUnavailableException">This broker is no longer the controller; the caller must find the new one.</exception>
+    /// <exception cref="InvalidDataException">The request is malformed.</exception>
+    /// <exception cref="NotSupportedException">The API is not forwardable.</exception>
     internal async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         var (client, header, body) = ForwardedRequest.Read(request);

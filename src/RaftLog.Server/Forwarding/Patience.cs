@@ -3,16 +3,16 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Forwarding;
 
-/// <summary>How long clients wait for the controller.</summary>
+/// <summary>Timeouts for client requests to the controller.</summary>
 internal static class Patience
 {
     /// <summary>For requests without a timeout of their own, in milliseconds; clients wait 30 s unless configured otherwise.</summary>
     internal const int DefaultMs = 30_000;
 
-    /// <summary>How long whoever creates partitions waits for their leaders: those are elected within milliseconds, or something is wrong.</summary>
+    /// <summary>The maximum wait for new partitions' leaders. A healthy cluster elects them within milliseconds.</summary>
     internal static readonly TimeSpan ForLeaders = TimeSpan.FromSeconds(5);
 
-    /// <summary>What is left of <see cref="ForLeaders"/>, and of the client's own patience, after <paramref name="elapsed"/>; never negative.</summary>
+    /// <summary>Returns the smaller of <see cref="ForLeaders"/> and the client's timeout, minus <paramref name="elapsed"/>; never negative.</summary>
     internal static TimeSpan LeftForLeaders(TimeSpan patience, TimeSpan elapsed)
     {
         var left = (patience < ForLeaders ? patience : ForLeaders) - elapsed;
@@ -22,7 +22,7 @@ internal static class Patience
     /// <summary>A request's timeout_ms as a time to wait; never negative.</summary>
     internal static TimeSpan Of(int timeoutMs) => TimeSpan.FromMilliseconds(Math.Max(timeoutMs, 0));
 
-    /// <summary>How long the client of a request waits.</summary>
+    /// <summary>Returns the request's timeout, or the default if it has none.</summary>
     internal static TimeSpan Of(IWireMessage request) => Of(request switch
     {
         CreateTopicsRequest r => r.TimeoutMs,

@@ -7,13 +7,13 @@ using RaftLog.Server.Handlers.Admin;
 namespace RaftLog.Server.Forwarding;
 
 /// <summary>
-/// A request whose first answer was lost has been sent again, to the next controller maybe. The second attempt may then be refused because the first
-/// one succeeded: the client that has just created a topic would hear that it exists.
+/// Corrects the response to a request that was resent, possibly to a new controller, after the first response was lost. The retry may fail because
+/// the first attempt succeeded: a client that just created a topic would get TOPIC_ALREADY_EXISTS.
 /// </summary>
 internal static class RepeatedRequest
 {
-    /// <summary>Turns refusals that its first time would explain into REQUEST_TIMED_OUT: it may have been carried out, or not.</summary>
-    /// <returns>True when there was one.</returns>
+    /// <summary>Replaces errors that a successful first attempt could have caused with REQUEST_TIMED_OUT, because the outcome is unknown.</summary>
+    /// <returns>True if any error was replaced.</returns>
     internal static bool Doubt(IWireMessage response)
     {
         var text = KafkaTexts.Of(ErrorCode.RequestTimedOut);
@@ -70,10 +70,10 @@ internal static class RepeatedRequest
     }
 
     /// <summary>
-    /// This broker knows the metadata group's voters itself. If they are as the refused request wants them, the client is told so. A controller that
-    /// removes its own vote easily loses its answer.
+    /// Turns a failed voter change into a success if this broker's view of the voters already matches the request. The response is easily lost when a
+    /// controller removes itself as a voter.
     /// </summary>
-    /// <returns>True when it was so.</returns>
+    /// <returns>True if the response was changed.</returns>
     internal static bool Settle(IWireMessage request, IWireMessage response, RaftConfiguration configuration)
     {
         switch (request, response)

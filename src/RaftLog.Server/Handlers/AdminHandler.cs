@@ -7,36 +7,36 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers;
 
-/// <summary>What the handlers that change or describe the cluster have in common.</summary>
+/// <summary>Base class for handlers that change or describe the cluster.</summary>
 internal abstract class AdminHandler<TRequest, TResponse>(HandlerServices services) : AsyncRequestHandler<TRequest, TResponse>(services.Logger)
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
-    /// <summary>What the handler works with.</summary>
+    /// <summary>The shared handler dependencies.</summary>
     protected HandlerServices Services => services;
 
-    /// <summary>Whether the client may do this to the cluster.</summary>
+    /// <summary>Authorizes an operation on the cluster.</summary>
     protected bool AllowsCluster(RequestContext context, AclOperation operation, OnRefusal onRefusal = OnRefusal.Fail) =>
         services.Authorizer.Allows(context, operation, AclResource.Cluster, IAuthorizer.ClusterName, onRefusal);
 
-    /// <summary>Whether the client may do this to a topic.</summary>
+    /// <summary>Authorizes an operation on a topic.</summary>
     protected bool AllowsTopic(RequestContext context, AclOperation operation, string topic, OnRefusal onRefusal = OnRefusal.Fail) =>
         services.Authorizer.Allows(context, operation, AclResource.Topic, topic, onRefusal);
 
-    /// <summary>Says in the log what becomes of topics.</summary>
+    /// <summary>Logs topic changes.</summary>
     protected TopicNews News { get; } = new(services.Logger, services.Cluster.Configs);
 
-    /// <summary>Has the controller decide, and waits as long as the client is patient.</summary>
+    /// <summary>Runs a controller decision and waits for its commit, up to the client's timeout.</summary>
     /// <param name="decide">The decision.</param>
-    /// <param name="timeoutMs">The client's patience.</param>
-    /// <param name="committed">Told the metadata before and after, and the result, also when the client has gone.</param>
-    /// <exception cref="TimeoutException">The patience ended; the decision stands or falls without the client.</exception>
+    /// <param name="timeoutMs">The client's timeout.</param>
+    /// <param name="committed">Called with the old metadata, the new metadata and the result, even if the client is no longer waiting.</param>
+    /// <exception cref="TimeoutException">The timeout expired; the decision may still commit.</exception>
     protected Task<TResult> DecideAsync<TResult>(
         Func<MetadataMachine, Decision<TResult>> decide, int timeoutMs, Action<MetadataImage, MetadataImage, TResult>? committed = null) =>
         CommitAsync(decide, committed).WaitAsync(Patience.Of(timeoutMs), services.Time);
 
     /// <summary>
-    /// As <see cref="DecideAsync"/>; and the partitions that these topics gain by it have leaders, as far as they get one while the client is patient.
+    /// Like <see cref="DecideAsync"/>, but also waits, within the client's timeout, for the topics' new partitions to elect leaders.
     /// </summary>
     protected async Task<TResult> GrowAsync<TResult>(
         IEnumerable<string> topics,

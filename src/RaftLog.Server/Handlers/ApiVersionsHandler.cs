@@ -8,8 +8,8 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>ApiVersions (key 18), versions 0-4.</summary>
 /// <remarks>
-/// What this broker speaks, and which features are finalized. v3 flexible, client software (KIP-511); v4 supported features with a
-/// minimum of 0. Divergences from Kafka: any printable software name is accepted.
+/// Returns the supported API versions and the finalized features. v3 flexible, client software (KIP-511); v4 supported features with a minimum of 0.
+/// Divergences from Kafka: any printable software name is accepted.
 /// </remarks>
 internal sealed class ApiVersionsHandler(HandlerServices services, Func<ApiTable> table)
     : SyncRequestHandler<ApiVersionsRequest, ApiVersionsResponse>
@@ -32,7 +32,7 @@ internal sealed class ApiVersionsHandler(HandlerServices services, Func<ApiTable
     protected override ApiVersionsResponse Refuse(RequestContext context, ApiVersionsRequest request, ErrorCode error) =>
         new() { ErrorCode = error, ApiKeys = table().Advertised() };
 
-    /// <summary>For diagnostics only: names end up in metric labels, so strange ones are not kept.</summary>
+    /// <summary>Records the client software for diagnostics. The names become metric labels, so unusual names are ignored.</summary>
     private void NoteSoftware(RequestContext context, ApiVersionsRequest request)
     {
         if (context.Client.Software is not null) return;

@@ -7,7 +7,8 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>DescribeProducers (key 61), version 0.</summary>
 /// <remarks>
-/// The idempotent producers a partition's leader remembers, and where their open transactions begin (KIP-664). Divergences from Kafka: none.
+/// Returns the idempotent producers that the partition leader tracks, and the first offsets of their open transactions (KIP-664). Divergences from
+/// Kafka: none.
 /// </remarks>
 internal sealed class DescribeProducersHandler(HandlerServices services)
     : AdminHandler<DescribeProducersRequest, DescribeProducersResponse>(services)
@@ -54,7 +55,7 @@ internal sealed class DescribeProducersHandler(HandlerServices services)
         var error = Find(context, name, index, out var partition);
         if (error != ErrorCode.None) return Failed(index, error);
         var row = new DescribeProducersResponse.PartitionResponse { PartitionIndex = index };
-        foreach (var producer in await partition!.DescribeProducersAsync()) // no error, so found
+        foreach (var producer in await partition!.DescribeProducersAsync()) // not null without an error
         {
             row.ActiveProducers.Add(new DescribeProducersResponse.ProducerState
             {

@@ -6,15 +6,15 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Handlers;
 
 /// <summary>
-/// Removes repeated resources from a request where one resource can cost far more than its name: a topic has thousands of partitions, a group
-/// thousands of offsets. A response is then bounded by the request's elements plus one copy of the broker's state.
+/// Deduplicates resources in requests where a short name can produce a large response, such as a topic with thousands of partitions or a group with
+/// thousands of offsets. The response size is then bounded by the request's elements plus one copy of the broker's state.
 /// </summary>
 internal static class DuplicateResources
 {
-    /// <summary>Commits are frequent, so one with at most this many partitions is not searched for duplicates.</summary>
+    /// <summary>Offset commits are frequent, so those with at most this many partitions are not deduplicated.</summary>
     private const int UncheckedOffsetsMax = 1000;
 
-    /// <summary>Keeps one mention of each resource. Handlers of the other APIs reject duplicates, or spend a constant amount on each.</summary>
+    /// <summary>Keeps one entry per resource. Handlers of the other APIs either reject duplicates or do constant work for each.</summary>
     internal static void RemoveFrom(IWireMessage request)
     {
         switch (request)
@@ -61,7 +61,7 @@ internal static class DuplicateResources
         }
     }
 
-    /// <summary>A client can choose ids whose hash codes collide. The hash code of a string is randomized.</summary>
+    /// <summary>Converts an id to a string, whose hash code is randomized. A client could choose GUIDs whose hash codes collide.</summary>
     private static string? TextOf(Guid id) => id == Guid.Empty ? null : id.ToString();
 
     /// <summary>Broker 1 can also be named <c>01</c> or <c>+1</c>.</summary>
@@ -107,7 +107,10 @@ internal static class DuplicateResources
         }
     }
 
-    /// <summary>Each offset becomes a record with the group id and the topic name. The last offset of a partition would overwrite the others.</summary>
+    /// <summary>
+    /// Keeps only each partition's last offset, which would overwrite the others anyway. Each offset costs a record containing the group id and topic
+    /// name.
+    /// </summary>
     private static void KeepLastOffsets<TTopic, TRow>(List<TTopic> topics, Func<TTopic, string> nameOf, Func<TTopic, List<TRow>> rowsOf, Func<TRow, int> indexOf)
     {
         var count = 0;

@@ -9,10 +9,10 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>Fetch (key 1), versions 4-16.</summary>
 /// <remarks>
-/// v7 sessions (KIP-227); v9 leader epoch; v11 rack; v12 flexible, diverging epochs; v13 topic ids; v16 leader hints (KIP-951). Reads
-/// are served by the leader; a client's rack is accepted and preferred_read_replica always -1. Divergences from Kafka: an answer ends
-/// with a whole batch, never a part of one; it holds at most 2 MiB of records unless one batch is larger; replicas of Kafka brokers
-/// (replica_id 0 and above) are refused, since our own replication does not go through this API and a client may not pose as a replica.
+/// v7 sessions (KIP-227); v9 leader epoch; v11 rack; v12 flexible, diverging epochs; v13 topic ids; v16 leader hints (KIP-951). The leader serves all
+/// reads: the client's rack is ignored and preferred_read_replica is always -1. Divergences from Kafka: a response never ends with a partial batch,
+/// and holds at most 2 MiB of records unless one batch is larger. Follower fetches (replica_id 0 and above) are rejected, because replication does
+/// not use this API and a client must not pose as a replica.
 /// </remarks>
 internal sealed class FetchHandler(HandlerServices services) : RequestHandler<FetchRequest, FetchResponse>
 {
@@ -43,7 +43,7 @@ internal sealed class FetchHandler(HandlerServices services) : RequestHandler<Fe
     protected override FetchResponse Refuse(RequestContext context, FetchRequest request, ErrorCode error) =>
         Failed(new FetchSessionCache(services.Fetch with { SessionsMax = 0 }, services.Time).Plan(Sessionless(request), context.Version), error);
 
-    /// <summary>An answer in which every partition has failed.</summary>
+    /// <summary>Builds a response in which every partition fails.</summary>
     internal static FetchResponse Failed(FetchPlan plan, ErrorCode error)
     {
         var response = new FetchResponse { ErrorCode = error };
@@ -74,7 +74,7 @@ internal sealed class FetchHandler(HandlerServices services) : RequestHandler<Fe
     {
         var error = Find(context, image, target.Query, posesAsReplica, out var topic, out var partition);
         var isThere = error is ErrorCode.None or ErrorCode.NotLeaderOrFollower;
-        target.Resolve(topic?.Name, isThere ? topic!.GroupOf(target.Query.Partition) : null, partition, error); // there, so known
+        target.Resolve(topic?.Name, isThere ? topic!.GroupOf(target.Query.Partition) : null, partition, error); // not null if isThere
     }
 
     private ErrorCode Find(
@@ -93,7 +93,7 @@ internal sealed class FetchHandler(HandlerServices services) : RequestHandler<Fe
         if (isById && !isKnown) return ErrorCode.UnknownTopicId;
         if (!services.Authorizer.Allows(context, AclOperation.Read, AclResource.Topic, topic?.Name ?? query.TopicName))
             return ErrorCode.TopicAuthorizationFailed;
-        if (!isKnown || (uint)query.Partition >= (uint)topic!.Partitions.Length) return ErrorCode.UnknownTopicOrPartition; // known
+        if (!isKnown || (uint)query.Partition >= (uint)topic!.Partitions.Length) return ErrorCode.UnknownTopicOrPartition; // not null if isKnown
         return services.Partitions.TryGet(topic.GroupOf(query.Partition), out partition)
             ? ErrorCode.None
             : ErrorCode.NotLeaderOrFollower;

@@ -13,7 +13,7 @@ using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers;
 
-/// <summary>What handlers are built from.</summary>
+/// <summary>The dependencies shared by request handlers.</summary>
 internal sealed record HandlerServices
 {
     public const int DefaultDecompressedBytesMax = 64 << 20;
@@ -48,23 +48,23 @@ internal sealed record HandlerServices
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>The clock by which data grow old; <see cref="Time"/> when null.</summary>
+    /// <summary>The clock for retention, expiry and record timestamps. Null selects <see cref="Time"/>.</summary>
     public TimeProvider? Calendar { get; init; }
 
     public required ILogger Logger { get; init; }
 
     public required FetchOptions Fetch { get; init; }
 
-    /// <summary>Notes which topics clients create by asking for them; null for nobody.</summary>
+    /// <summary>The audit log, for auto-created topics; null if disabled.</summary>
     public AuditTrail? Audit { get; init; }
 
-    /// <summary>Who watches produces and fetches.</summary>
+    /// <summary>Observers of produce and fetch traffic.</summary>
     public TrafficTaps Taps { get; } = new();
 
     /// <summary>Matches clients' regular expressions.</summary>
     public PatternQueue Patterns { get; } = new();
 
-    /// <summary>Cap on what a produced batch may decompress to (<see cref="Records.BatchValidationRules.DecompressedBytesMax"/>).</summary>
+    /// <summary>The maximum decompressed size of a produced batch (<see cref="Records.BatchValidationRules.DecompressedBytesMax"/>).</summary>
     public int DecompressedBytesMax { get; init; } = DefaultDecompressedBytesMax;
 
     /// <summary>Milliseconds since 1970 by the broker's clock.</summary>

@@ -9,9 +9,9 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>InitProducerId (key 22), versions 0-5.</summary>
 /// <remarks>
-/// A producer without a transactional id gets a new id and epoch 0, whatever id and epoch it brings (v3, KIP-360): it raises its own epoch
-/// by itself. With a transactional id its coordinator decides (KP-42, KP-46). Divergences from Kafka: the request waits while the transaction that
-/// it aborts, or finds ending, is completed.
+/// A non-transactional producer always gets a new id and epoch 0, regardless of the id and epoch it sends (v3, KIP-360), because it bumps its epoch
+/// locally. Transactional producers are handled by their coordinator (KP-42, KP-46). Divergences from Kafka: if the request aborts a transaction or
+/// finds one ending, it waits for that transaction to complete.
 /// </remarks>
 internal sealed class InitProducerIdHandler(HandlerServices services)
     : AsyncRequestHandler<InitProducerIdRequest, InitProducerIdResponse>(services.Logger)
@@ -54,7 +54,7 @@ internal sealed class InitProducerIdHandler(HandlerServices services)
         return context.Version >= 3 && (request.ProducerId != NoProducerId) != hasEpoch ? ErrorCode.InvalidRequest : ErrorCode.None;
     }
 
-    /// <summary>Who may write to any topic may do so idempotently (KP-85).</summary>
+    /// <summary>Write access to any topic implies IdempotentWrite (KP-85).</summary>
     private bool MayWrite(RequestContext context) =>
         services.Authorizer.Allows(context, AclOperation.IdempotentWrite, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.AskForOther)
         || services.Authorizer.AllowsSome(context, AclOperation.Write, AclResource.Topic);

@@ -6,12 +6,12 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Handlers;
 
-/// <summary>What handlers ask about leadership, in Kafka's terms.</summary>
+/// <summary>Leader lookups and leadership checks for handlers, in Kafka's terms.</summary>
 internal static class Leadership
 {
     /// <summary>
-    /// Compares the epoch a client names with ours: none when it names none (-1) or the same, FENCED_LEADER_EPOCH when its is older,
-    /// UNKNOWN_LEADER_EPOCH when ours is (KP-17).
+    /// Validates the client's leader epoch (KP-17). Returns NONE if it is absent (-1) or current, FENCED_LEADER_EPOCH if it is older, and
+    /// UNKNOWN_LEADER_EPOCH if it is newer.
     /// </summary>
     internal static ErrorCode CheckEpoch(in PartitionStatus status, int currentLeaderEpoch)
     {
@@ -19,7 +19,7 @@ internal static class Leadership
         return currentLeaderEpoch < status.LeaderEpoch.Value ? ErrorCode.FencedLeaderEpoch : ErrorCode.UnknownLeaderEpoch;
     }
 
-    /// <summary>Why this replica cannot answer for the partition as its leader; none when it can.</summary>
+    /// <summary>Returns NONE if this replica can serve as the leader, otherwise the error for the client.</summary>
     internal static ErrorCode CheckLeader(in PartitionStatus status)
     {
         if (status.Health == PartitionHealth.Closed) return ErrorCode.UnknownTopicOrPartition;
@@ -27,31 +27,29 @@ internal static class Leadership
         return status.IsLeader ? ErrorCode.None : ErrorCode.NotLeaderOrFollower;
     }
 
-    /// <summary>
-    /// Whom clients are told to go to: the newest leader that is known, until a newer one is (KP-15).
-    /// </summary>
+    /// <summary>Returns the leader to advertise to clients: the most recent known leader (KP-15).</summary>
     /// <remarks>
-    /// There are two sources, what the leader reported and what a local replica knows, and the higher term is right (ADR 0008): Raft has one
-    /// leader per term. Neither source goes back, so no answer names an older epoch than one before it, or nobody where a leader was named.
-    /// A leader that is lost is named until its successor is known, as in Kafka: clients look again after a short pause then, whereas some of
-    /// them wait a second or two once a leader was taken back. There are three exceptions: a fenced broker, which clients cannot be sent to (see
-    /// <see cref="PartitionView"/>); this broker when its replica is damaged and no other can succeed it; and this broker when it no longer leads and its
-    /// metadata is stale, because it may never learn of the successor (see <see cref="StaleMetadata"/>). An answer looks when its turn has
-    /// come (<see cref="Requests.RequestContext.RespondInTurn"/>), or it would say what was true before the answers that it waited for.
+    /// The sources are the leader's report in the metadata and the local replica. The higher term wins, because Raft has one leader per term (ADR
+    /// 0008). Both sources are monotonic, so responses never regress to an older epoch or to no leader. As in Kafka, a failed leader is advertised
+    /// until its successor is known. Clients then retry quickly, whereas some back off for a second or two if there is no leader. There are three
+    /// exceptions: a fenced broker (see <see cref="PartitionView"/>); this broker, if its replica is corrupt or failed and no other replica can take
+    /// over; and this broker, if it no longer leads and its metadata is stale, because it may never learn of the successor (see
+    /// <see cref="StaleMetadata"/>). Look up the leader just before writing the response (<see cref="Requests.RequestContext.RespondInTurn"/>), or
+    /// the result could be older than preceding responses.
     /// </remarks>
     internal static KnownLeader Of(HandlerServices services, MetadataImage image, RaftGroupId group) => Of(services.Partitions, services.Cluster, image, group);
 
-    /// <summary>The same for what a broker itself has to take to a leader.</summary>
+    /// <summary>Returns the most recent known leader, for routing the broker's own requests.</summary>
     internal static KnownLeader Of(IPartitionLookup partitions, IClusterMetadata cluster, MetadataImage image, RaftGroupId group) =>
         Of(partitions, cluster, image, group, image.TryGetPartition(group, out var partition) ? partition : null);
 
-    /// <summary>The same for a partition that has been found in the image already.</summary>
+    /// <summary>Returns the most recent known leader of a partition already looked up in the image.</summary>
     internal static KnownLeader Of(HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition) =>
         Of(services.Partitions, services.Cluster, image, topic.GroupOf(partition.Index), partition);
 
     /// <summary>
-    /// Who leads a partition and can be reached by clients of a listener; null when there is nobody to send them to. A broker that has lost its
-    /// leadership does not name itself: clients believe a hint at once, and would come back without a pause until there is a successor.
+    /// Returns the leader and its endpoint on the listener, or null if clients cannot reach a leader. A broker that has lost leadership never names
+    /// itself: clients follow hints without backoff, and would spin until there is a successor.
     /// </summary>
     internal static LeaderHint? HintAt(HandlerServices services, RaftGroupId group, string listener)
     {
@@ -63,8 +61,8 @@ internal static class Leadership
     }
 
     /// <summary>
-    /// True when nobody leads the partition and nobody can: most of its voters are gone, or the last leader has lost its data directory. Clients are sent to the last leader all the same, since they find the
-    /// next one sooner that way; whoever asks how the partition does is told the truth.
+    /// True when the partition has no leader and cannot elect one, because most voters are down or the last leader has lost its data directory.
+    /// Metadata still advertises the last leader, so that clients find its successor sooner. Descriptions of the partition report it as leaderless.
     /// </summary>
     internal static bool IsOutOfReach(HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition)
     {
@@ -74,10 +72,10 @@ internal static class Leadership
         return voters.Count(image.IsInUse) < VotesNeeded(partition) || voters.Any(voter => voter.Node == partition.Leader && !voter.IsWitness && !image.IsInUse(voter));
     }
 
-    /// <summary>With fewer of the voters that were last reported, nobody can lead.</summary>
+    /// <summary>Returns the minimum number of the last reported voters needed to elect a leader.</summary>
     internal static int VotesNeeded(PartitionImage partition)
     {
-        // In a joint phase both the outgoing and the incoming are named: half of all may be a majority of each.
+        // In joint consensus the list includes outgoing and incoming voters, so half of it may be a majority of each set.
         var voters = partition.State.Voters.Length;
         var isJoint = voters > Math.Max(partition.Assignment.Length, partition.Target.Length);
         return (voters / 2) + (isJoint ? 0 : 1);
@@ -105,17 +103,17 @@ internal static class Leadership
     }
 }
 
-/// <summary>A partition's leader and its epoch, which belong together.</summary>
+/// <summary>A partition's leader and leader epoch.</summary>
 /// <param name="Leader">The leader; <see cref="NodeId.None"/> when none has ever been known.</param>
 /// <param name="Epoch">The epoch it leads or led in; -1 when none has ever been known.</param>
 internal readonly record struct KnownLeader(NodeId Leader, Term Epoch)
 {
-    /// <summary>Nobody, ever.</summary>
+    /// <summary>No leader has ever been known.</summary>
     internal static KnownLeader None => new(NodeId.None, Term.None);
 }
 
-/// <summary>Where a client that came to the wrong broker should go (KIP-951).</summary>
+/// <summary>A redirect for a client that contacted the wrong broker (KIP-951).</summary>
 /// <param name="Known">The leader.</param>
-/// <param name="Endpoint">How clients of the listener reach it.</param>
-/// <param name="Rack">Where it stands.</param>
+/// <param name="Endpoint">The leader's endpoint on the client's listener.</param>
+/// <param name="Rack">The leader's rack.</param>
 internal readonly record struct LeaderHint(KnownLeader Known, BrokerEndpoint Endpoint, string? Rack);

@@ -11,10 +11,10 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>ListOffsets (key 2), versions 1-11.</summary>
 /// <remarks>
-/// Ends and starts come from memory; searches by timestamp read the log and run on threads that may block. v2 isolation level; v4 leader
-/// epoch; v6 flexible; v7 largest timestamp; v8 local start; v9 tiered end; v11 earliest not yet tiered. There is no tiering: the
-/// local start is the start, and nothing is tiered or pending. What depends on the high watermark is answered once a quorum has confirmed
-/// that this broker still leads, so that a deposed leader that has not heard of it answers nothing stale. Divergences from Kafka: none.
+/// Earliest and latest offsets come from memory; timestamp searches read the log on I/O threads. v2 isolation level; v4 leader epoch; v6 flexible; v7
+/// max timestamp; v8 earliest local; v9 latest tiered; v11 earliest pending upload. There is no tiered storage, so the local start is the log start
+/// and the tiered offsets are -1. Queries that depend on the high watermark wait for a quorum to confirm leadership, so a deposed leader cannot
+/// return stale offsets. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
@@ -65,12 +65,12 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
     private static ListOffsetsResponse.ListOffsetsPartitionResponse At(Offset offset, long timestamp, Term epoch) =>
         new() { Timestamp = timestamp, Offset = offset.Value, LeaderEpoch = epoch.Value };
 
-    /// <summary>True when an answer tells how far the log reaches.</summary>
+    /// <summary>True when the result depends on the high watermark.</summary>
     private static bool NeedsConfirmation(long timestamp) => timestamp is Latest or MaxTimestamp or >= 0;
 
     private async Task GoWhenAsync(Task confirmed, Search search, RequestContext context, ListOffsetsRequest request)
     {
-        // Whatever fails shows as a partition that is not confirmed.
+        // Ignore exceptions: a failure leaves its partition unconfirmed.
         await confirmed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Go(search, context, request);
     }
@@ -81,7 +81,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
         else if (!services.Blocking.TryRun(search)) context.Respond(Refuse(context, request, ErrorCode.RequestTimedOut));
     }
 
-    /// <summary>The first version that has a special timestamp.</summary>
+    /// <summary>Returns the first API version that supports the given timestamp value.</summary>
     private static short VersionOf(long timestamp) => timestamp switch
     {
         >= Earliest => 1,
@@ -119,7 +119,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
         }
         catch (Exception e) when (e is StorageFailedException or LogCorruptException)
         {
-            // The replica has failed itself; the client is told to look for another leader.
+            // The replica has marked itself failed. This error makes the client look for another leader.
             return Failed(ErrorCode.KafkaStorageError);
         }
     }
@@ -139,7 +139,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
                 return Failed(ErrorCode.None);
         }
 
-        // What is found above the reader's end is not there for it.
+        // Ignore matches beyond the last offset that this isolation level may read.
         var end = onlyStable ? status.LastStableOffset : status.HighWatermark;
         var found = timestamp == MaxTimestamp ? partition.FindMaxTimestamp(end) : partition.FindByTimestamp(timestamp, onlyStable);
         return found is { } record && record.Offset < end
@@ -147,16 +147,16 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
             : Failed(ErrorCode.None);
     }
 
-    /// <summary>One request, on this thread or on one that may block.</summary>
+    /// <summary>Executes one request, inline or on an I/O thread.</summary>
     private sealed class Search(ListOffsetsHandler handler, RequestContext context, ListOffsetsRequest request) : IThreadPoolWorkItem
     {
-        /// <summary>How long a quorum may take to confirm; the group gives up before.</summary>
+        /// <summary>An upper bound on quorum confirmation. The Raft group normally times out first.</summary>
         private static readonly TimeSpan ConfirmationMax = TimeSpan.FromSeconds(5);
 
         private readonly HashSet<TopicPartition> _repeated = FindRepeated(request);
         private readonly List<(Partition Partition, Task<Offset?> Read)> _reads = [];
 
-        /// <summary>Has the leaders asked about confirmed. Faults when that takes too long.</summary>
+        /// <summary>Confirms leadership of the requested partitions with a quorum. Faults on timeout.</summary>
         internal Task<Offset?[]> ConfirmAsync()
         {
             var image = handler.Services.Cluster.Image;
@@ -164,7 +164,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
             {
                 if (!image.TryGetTopic(topic.Name, out var known)) continue;
 
-                // Who may not see the topic would notice by the time that it takes.
+                // Skip unauthorized topics: the confirmation delay would reveal that they exist.
                 if (!handler.Services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Name, OnRefusal.LeaveOut)) continue;
                 foreach (var asked in topic.Partitions)
                 {
@@ -202,7 +202,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
                     .Select(static read => read.Partition).ToHashSet();
                 context.Respond(Build(request, (topic, partition) => Answer(image, topic, partition, confirmed)));
             }
-#pragma warning disable CA1031 // The request's one seam on the thread it continues on.
+#pragma warning disable CA1031 // The request's exception boundary on the continuation thread.
             catch (Exception e)
 #pragma warning restore CA1031
             {
@@ -217,7 +217,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
             ListOffsetsRequest.ListOffsetsPartition partition,
             HashSet<Partition> confirmed)
         {
-            // KP-4: which of two questions about one partition is meant cannot be known.
+            // KP-4: duplicate entries for a partition are ambiguous.
             var row = _repeated.Contains(new TopicPartition(topic.Name, partition.PartitionIndex))
                 ? Failed(ErrorCode.InvalidRequest)
                 : handler.Answer(context, request, image, topic.Name, partition, confirmed);

@@ -10,16 +10,18 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>Metadata (key 3), versions 0-13.</summary>
 /// <remarks>
-/// Brokers by the listener the request came in on, topics, leaders and their epochs. The controller named is one that clients can reach,
-/// and any broker forwards. v1 controller; v4 auto-creation by request; v7 leader
-/// epoch; v8 authorized operations; v9 flexible; v10 topic ids; v12 lookup by id. Auto-creation is waited for, so that the first
-/// answer already names the partitions, where Kafka answers UNKNOWN_TOPIC_OR_PARTITION and lets the client come again; when it takes
-/// longer than <see cref="CreationWait"/>, so do we.
+/// Returns the brokers on the request's listener, and topics with their leaders and epochs. The advertised controller is a broker that clients can
+/// reach, since any broker forwards. v1 controller; v4 auto-creation flag; v7 leader epoch; v8 authorized operations; v9 flexible; v10 topic ids; v12
+/// lookup by id. The request waits for auto-creation, so the first response already lists the partitions. If that takes longer than
+/// <see cref="CreationWait"/>, it returns UNKNOWN_TOPIC_OR_PARTITION, as Kafka always does, and the client retries.
 /// </remarks>
 internal sealed class MetadataHandler(HandlerServices services)
     : InTurnRequestHandler<MetadataRequest, MetadataResponse>(services.Logger)
 {
-    /// <summary>Partitions that one request creates. Further topics are reported as unknown, and are created when the client retries.</summary>
+    /// <summary>
+    /// The maximum number of partitions that one request auto-creates. Further topics are reported as unknown, and are created when the client
+    /// retries.
+    /// </summary>
     private const int CreatedPartitionsMax = 1000;
 
     private static readonly TimeSpan CreationWait = TimeSpan.FromSeconds(5);
@@ -63,7 +65,10 @@ internal sealed class MetadataHandler(HandlerServices services)
         return () => Answer(context, request, refusals);
     }
 
-    /// <summary>Clients ask again and again until a topic is there. Only the request that made it pays, also when its answer has long left.</summary>
+    /// <summary>
+    /// Auto-creates topics. Clients retry until a topic exists, so only the request that created it is charged mutation quota, even if its response
+    /// was already sent.
+    /// </summary>
     private async Task<IReadOnlyDictionary<string, CreateTopicResult>> CreateAndSettleAsync(RequestContext context, List<string> missing)
     {
         var partitions = _cluster.Configs.BrokerSettings(_cluster.Image).NumPartitions;
@@ -84,14 +89,14 @@ internal sealed class MetadataHandler(HandlerServices services)
         }
     }
 
-    /// <summary>What a client can do nothing about by itself stays "unknown topic", which it retries, as in Kafka.</summary>
+    /// <summary>Maps errors that the client cannot fix to the retriable UNKNOWN_TOPIC_OR_PARTITION, as Kafka does.</summary>
     private static ErrorCode ErrorOfCreation(ErrorCode error) => error switch
     {
         ErrorCode.InvalidTopicException or ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidReplicationFactor => error,
         _ => ErrorCode.UnknownTopicOrPartition,
     };
 
-    /// <summary>The topics that are asked for and not there. Those that the client may not create are <paramref name="refusals"/>.</summary>
+    /// <summary>Returns the missing topics to auto-create. Adds those that the client may not create to <paramref name="refusals"/>.</summary>
     private List<string> TopicsToCreate(RequestContext context, MetadataRequest request, Dictionary<string, ErrorCode> refusals)
     {
         List<string> missing = [];
@@ -105,9 +110,9 @@ internal sealed class MetadataHandler(HandlerServices services)
             if (missing.Count == topicsMax) break;
             if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.TryGetTopic(name, out _)) continue;
             if (TopicNames.Check(name) is not null) continue;
-            if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, name, OnRefusal.LeaveOut)) continue; // the answer says so
+            if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, name, OnRefusal.LeaveOut)) continue; // reported by AnswerByName
             if (!MayCreate(context, name)) refusals[name] = ErrorCode.TopicAuthorizationFailed;
-            else if (quota.Veto(name, _cluster.Configs.BrokerSettings(image).NumPartitions) is not null) refusals[name] = ErrorCode.UnknownTopicOrPartition; // which clients try again
+            else if (quota.Veto(name, _cluster.Configs.BrokerSettings(image).NumPartitions) is not null) refusals[name] = ErrorCode.UnknownTopicOrPartition; // retriable
             else missing.Add(name);
         }
 
@@ -161,7 +166,7 @@ internal sealed class MetadataHandler(HandlerServices services)
     {
         foreach (var topic in image.TopicsByName.Values)
         {
-            // Of a question about everything, what must not be known is left out in silence (KP-85).
+            // When listing all topics, silently omit those that the client may not describe (KP-85).
             if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Name, OnRefusal.LeaveOut)) continue;
             response.Topics.Add(Describe(context, request, image, topic));
         }
@@ -232,7 +237,7 @@ internal sealed class MetadataHandler(HandlerServices services)
         };
     }
 
-    /// <summary>A topic known by id only has no name, as far as the version can say so.</summary>
+    /// <summary>Builds an error row. An unknown name is null, or empty before v12, where it is not nullable.</summary>
     private static MetadataResponse.Topic Failed(RequestContext context, string? name, Guid id, ErrorCode error) =>
         new() { ErrorCode = error, Name = name ?? (context.Version >= 12 ? null : ""), TopicId = id, TopicAuthorizedOperations = AuthorizedOperations.NotAsked };
 }

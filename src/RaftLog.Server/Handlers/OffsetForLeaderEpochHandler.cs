@@ -8,8 +8,8 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>OffsetForLeaderEpoch (key 23), versions 2-4.</summary>
 /// <remarks>
-/// KIP-320: where did a past epoch end, so that a reader can detect truncation. The current epoch ends at the log's end, not at the
-/// high watermark (KP-19). v2 leader-epoch fencing; v3 replica id; v4 flexible. Divergences from Kafka: none.
+/// KIP-320: returns the end offset of an epoch, so that a consumer can detect truncation. The current epoch ends at the log end offset, not the high
+/// watermark (KP-19). v2 leader-epoch fencing; v3 replica id; v4 flexible. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class OffsetForLeaderEpochHandler(HandlerServices services)
     : SyncRequestHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>

@@ -6,23 +6,23 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>A partition as Metadata and DescribeTopicPartitions show it.</summary>
 /// <param name="Error">
-/// LEADER_NOT_AVAILABLE without a leader that clients could go to, LISTENER_NOT_FOUND when it has no endpoint for theirs.
+/// LEADER_NOT_AVAILABLE if there is no usable leader; LISTENER_NOT_FOUND if the leader has no endpoint on the client's listener.
 /// </param>
 /// <param name="LeaderId">The leader, or -1; never a guess (KP-15).</param>
 /// <param name="LeaderEpoch">The epoch of the last known leader, or -1.</param>
 /// <param name="Replicas">The replicas, preferred leader first.</param>
-/// <param name="InSync">Those that keep up, without fenced brokers; the leader among them.</param>
-/// <param name="Offline">Those on brokers that are not heard from.</param>
+/// <param name="InSync">The ISR, including the leader and excluding fenced brokers.</param>
+/// <param name="Offline">The replicas on fenced or unregistered brokers.</param>
 internal readonly record struct PartitionView(
     ErrorCode Error, int LeaderId, int LeaderEpoch, List<int> Replicas, List<int> InSync, List<int> Offline)
 {
-    /// <summary>How a partition looks from <paramref name="listener"/>.</summary>
-    /// <param name="services">Where leadership is known.</param>
+    /// <summary>Describes a partition for clients of <paramref name="listener"/>.</summary>
+    /// <param name="services">Provides the leadership information.</param>
     /// <param name="image">The metadata.</param>
-    /// <param name="topic">Its topic.</param>
+    /// <param name="topic">The partition's topic.</param>
     /// <param name="partition">The partition.</param>
-    /// <param name="listener">The listener the request came in on; null for whoever only looks, and connects to no leader.</param>
-    /// <param name="version">The version of Metadata by whose rules it is shown.</param>
+    /// <param name="listener">The request's listener; null for callers that will not connect to the leader.</param>
+    /// <param name="version">The Metadata API version whose rules apply.</param>
     internal static PartitionView Of(
         HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition, string? listener, short version)
     {
@@ -43,7 +43,7 @@ internal readonly record struct PartitionView(
         return version == 0 && listener is not null ? view.Reachable(image, listener) : view;
     }
 
-    /// <summary>By its leader's last report, unless the broker has lost its disk since.</summary>
+    /// <summary>True if the leader last reported the replica as in sync, and its broker has not lost its disk since.</summary>
     private static bool IsInSync(MetadataImage image, PartitionImage partition, NodeId replica)
     {
         if (!partition.State.InSync.Contains(replica)) return false;
@@ -55,7 +55,7 @@ internal readonly record struct PartitionView(
         return false;
     }
 
-    /// <summary>Version 0 names only brokers that the client can reach, and says when that is not all of them.</summary>
+    /// <summary>Applies the v0 rules: lists only reachable brokers, with REPLICA_NOT_AVAILABLE if any were omitted.</summary>
     private PartitionView Reachable(MetadataImage image, string listener)
     {
         var replicas = Replicas.Where(IsReachable).ToList();
@@ -74,7 +74,7 @@ internal readonly record struct PartitionView(
 
     private static ErrorCode ErrorOf(MetadataImage image, NodeId leader, string? listener)
     {
-        // Clients are not told of fenced brokers, so they could not connect to one.
+        // Fenced brokers are not advertised, so clients could not connect to a fenced leader.
         if (leader.IsNone || !image.TryGetBroker(leader, out var broker) || broker.IsFenced) return ErrorCode.LeaderNotAvailable;
         return listener is not null && broker.FindEndpoint(listener) is null ? ErrorCode.ListenerNotFound : ErrorCode.None;
     }

@@ -13,17 +13,17 @@ using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers;
 
-/// <summary>Produce (key 0), versions 3-13; 0-2 are advertised (KAFKA-18659) and closed on.</summary>
+/// <summary>Produce (key 0), versions 3-13. Versions 0-2 are advertised (KAFKA-18659), but using them closes the connection.</summary>
 /// <remarks>
-/// Each partition's batch is checked, taken out of the request and posted to its partition before this returns, so that batches of one
-/// connection are appended in the order they came. v7 zstd; v8 record errors; v9 flexible; v10 leader hints (KIP-951); v13 topic ids.
-/// The first batch of a transaction in a partition is verified with its coordinator; from v12 on, the partition joins the transaction that way
-/// (KIP-890). As in Kafka, a transactional id beside plain batches says nothing. Divergences from Kafka: a transactional id that the client may not
-/// use fails the transactional batches only, and verification cannot be switched off.
+/// Each batch is validated, detached from the request and posted to its partition before the handler returns, so one connection's batches are
+/// appended in arrival order. v7 zstd; v8 record errors; v9 flexible; v10 leader hints (KIP-951); v13 topic ids. A transaction's first batch in a
+/// partition is verified with the coordinator; starting at v12, that also adds the partition to the transaction (KIP-890). As in Kafka, the
+/// transactional id is ignored for non-transactional batches. Divergences from Kafka: an unauthorized transactional id fails only the transactional
+/// batches, and verification cannot be disabled.
 /// </remarks>
 internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<ProduceRequest, ProduceResponse>
 {
-    /// <summary>The one client that may write to coordinators' topics, as in Kafka.</summary>
+    /// <summary>The only client id that may write to internal topics, as in Kafka.</summary>
     private const string AdminClientId = "__admin_client";
 
     private const short JoinsByWritingFromVersion = 12;
@@ -62,14 +62,14 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
                 {
                     if (found is not null && (uint)partition.Index < (uint)found.Partitions.Length) answers.Locate(slot, found.GroupOf(partition.Index));
                     if (refusal is not null) operation.Refused(slot, refusal);
-                    else Post(context, found!, partition, acks, verifier, operation, answers, slot, nowMs); // not refused, so found
+                    else Post(context, found!, partition, acks, verifier, operation, answers, slot, nowMs); // not null unless rejected
                     slot++;
                 }
             }
         }
         finally
         {
-            // Partitions hold their producer's batches until they are answered.
+            // Always start verification: partitions hold the producer's batches until they get its result.
             verifier?.Posted();
         }
 
@@ -85,13 +85,13 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
         return answers.Response;
     }
 
-    /// <summary>Null when the request may have no transactional batches.</summary>
+    /// <summary>Returns null if the request is not allowed to contain transactional batches.</summary>
     private ProduceVerifier? VerifierOf(RequestContext context, ProduceRequest request) =>
         request.TransactionalId is { Length: > 0 } id && Producers.MayUse(services, context, id)
             ? new ProduceVerifier(services.Transactions, id, adds: context.Version >= JoinsByWritingFromVersion)
             : null;
 
-    /// <summary>Why nothing of a topic can be written; null when it can.</summary>
+    /// <summary>Returns the error that applies to the whole topic, or null if there is none.</summary>
     private BatchRefusal? RefusalOf(
         RequestContext context,
         ProduceRequest request,
@@ -108,7 +108,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
         if (!isKnown && context.Version >= TopicIdsFromVersion) return UnknownTopicId;
         if (!services.Authorizer.Allows(context, AclOperation.Write, AclResource.Topic, topic?.Name ?? asked.Name)) return Unauthorized;
         if (!isKnown) return UnknownTopic;
-        return topic!.IsInternal && context.ClientId != AdminClientId ? InternalTopic : null; // known
+        return topic!.IsInternal && context.ClientId != AdminClientId ? InternalTopic : null; // not null if isKnown
     }
 
     private void Post(
@@ -159,7 +159,8 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
     }
 
     /// <summary>
-    /// The partition may be open, and even led here, a moment later. Then batches sent behind this one must wait until this one is retried.
+    /// Finds the local partition, or records the rejection. The partition may open and become leader a moment later, and later batches must not
+    /// overtake this batch's retry.
     /// </summary>
     private bool TryFind(RaftGroupId group, ProduceRequest.PartitionProduceData asked, [NotNullWhen(true)] out Partition? partition)
     {

@@ -3,10 +3,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Handlers;
 
-/// <summary>Which brokers clients of a listener are told of, and which of them is to be asked to change the cluster.</summary>
+/// <summary>Selects the brokers and the controller to advertise on a listener.</summary>
 internal static class ReachableBrokers
 {
-    /// <summary>The brokers that are not fenced and have an endpoint for the listener, by number.</summary>
+    /// <summary>Returns the brokers with an endpoint on the listener, in id order. Fenced brokers are omitted by default.</summary>
     internal static IEnumerable<(BrokerImage Broker, BrokerEndpoint Endpoint)> On(MetadataImage image, string listener, bool withFenced = false)
     {
         foreach (var broker in image.Brokers.Values)
@@ -17,8 +17,8 @@ internal static class ReachableBrokers
     }
 
     /// <summary>
-    /// The controller when clients can reach it, otherwise this broker, which forwards; clients look it up among the brokers and fail when it
-    /// is not there (KP-14, KP-75). -1 when this broker is not among them either.
+    /// Returns the controller's id if clients can reach it, otherwise the id of this broker, which forwards. Clients fail if the controller is not in
+    /// the broker list (KP-14, KP-75). Returns -1 if this broker is not listed either.
     /// </summary>
     internal static int ControllerOn(HandlerServices services, MetadataImage image, string listener)
     {

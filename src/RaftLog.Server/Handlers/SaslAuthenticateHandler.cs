@@ -8,8 +8,8 @@ using RaftLog.Server.Security.Logins;
 
 namespace RaftLog.Server.Handlers;
 
-/// <summary>SaslAuthenticate (key 36), versions 0-2, and tokens without a header.</summary>
-/// <remarks>v1 says how long the login lasts (KIP-368). Divergences from Kafka: an unknown user fails no earlier than a wrong password.</remarks>
+/// <summary>SaslAuthenticate (key 36), versions 0-2, and raw SASL tokens without a request header.</summary>
+/// <remarks>v1 returns the session lifetime (KIP-368). Divergences from Kafka: an unknown user fails no earlier than a wrong password.</remarks>
 internal sealed class SaslAuthenticateHandler(HandlerServices services) : AsyncRequestHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(services.Logger)
 {
     /// <inheritdoc/>
@@ -29,7 +29,7 @@ internal sealed class SaslAuthenticateHandler(HandlerServices services) : AsyncR
         }
         catch (OperationCanceledException)
         {
-            // The client left while it waited: no failed login, and nobody to answer.
+            // The client disconnected while waiting. This is not an authentication failure and needs no response.
             context.EndsWith = ConnectionEnd.ByClient;
             context.CloseConnection();
             return Fail(context, ErrorCode.NetworkException);
@@ -42,7 +42,7 @@ internal sealed class SaslAuthenticateHandler(HandlerServices services) : AsyncR
         context.Note(answer.Error);
         if (answer.Ends) context.EndsWith = ConnectionEnd.LoginFailed;
 
-        // Without a header there is no place for an error. What is answered after this is dropped.
+        // A raw token cannot carry an error, so close the connection. The response below is then dropped.
         if (context.IsRawToken && answer.Error != ErrorCode.None) context.CloseConnection();
         return new SaslAuthenticateResponse
         {

@@ -8,8 +8,8 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>SaslHandshake (key 17), versions 0-1.</summary>
 /// <remarks>
-/// After v0 tokens follow without headers, after v1 in SaslAuthenticate. On a listener that asks nobody who they are, the answer is that this is not
-/// the time for it: some clients would only hang up, and say nothing of use, if the API were missing. Divergences from Kafka: none.
+/// After v0 the client sends raw tokens; after v1 it uses SaslAuthenticate. A listener without SASL returns ILLEGAL_SASL_STATE, because some clients
+/// disconnect without a useful error if the API is missing. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class SaslHandshakeHandler(HandlerServices services) : SyncRequestHandler<SaslHandshakeRequest, SaslHandshakeResponse>
 {

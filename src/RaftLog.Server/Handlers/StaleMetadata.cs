@@ -7,12 +7,12 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>Moves clients off a broker that has lost contact with the controller (ADR 0008).</summary>
 /// <remarks>
-/// Clients request metadata over a connection that they already have. One that is connected only to an isolated broker would never learn of the leaders
-/// that the other brokers have elected. When that connection closes, the client picks among all brokers again.
+/// Clients request metadata over an existing connection. A client connected only to an isolated broker would never learn of the leaders that the
+/// other brokers have elected. Closing that connection makes the client choose among all brokers again.
 /// </remarks>
 internal static class StaleMetadata
 {
-    /// <summary>Long enough for a tool that asks once, and limits reconnections while no broker has a controller.</summary>
+    /// <summary>Long enough for one-shot tools to finish. Also limits the reconnect rate while the whole cluster has no controller.</summary>
     internal static readonly TimeSpan CloseAfter = TimeSpan.FromSeconds(2);
 
     /// <summary>Closes the connection after this response if the client keeps getting errors that newer metadata might resolve.</summary>
@@ -24,8 +24,8 @@ internal static class StaleMetadata
     }
 
     /// <summary>
-    /// Makes the leaders of fetched partitions contact their followers. A sleeping leader (ADR 0010) would otherwise never step down, and its consumers would
-    /// get empty responses for as long as the broker is isolated.
+    /// Makes the leaders of fetched partitions contact their followers. A quiesced leader (ADR 0010) would otherwise never step down, and its
+    /// consumers would get empty responses for as long as the broker is isolated.
     /// </summary>
     internal static void CheckLeaderships(HandlerServices services, List<FetchTarget> targets)
     {

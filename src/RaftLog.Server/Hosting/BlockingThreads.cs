@@ -3,7 +3,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>Handlers' blocking work on the I/O workers.</summary>
+/// <summary>Runs handlers' blocking work on the I/O workers.</summary>
 internal sealed class BlockingThreads(IIoScheduler io) : IBlockingThreads
 {
     /// <inheritdoc/>

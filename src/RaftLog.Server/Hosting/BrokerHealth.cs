@@ -4,7 +4,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>Where the broker is in its life, and what has to hold before clients can be served.</summary>
+/// <summary>The broker's lifecycle state and readiness checks.</summary>
 internal sealed class BrokerHealth : IBrokerHealth
 {
     private volatile BrokerState _state = BrokerState.Starting;
@@ -26,7 +26,7 @@ internal sealed class BrokerHealth : IBrokerHealth
         return watched is var (node, member) ? Checks(node, member, new ReplicaCensus(node, member)) : [new HealthCheck("cluster", false, "not found or formed yet")];
     }
 
-    /// <summary>The same for whoever has more to ask of the <paramref name="census"/>.</summary>
+    /// <summary>Runs the checks with a <paramref name="census"/> that the caller can reuse.</summary>
     internal static IReadOnlyList<HealthCheck> Checks(BrokerNode node, ClusterMember member, ReplicaCensus census)
     {
         var metadata = member.Metadata.Status;
@@ -35,12 +35,12 @@ internal sealed class BrokerHealth : IBrokerHealth
         [
             new HealthCheck("metadata", isUsable, $"{metadata.Health}, term {metadata.Term}"),
 
-            // Partitions are served without one: if this kept clients away, a controller's end would take them from every broker at once.
+            // Not required: partitions work without a controller, and a controller failure would otherwise make every broker unready at once.
             new HealthCheck("controller", !metadata.Leader.IsNone, $"{metadata.Leader}", IsRequired: false),
             new HealthCheck("cluster", member.IsInUse, member.IsInUse ? "registered and in use" : "not registered, or fenced"),
             new HealthCheck("partitions", member.IsCaughtUp, member.IsCaughtUp ? "opened as the metadata say" : "the metadata are not applied yet"),
 
-            // One partition less is no reason to take all others from clients, and an orchestrator would wait for this broker for ever.
+            // Not required: one failed partition must not take the others out of service, or block an orchestrator forever.
             .. Advice(census),
             Clock(node, member),
         ];
@@ -60,7 +60,7 @@ internal sealed class BrokerHealth : IBrokerHealth
         lock (_lock) _watched = (node, member);
     }
 
-    /// <summary>What somebody should look after while clients are served.</summary>
+    /// <summary>Checks that need an operator's attention but do not affect readiness.</summary>
     private static IEnumerable<HealthCheck> Advice(ReplicaCensus census)
     {
         var unsound = census.Unsound();

@@ -17,7 +17,7 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>A broker without its sockets: storage, Raft groups, the way to other brokers, and, once it is found, its cluster.</summary>
+/// <summary>A broker without its listeners: storage, Raft groups, the peer network and cluster bootstrap.</summary>
 internal sealed class BrokerNode
 {
     private readonly BrokerStorage _storage;
@@ -93,26 +93,26 @@ internal sealed class BrokerNode
     /// <inheritdoc cref="BrokerDependencies.OwnsProcess"/>
     internal bool OwnsProcess { get; }
 
-    /// <summary>Who this broker is. The cluster is the one it knew when it started.</summary>
+    /// <summary>This broker's identity, with the cluster id known at startup.</summary>
     internal PeerIdentity Identity { get; }
 
-    /// <summary>True when this start made the data directory.</summary>
+    /// <summary>True when this start created the data directory.</summary>
     internal bool IsFirstStart => _storage.Directory.IsNew;
 
-    /// <summary>The clock everything here goes by, except for the age of data.</summary>
+    /// <summary>The clock for everything that does not use <c>Calendar</c>.</summary>
     internal TimeProvider Time { get; }
 
-    /// <summary>The clock by which data grow old.</summary>
+    /// <summary>The clock for retention, expiry and record timestamps.</summary>
     internal TimeProvider Calendar { get; }
 
     internal ILogger Logger { get; }
 
-    /// <summary>True for a broker that has no peers and listens to none.</summary>
+    /// <summary>True for a standalone broker, which has no peers and no peer listener.</summary>
     internal bool IsAlone => _network is null;
 
     internal ReplicationHost Host { get; }
 
-    /// <summary>Completes when term and vote of no replica here can be saved any more.</summary>
+    /// <summary>Completes when the state journal fails, after which no replica can persist its term and vote.</summary>
     internal Task<StateJournalFailedException> JournalFailed => _storage.Journal.Failed;
 
     /// <summary>Detects a metadata recovery on another broker.</summary>
@@ -126,28 +126,28 @@ internal sealed class BrokerNode
 
     internal TailCacheBudget TailCache { get; }
 
-    /// <summary>What other brokers may ask this one.</summary>
+    /// <summary>Dispatches incoming inter-broker RPCs.</summary>
     internal PeerCallDispatcher Calls { get; } = new();
 
-    /// <summary>What goes wrong with requests on purpose; null but in tests of clients.</summary>
+    /// <summary>Injected request faults; null except in client tests.</summary>
     internal IRequestFaults? RequestFaults { get; }
 
     /// <summary>The newest format level that this broker can run.</summary>
     internal int FormatLevelMax { get; }
 
-    /// <summary>Who can log in before there are users; null for nobody.</summary>
+    /// <summary>The configured administrator, who can authenticate before any users exist; null if there is none.</summary>
     internal (string Name, string Password)? Administrator { get; private init; }
 
-    /// <summary>What this broker may ask others.</summary>
+    /// <summary>Sends RPCs to other brokers.</summary>
     internal IPeerCalls PeerCalls => (IPeerCalls?)_network ?? new NoPeerCalls();
 
-    /// <summary>The other brokers; null for one that is alone.</summary>
+    /// <summary>The other brokers; null for a standalone broker.</summary>
     internal PeerBook? Peers { get; }
 
-    /// <summary>Makes the data directory older; null before <see cref="ConnectAsync"/>, and for a broker that is alone.</summary>
+    /// <summary>Advances the data directory's generation. Null before <see cref="ConnectAsync"/> and for a standalone broker.</summary>
     internal DirectoryAgeing? Ageing => Volatile.Read(ref _ageing);
 
-    /// <summary>The way to them; null for one that is alone.</summary>
+    /// <summary>The peer network; null for a standalone broker.</summary>
     internal IPeerNetwork? Network => _network;
 
     /// <summary>Opens the data directory. Blocks.</summary>
@@ -168,18 +168,18 @@ internal sealed class BrokerNode
         }
     }
 
-    /// <summary>Begins to look for the other brokers; they may look for this one from now on.</summary>
+    /// <summary>Starts connecting to other brokers and serving their calls.</summary>
     internal async Task ConnectAsync()
     {
-        if (_network is null) return; // nobody to compare with: the directory of one that is alone may be moved and restored freely
+        if (_network is null) return; // no peers to compare with: a standalone broker's directory may be moved or restored freely
         await _rollbacks.StartAsync(Host);
         Peers!.Begin();
         _ageing = DirectoryAgeing.Start(_storage, PeerCalls, () => Peers.Others, Calls, Time);
         _network.Start(Host, Calls);
     }
 
-    /// <summary>Finds or forms this broker's cluster, which may take until all seeds are there, and opens its metadata.</summary>
-    /// <exception cref="BrokerStartException">The seeds contradict each other, or this broker.</exception>
+    /// <summary>Joins or bootstraps the cluster and opens its metadata. May wait until all seeds are up.</summary>
+    /// <exception cref="BrokerStartException">The seeds conflict with each other or with this broker.</exception>
     internal async Task<ClusterMember> FormAsync(CancellationToken cancellationToken)
     {
         if (_network is null || Peers is null)
@@ -197,13 +197,13 @@ internal sealed class BrokerNode
         return member;
     }
 
-    /// <summary>Every partition that the cluster's metadata give to this broker has been opened. Blocks.</summary>
+    /// <summary>Called once all partitions assigned to this broker are open. Blocks.</summary>
     internal void PartitionsAreOpen()
     {
         if (!IsAlone) _rollbacks.Settle();
     }
 
-    /// <summary>Begins the run: nothing can refuse the directory any more. Blocks.</summary>
+    /// <summary>Starts writing to the data directory, after all startup checks on it have passed. Blocks.</summary>
     internal void StartWriting()
     {
         _storage.StartWriting();
@@ -214,7 +214,7 @@ internal sealed class BrokerNode
         if (_storage.Budget.ReserveBytes > 0) _ = Host.CareNowAsync();
     }
 
-    /// <summary>Tells Kafka's tools, on this machine, who this broker is. Blocks; a disk that refuses costs nobody but them.</summary>
+    /// <summary>Writes <c>meta.properties</c> for Kafka's tools. Blocks. A write failure affects only those tools, so it is just logged.</summary>
     internal void WriteMetaProperties(string clusterId, BrokerEndpoint endpoint)
     {
         try
@@ -228,7 +228,7 @@ internal sealed class BrokerNode
         }
     }
 
-    /// <summary>Lets the other brokers go; what is sent from here on is dropped.</summary>
+    /// <summary>Disconnects from the other brokers. Later messages are dropped.</summary>
     internal async Task DisconnectAsync()
     {
         await Recovery.DisposeAsync();
@@ -236,7 +236,7 @@ internal sealed class BrokerNode
         if (_network is not null) await _network.DisposeAsync();
     }
 
-    /// <summary>Flushes and closes every log, and leaves the mark of a clean stop.</summary>
+    /// <summary>Flushes and closes every log, and writes the clean-shutdown marker.</summary>
     internal Task CloseAsync(bool isWholeNodeSound = true) => Task.Run(() =>
     {
         var logs = Host.Stop();
@@ -245,7 +245,7 @@ internal sealed class BrokerNode
         _storage.Dispose();
     });
 
-    /// <summary>After a start that failed, or was given up: what it has begun to write is closed as by any stop.</summary>
+    /// <summary>Cleans up after a failed or cancelled start. If writing had begun, closes the logs as in a normal shutdown.</summary>
     internal async Task GiveUpAsync()
     {
         if (!_isWriting)
@@ -254,12 +254,12 @@ internal sealed class BrokerNode
             return;
         }
 
-        // Replicas that have not been opened are as they were: their logs are vouched for only if the last stop did.
+        // Unopened replicas are unchanged, so their logs are known to be clean only if the previous shutdown was clean.
         await DisconnectAsync();
         await CloseAsync(isWholeNodeSound: _storage.Directory.WasStoppedCleanly);
     }
 
-    /// <summary>Lets go of everything; like a crash, but the threads end.</summary>
+    /// <summary>Releases all resources without a clean shutdown. Like a crash, except that the threads are stopped.</summary>
     internal async Task AbandonAsync()
     {
         await DisconnectAsync();

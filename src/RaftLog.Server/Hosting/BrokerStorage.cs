@@ -9,7 +9,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>What a broker keeps on its disk, and the threads that do so; opened first, closed last.</summary>
+/// <summary>A broker's on-disk state and its I/O threads. Opened first and closed last.</summary>
 internal sealed class BrokerStorage : IDisposable
 {
     private readonly RecoveryCheckpoint _checkpoint;
@@ -29,23 +29,23 @@ internal sealed class BrokerStorage : IDisposable
 
     internal DiskBudget Budget { get; private init; }
 
-    /// <summary>Tells whether the directory went back in time.</summary>
+    /// <summary>The directory's generation, used to detect a rollback.</summary>
     internal DirectoryAge Age { get; }
 
     internal IFlushScheduler Flusher => _flusher;
 
     internal IIoScheduler Io => _io;
 
-    /// <summary>The record of how far logs are durable, kept while the broker runs.</summary>
+    /// <summary>Records each log's durable position while the broker runs.</summary>
     internal RecoveryCheckpoint Checkpoint => _checkpoint;
 
-    /// <summary>Up to where each log was known to be durable before this start: where it ended, after a clean stop.</summary>
+    /// <summary>Each log's known durable position at startup. After a clean shutdown, this is the log end.</summary>
     internal IReadOnlyDictionary<RaftGroupId, LogCheckpoint> Checkpoints { get; }
 
     internal static string PathOf(NodeOptions node) => node.IsInMemory ? node.DataDir : Path.GetFullPath(node.DataDir);
 
-    /// <exception cref="DataDirectoryException">The directory cannot be used; the message says why and what to do.</exception>
-    /// <exception cref="StateJournalCorruptException">The journal is damaged; the message says what to do.</exception>
+    /// <exception cref="DataDirectoryException">The directory is unusable. The message gives the cause and the fix.</exception>
+    /// <exception cref="StateJournalCorruptException">The journal is corrupt. The message gives the fix.</exception>
     internal static BrokerStorage Open(
         BrokerOptions options, FileBudget files, string version, BrokerMetrics metrics, TimeProvider time, ILogger logger, BrokerDependencies dependencies)
     {
@@ -73,7 +73,7 @@ internal sealed class BrokerStorage : IDisposable
             var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.UsualThreads, onEscapedException: (job, e) => Log.EscapedException(logger, job.GetType().Name, e));
             metrics.Resources.WatchDiskReserve(() => directory.Reserve.Bytes);
 
-            // A disk that the host supplies may live in memory, where a reserve would only waste it.
+            // A host-supplied disk may be in memory, where a reserve would only waste memory.
             var isOwnDisk = !options.Node.IsInMemory && dependencies.OpenDisk is null;
             return new BrokerStorage(directory, journal, checkpoint, flusher, io) { Budget = isOwnDisk ? DiskBudget.Of(disk, options.Storage.MinFreeDisk) : DiskBudget.None };
         }
@@ -105,8 +105,8 @@ internal sealed class BrokerStorage : IDisposable
     }
 
     /// <summary>
-    /// Begins the run: the cluster's metadata are sound, no check can refuse the directory any more, and no partition is open yet. From here on the
-    /// mark of the last stop does not count. Blocks.
+    /// Starts the run and invalidates the previous clean-shutdown marker. Call after the metadata and directory checks have passed, and before any
+    /// partition is opened. Blocks.
     /// </summary>
     internal void StartWriting()
     {
@@ -117,8 +117,8 @@ internal sealed class BrokerStorage : IDisposable
     }
 
     /// <summary>
-    /// After the machine went down without a clean stop, replicas that acknowledge from memory may have lost what they acknowledged; they are marked
-    /// as suspects before the new boot is recorded.
+    /// Marks memory-durability replicas as suspect after the machine went down uncleanly, because they may have lost acknowledged records. Must run
+    /// before the new boot is recorded.
     /// </summary>
     private void DistrustMemoryReplicas()
     {
@@ -132,8 +132,7 @@ internal sealed class BrokerStorage : IDisposable
     }
 
     /// <summary>
-    /// Ends the threads after all that is due is flushed, and leaves the mark of a clean stop if the disk took everything
-    /// (<paramref name="isDurable"/>).
+    /// Finishes pending flushes and stops the threads. Writes the clean-shutdown marker only if <paramref name="isDurable"/> is true.
     /// </summary>
     internal void Close(IReadOnlyDictionary<RaftGroupId, LogCheckpoint> logs, bool isDurable)
     {
@@ -175,7 +174,7 @@ internal sealed class BrokerStorage : IDisposable
             else _saved.TrySetException(failure);
         }
 
-        /// <exception cref="StateJournalFailedException">The record could not be written, and what the journal holds is unknown.</exception>
+        /// <exception cref="StateJournalFailedException">The write failed, and the journal's contents are unknown.</exception>
         internal void Wait() => _saved.Task.GetAwaiter().GetResult();
     }
 }

@@ -15,12 +15,12 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// A broker as a member of its cluster: its replica of the metadata group, its registration, and the partitions that follow from both. What
-/// the controller does is here too, on every broker, and idle on all but one.
+/// A broker's cluster membership: its metadata replica, its registration and its assigned partitions. Also hosts the controller logic, which is idle
+/// unless this broker is the controller.
 /// </summary>
 internal sealed class ClusterMember : IAsyncDisposable
 {
-    /// <summary>How long a broker that is alone may take to elect itself; milliseconds when nothing is wrong.</summary>
+    /// <summary>The timeout for a standalone broker to elect itself. This normally takes milliseconds.</summary>
     private static readonly TimeSpan ElectionMax = TimeSpan.FromSeconds(30);
 
     /// <summary>The folder of the metadata log in a data directory.</summary>
@@ -39,8 +39,8 @@ internal sealed class ClusterMember : IAsyncDisposable
 
     /// <summary>Opens this broker's replica of the metadata. Blocks.</summary>
     /// <param name="node">The broker.</param>
-    /// <param name="formation">Its cluster, complete.</param>
-    /// <param name="sessions">Times.</param>
+    /// <param name="formation">The cluster's completed formation.</param>
+    /// <param name="sessions">Heartbeat and session timing.</param>
     internal ClusterMember(BrokerNode node, Formation formation, SessionOptions sessions)
     {
         (_node, _logger) = (node, node.Logger);
@@ -73,30 +73,32 @@ internal sealed class ClusterMember : IAsyncDisposable
 
     internal ClusterMetadata Metadata { get; }
 
-    /// <summary>How far its metadata are, for tests in the same process.</summary>
+    /// <summary>The metadata state, for in-process tests.</summary>
     internal MetadataState State => _state;
 
-    /// <summary>Told each image before it is applied, the first of them included when asked for before <see cref="JoinAsync"/>. One thread at a time.</summary>
+    /// <summary>
+    /// Raised before each image is applied, on one thread at a time. Subscribe before <see cref="JoinAsync"/> to receive the first image.
+    /// </summary>
     internal event Action<MetadataImage> Applying
     {
         add => _applier.Applying += value;
         remove => _applier.Applying -= value;
     }
 
-    /// <summary>True when the controller has this broker in use; always for one that is alone.</summary>
+    /// <summary>True when this broker is registered and unfenced. Always true for a standalone broker.</summary>
     internal bool IsInUse => _node.IsAlone || _registration.Standing == BeatAnswer.Active;
 
-    /// <summary>True when everything that was committed as this broker learned of it is applied.</summary>
+    /// <summary>True once the first committed metadata image has been applied.</summary>
     internal bool IsCaughtUp => _applier.AppliedIndex > LogIndex.Zero;
 
-    /// <summary>Partitions that this broker should have and cannot open.</summary>
+    /// <summary>Assigned partitions that this broker cannot open.</summary>
     internal IEnumerable<UnopenedPartition> Unopened => _applier.Unopened.All;
 
-    /// <summary>How far the clocks of the cluster's brokers are apart; zero on all but the controller.</summary>
+    /// <summary>The maximum clock skew between brokers; zero except on the controller.</summary>
     internal TimeSpan ClockDifference => _clocks.Difference;
 
-    /// <summary>Registers this broker and opens its partitions; completes when it is up to date and in use.</summary>
-    /// <exception cref="BrokerStartException">Its metadata cannot be used, or the cluster refuses it.</exception>
+    /// <summary>Registers this broker and opens its partitions. Completes when the broker is caught up and unfenced.</summary>
+    /// <exception cref="BrokerStartException">The local metadata is unusable, or the cluster rejects this broker.</exception>
     internal async Task JoinAsync(ImmutableArray<BrokerEndpoint> endpoints, PeerEndpoint? peer, CancellationToken cancellationToken)
     {
         var clock = Stopwatch.GetTimestamp();
@@ -120,8 +122,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     }
 
     /// <summary>
-    /// Before a stop that others shall not notice: hands everything that is led here to replicas that keep up, and tells the controller. Best
-    /// effort, for at most <paramref name="patience"/>; clients are served meanwhile.
+    /// Performs a controlled shutdown: transfers all leadership to in-sync replicas and notifies the controller. Best effort, limited to
+    /// <paramref name="patience"/>. Clients are still served meanwhile.
     /// </summary>
     internal async Task LeaveAsync(TimeSpan patience)
     {
@@ -139,7 +141,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends everything that runs by itself; the groups stay open.</summary>
+    /// <summary>Stops the background tasks. The Raft groups stay open.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
@@ -149,7 +151,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     }
 
     /// <summary>
-    /// A lone broker waits until it leads the metadata group. One of several only needs a sound replica, because the others may not be running yet.
+    /// A standalone broker waits until it leads the metadata group. A clustered broker needs only a healthy replica, because its peers may not be
+    /// running yet.
     /// </summary>
     private async Task CheckMetadataAsync(CancellationToken cancellationToken)
     {
@@ -162,7 +165,7 @@ internal sealed class ClusterMember : IAsyncDisposable
 
         try
         {
-            // Damaged metadata stay as they are until a leader has them all, and sends them.
+            // A corrupt metadata log is left untouched until a leader with a complete copy can refill it.
             while (_group.Status.AwaitsLeader) await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
             if (_node.IsAlone) await _group.Serving.WaitAsync(ElectionMax, _node.Time, cancellationToken);
             else if (_group.Status.Health >= PartitionHealth.Failed) throw new InvalidOperationException($"the replica is {_group.Status.Health}.");
@@ -176,13 +179,13 @@ internal sealed class ClusterMember : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until this broker has applied what says that it is registered.</summary>
+    /// <summary>Waits until this broker has applied its own registration record.</summary>
     private async Task FollowAsync(CancellationToken cancellationToken)
     {
         var index = _registration.RegisteredAt;
         await _state.ReachedAsync(index).WaitAsync(cancellationToken);
 
-        // In this order: the image may be newer than its index says, never older.
+        // Read the index first: the image may be newer than the index, but must never be older.
         var committed = _state.CommittedIndex;
         _applier.Post(_state.Committed, committed);
         _applier.CurrentFrom(index);

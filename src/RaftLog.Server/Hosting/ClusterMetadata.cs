@@ -12,10 +12,10 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>The metadata group as handlers see it: the committed image, decisions, and the partitions that follow from it.</summary>
+/// <summary>Gives handlers the committed metadata image and controller decisions, and waits for the resulting partition changes.</summary>
 internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
 {
-    /// <summary>How long a request may look for a controller, or wait for its answer; clients give up after 30 s and more.</summary>
+    /// <summary>The timeout for finding the controller and getting its response. Client timeouts are usually 30 s or more.</summary>
     private static readonly TimeSpan AskPatience = TimeSpan.FromSeconds(15);
 
     private readonly MetadataState _state;
@@ -42,7 +42,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     {
         _news = new TopicNews(logger, configs);
         (_state, _group, _applier, _decider, _calls, _registration) = (state, group, applier, decider, calls, registration);
-        (Configs, SelfId, ClusterId) = (configs, self.Node, self.ClusterId!); // a broker has metadata once it belongs to a cluster
+        (Configs, SelfId, ClusterId) = (configs, self.Node, self.ClusterId!); // the cluster id is known before metadata is opened
         _producerIds = new ProducerIds(AllocateProducerIdsAsync);
     }
 
@@ -138,7 +138,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
 
     private async Task<ProducerIdBlock> AllocateProducerIdsAsync()
     {
-        // Nothing here depends on this broker having seen the allocation: the block is its own.
+        // No need to wait for the local metadata to catch up: the block belongs exclusively to this broker.
         var answer = await _calls.AskAsync(PeerCallKind.AllocateProducerIds, default, AskPatience, CancellationToken.None);
         return ProducerIdBlockCodec.Decode(answer.Answer);
     }
@@ -156,7 +156,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
 
     private async Task<CreateTopicResult> CreateAsync(string name, PeerCallKind kind, string askedBy, Action<string>? created)
     {
-        // Leaves the caller's lock before anything else happens.
+        // Yield so that the rest runs outside the caller's lock.
         await Task.Yield();
         try
         {

@@ -4,7 +4,7 @@ using RaftLog.Replication.Compaction;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>Kafka's configs of compaction, as partitions and the cleaner take them.</summary>
+/// <summary>Converts Kafka's compaction configs to partition and cleaner settings.</summary>
 internal static class CompactionConfigs
 {
     private const int KeyMapBytesMin = 1 << 20;
@@ -15,8 +15,9 @@ internal static class CompactionConfigs
     private const long InternalDeleteRetentionMsMax = 5 * 60_000;
 
     /// <summary>
-    /// A new coordinator reads all of its partition before it answers, so an internal topic keeps little that compaction may not touch: the segment
-    /// that is written to, and one marker for each recent transaction. Kafka's defaults, which existing topics have stored, would make that gigabytes.
+    /// Caps the segment size and delete retention of internal topics. A new coordinator must read its whole partition, including the data that
+    /// compaction cannot remove: the active segment and one marker per recent transaction. With Kafka's defaults, which existing topics have stored,
+    /// that could be gigabytes.
     /// </summary>
     internal static TopicSettings ForQuickLoads(TopicImage topic, TopicSettings settings, int formatLevel)
     {
@@ -29,7 +30,7 @@ internal static class CompactionConfigs
         };
     }
 
-    /// <summary>Null when the topic is not compacted, or some broker could not read the outcome.</summary>
+    /// <summary>Returns null if the topic is not compacted, or the format level does not support compaction.</summary>
     internal static CompactionSettings? OfTopic(TopicSettings topic, int formatLevel)
     {
         if (formatLevel < ClusterFeatures.CompactionLevel || !topic.CleanupPolicy.HasFlag(CleanupPolicy.Compact)) return null;
@@ -42,7 +43,7 @@ internal static class CompactionConfigs
         };
     }
 
-    /// <summary>Kafka sets these no bounds, and earlier releases stored any value: what makes no sense counts as the nearest that does.</summary>
+    /// <summary>Clamps the values to usable ranges, because Kafka does not bound them and earlier releases stored any value.</summary>
     internal static CleanerOptions OfBroker(BrokerSettings broker, int keyMapBytesMax) => new()
     {
         Interval = TimeSpan.FromMilliseconds(Math.Min(broker.LogCleanerBackoffMs, int.MaxValue)),

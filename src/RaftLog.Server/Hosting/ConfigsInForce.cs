@@ -6,10 +6,10 @@ using RaftLog.Server.Security.Logins;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>What broker.yaml says, as the broker configs that Kafka's tools read: where a value of ours is in force, Kafka's default is not shown.</summary>
+/// <summary>Maps broker.yaml to Kafka broker configs, so that Kafka's tools show the effective values instead of Kafka's defaults.</summary>
 internal static class ConfigsInForce
 {
-    /// <summary>The configs by Kafka's names. A port that the system chooses is shown as 0, as it was asked for.</summary>
+    /// <summary>Returns the configs under their Kafka names. An ephemeral port is shown as the configured 0.</summary>
     internal static Dictionary<string, string> Of(BrokerOptions options)
     {
         var path = BrokerStorage.PathOf(options.Node);
@@ -33,7 +33,7 @@ internal static class ConfigsInForce
         var mechanisms = options.Listeners.Where(static l => l.Security.WantsLogins()).SelectMany(static l => l.Sasl.Mechanisms).Distinct().Select(SaslMechanisms.NameOf).ToList();
         if (mechanisms.Count > 0) pairs[BrokerConfigs.SaslEnabledMechanisms] = string.Join(',', mechanisms);
 
-        // One value stands for all listeners: the least that is asked for, so that it promises nothing that one of them does not keep.
+        // One value covers all listeners, so report the weakest setting to avoid overstating security.
         var encrypted = options.Listeners.Where(static l => l.Security.IsEncrypted()).ToList();
         if (encrypted.Count > 0) pairs[BrokerConfigs.SslClientAuth] = KafkaName(encrypted.Min(static l => l.Tls.ClientAuth));
         if (options.Network.ConnectionsPerIpMax is { } perIp) pairs[BrokerConfigs.MaxConnectionsPerIp] = Text(perIp);
@@ -45,12 +45,12 @@ internal static class ConfigsInForce
         return pairs;
     }
 
-    /// <summary>The defaults that depend on whether the broker is alone.</summary>
+    /// <summary>Returns the defaults that differ for a standalone broker.</summary>
     internal static Dictionary<string, string> DefaultsOf(BrokerOptions options)
     {
         var defaults = new Dictionary<string, string>(StringComparer.Ordinal);
 
-        // Kafka's setups for development use the same value: a single consumer that is tried out should not wait for others.
+        // Matches Kafka's development configs: a single test consumer should not wait for other members.
         if (PeerListener.IsAlone(options)) defaults[BrokerConfigs.GroupInitialRebalanceDelayMs] = "0";
         return defaults;
     }
@@ -58,7 +58,7 @@ internal static class ConfigsInForce
     private static string AdvertisedOf(ListenerOptions listener) =>
         $"{NameOf(listener)}://{listener.Advertised ?? listener.ToEndPoint().ToString()}";
 
-    /// <summary>Kafka writes listeners' names in capitals, and so do tools that look for one.</summary>
+    /// <summary>Upper-cases the name, as Kafka and its tools expect.</summary>
     private static string NameOf(ListenerOptions listener) => listener.Name.ToUpperInvariant();
 
     private static string KafkaName(TlsClientAuth auth) => auth switch

@@ -7,11 +7,12 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// Makes the data directory older while this broker writes, and tells the others: so they recognise a snapshot that was made since the last start, too.
+/// Periodically advances the data directory's generation while the broker writes, and sends it to the peers. They can then detect a restored disk
+/// snapshot even if it was taken after the last start.
 /// </summary>
 internal sealed class DirectoryAgeing : IAsyncDisposable
 {
-    /// <summary>What was acknowledged in this time before a snapshot is restored may go unnoticed. Each time costs every broker a small write.</summary>
+    /// <summary>A rollback that loses only this much recent data may go undetected. Each advance costs every broker a small write.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private readonly BrokerStorage _storage;
@@ -26,11 +27,11 @@ internal sealed class DirectoryAgeing : IAsyncDisposable
         _running = RunAsync(time, _stopping.Token);
     }
 
-    /// <summary>Begins, and answers the others. Once, before any of them can ask.</summary>
-    /// <param name="storage">What is written.</param>
-    /// <param name="calls">The way to the others.</param>
-    /// <param name="others">Who they are.</param>
-    /// <param name="answers">What the others may ask.</param>
+    /// <summary>Starts the timer and registers the RPC handler. Call once, before peers can connect.</summary>
+    /// <param name="storage">The broker's storage.</param>
+    /// <param name="calls">The inter-broker RPC client.</param>
+    /// <param name="others">Returns the current peers.</param>
+    /// <param name="answers">The dispatcher for incoming RPCs.</param>
     /// <param name="time">The clock.</param>
     internal static DirectoryAgeing Start(
         BrokerStorage storage, IPeerCalls calls, Func<IEnumerable<NodeId>> others, PeerCallDispatcher answers, TimeProvider time)
@@ -40,10 +41,10 @@ internal sealed class DirectoryAgeing : IAsyncDisposable
         return ageing;
     }
 
-    /// <summary>One more step, if anything was written since the last.</summary>
-    /// <param name="written">What <see cref="Written"/> was then.</param>
-    /// <param name="cancellationToken">Given up at a stop.</param>
-    /// <returns>What it is now.</returns>
+    /// <summary>Advances the generation if anything was written since the last advance.</summary>
+    /// <param name="written">The value of <see cref="Written"/> at the last advance.</param>
+    /// <param name="cancellationToken">Cancelled at shutdown.</param>
+    /// <returns>The value to pass to the next call.</returns>
     internal async Task<long> GrowAsync(long written, CancellationToken cancellationToken)
     {
         if (Written == written) return written;
@@ -68,7 +69,7 @@ internal sealed class DirectoryAgeing : IAsyncDisposable
         return bytes;
     }
 
-    /// <summary>Changes with each vote, and every half minute in which a log has grown.</summary>
+    /// <summary>A write counter. Changes with each vote, and every 30 s while any log grows.</summary>
     private long Written => _storage.Journal.SyncedTicket + _storage.Checkpoint.Writes;
 
     private async Task RunAsync(TimeProvider time, CancellationToken cancellationToken)
@@ -85,13 +86,13 @@ internal sealed class DirectoryAgeing : IAsyncDisposable
                 }
                 catch (DiskException)
                 {
-                    // What else this disk refuses is told by those who need it.
+                    // Ignored: the components that depend on this disk report its failures.
                 }
             }
         }
         catch (OperationCanceledException)
         {
-            // The broker stops.
+            // The broker is stopping.
         }
     }
 
@@ -103,7 +104,7 @@ internal sealed class DirectoryAgeing : IAsyncDisposable
         }
         catch (PeerCallException)
         {
-            // It is away, and hears the age when it is connected again; or it runs a release that does not remember any.
+            // The peer is down and gets the generation when it reconnects, or its release does not track generations.
         }
     }
 
@@ -112,7 +113,7 @@ internal sealed class DirectoryAgeing : IAsyncDisposable
         if (request.Length < sizeof(long)) throw new PeerCallException("An age has 8 bytes.");
         var age = BinaryPrimitives.ReadInt64LittleEndian(request.Span);
 
-        // Of a directory that went back in time the handshake learns; until it has passed what is remembered, what it says here counts for nothing.
+        // The handshake detects rollbacks. Ignore a rolled-back directory's generation until it exceeds the remembered value.
         if (age > _storage.Age.HighestBefore(from.NodeUuid, from.Incarnation))
             await Task.Run(() => _storage.Age.Remember(from.NodeUuid, from.Incarnation, age), cancellationToken);
         return ReadOnlyMemory<byte>.Empty;

@@ -3,9 +3,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>
-/// What the disk reports, as the broker's metrics. Small files are counted by their syncs alone, because they are never appended to.
-/// </summary>
+/// <summary>Records disk latencies as broker metrics. For small files only fsyncs are recorded, because they are never appended to.</summary>
 internal sealed class DiskObserver(BrokerMetrics metrics) : IDiskObserver
 {
     /// <inheritdoc/>

@@ -29,9 +29,8 @@ using RaftLog.Server.Transactions;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// The broker's sockets: Kafka listeners, the admin endpoint and the listener for other brokers, on one Kestrel. Bound before the broker is
-/// ready, because what is advertised depends on the ports, and because a cluster is formed over them; connections of clients made before
-/// <see cref="Open"/> wait for it.
+/// The Kafka listeners, admin endpoint and peer listener, on one Kestrel server. They are bound before the broker is ready, because the advertised
+/// addresses depend on the ports and cluster bootstrap needs the peer listener. Client connections wait until <see cref="Open"/>.
 /// </summary>
 internal sealed class Endpoints : IAsyncDisposable
 {
@@ -63,28 +62,27 @@ internal sealed class Endpoints : IAsyncDisposable
 
     internal PinnedBlockMemoryPool SocketBlocks => _app.Services.GetRequiredService<PinnedBlockMemoryPool>();
 
-    /// <summary>Who gets into the admin endpoint.</summary>
+    /// <summary>Access control for the admin endpoint.</summary>
     internal required AdminAccess AdminAccess { get; init; }
 
     /// <summary>The admin API.</summary>
     internal required ApiEndpoint Api { get; init; }
 
-    /// <summary>What clients can ask for; after <see cref="Serve"/>.</summary>
+    /// <summary>The supported Kafka APIs; empty before <see cref="Serve"/>.</summary>
     internal IReadOnlyCollection<ApiKey> ApiKeys => _connections is { } open ? [.. open.Apis.All.Select(static api => api.Key)] : [];
 
-    /// <summary>What clients are told.</summary>
+    /// <summary>The endpoints advertised to clients.</summary>
     internal ImmutableArray<BrokerEndpoint> Advertised { get; }
 
-    /// <summary>What other brokers are told; null for a broker that is alone.</summary>
+    /// <summary>The endpoint advertised to other brokers; null for a standalone broker.</summary>
     internal PeerEndpoint? Peer { get; }
 
     /// <summary>
-    /// Creates the handlers for clients and for requests that other brokers forward. Clients still wait, but this broker may be asked as the
-    /// controller before it is ready.
+    /// Creates the handlers for client and forwarded requests. Clients still wait, but this broker may have to act as controller before it is ready.
     /// </summary>
     internal void Serve(BrokerNode node, ClusterMember member, BrokerMetrics metrics, ILoggerFactory loggers)
     {
-        var groupLogger = loggers.CreateLogger("RaftLog.Server.Groups"); // as scripts and filters know it
+        var groupLogger = loggers.CreateLogger("RaftLog.Server.Groups"); // scripts and log filters depend on this name
         _groupDeadlines = new DeadlineWheel(node.Calendar);
         var coordinators = new CoordinatorServices
         {
@@ -123,26 +121,26 @@ internal sealed class Endpoints : IAsyncDisposable
         };
     }
 
-    /// <summary>Lets clients in; after <see cref="Serve"/>.</summary>
+    /// <summary>Starts serving clients. Call after <see cref="Serve"/>.</summary>
     internal void Open()
     {
         var connections = _connections ?? throw new InvalidOperationException("Nobody would answer the clients.");
 
-        // Not before the metadata are there: a password of the configuration may have been replaced in them.
-        AdminAccess.Open(connections.Logins!, _apiServices!.Handlers.Authorizer); // made with the connections
+        // Open only after the metadata is loaded, because it may override a configured password.
+        AdminAccess.Open(connections.Logins!, _apiServices!.Handlers.Authorizer); // both set by Serve
         Api.Open(_apiServices);
         _isOpen.TrySetResult(connections);
     }
 
-    /// <summary>Has the coordinators do what is due, for tests that have set the clock.</summary>
+    /// <summary>Runs the coordinators' due work, for tests that advance the clock.</summary>
     internal Task SweepCoordinatorsAsync() => Task.WhenAll(_groups?.SweepAsync() ?? Task.CompletedTask, _transactions?.Coordinator.SweepAsync() ?? Task.CompletedTask);
 
-    /// <summary>Cuts off the clients that are connected, for tests of clients.</summary>
+    /// <summary>Drops all client connections, for client tests.</summary>
     internal void CutConnections() => _connections?.Connections.Abort();
 
     /// <summary>
-    /// Closes the listeners, lets requests in flight finish for at most <paramref name="drain"/>, then cuts off the rest. The other brokers go
-    /// last: requests in flight need them.
+    /// Closes the listeners, waits up to <paramref name="drain"/> for in-flight requests, then aborts the rest. Peers are disconnected last, because
+    /// in-flight requests need them.
     /// </summary>
     internal async Task DrainAsync(TimeSpan drain, TimeProvider time, Func<Task> disconnectPeers)
     {

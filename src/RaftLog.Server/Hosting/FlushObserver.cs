@@ -3,7 +3,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>What the flusher reports, to the log.</summary>
+/// <summary>Logs the flusher's unhandled exceptions.</summary>
 internal sealed class FlushObserver(ILogger logger) : IFlushObserver
 {
     /// <inheritdoc/>

@@ -9,14 +9,14 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>What a scrape reads of groups: each coordinator is asked in its turn, between two requests.</summary>
+/// <summary>Samples consumer groups for a metrics scrape. Each coordinator shard is queried in turn, through its request queue.</summary>
 internal sealed class GroupMetricsSource(GroupCoordinator groups, PartitionEnds ends) : IGroupMetricsSource
 {
     /// <inheritdoc/>
     public async Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken) =>
         await GroupsAsync(static _ => true, withOffsets: true, cancellationToken);
 
-    /// <summary>The groups whose id is wanted, which is asked on their coordinator's drain.</summary>
+    /// <summary>Samples the groups that match <c>isWanted</c>. The predicate runs in the coordinator's mailbox loop.</summary>
     internal async Task<List<GroupSample>> GroupsAsync(Func<string, bool> isWanted, bool withOffsets, CancellationToken cancellationToken)
     {
         var samples = new List<GroupSample>();

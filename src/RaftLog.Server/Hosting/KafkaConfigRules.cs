@@ -4,8 +4,8 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// What may stand under <c>topicDefaults</c>: the topic configs that have a broker-wide default, the counts for new topics, and what partitions go by that
-/// holds for the whole broker; and under <c>groups</c> and <c>transactions</c>: what their coordinators go by.
+/// Defines the Kafka configs allowed in broker.yaml. <c>topicDefaults</c> accepts topic configs that have a broker-wide default, the partition and
+/// replica counts for new topics, and broker-wide log settings. <c>groups</c> and <c>transactions</c> accept their coordinators' settings.
 /// </summary>
 public sealed class KafkaConfigRules : IKafkaConfigRules
 {
@@ -34,7 +34,7 @@ public sealed class KafkaConfigRules : IKafkaConfigRules
         return definition is null || BoundsOf(definition) is not { } bounds ? problems[0].Problem : $"{problems[0].Problem} ({bounds})";
     }
 
-    /// <summary>What numbers a config takes, which Kafka's own words do not say; null for what is no whole number.</summary>
+    /// <summary>Describes an integer config's valid range, which Kafka's error messages omit. Returns null for other types.</summary>
     private static string? BoundsOf(ConfigDefinition definition)
     {
         long? most = definition.Type switch

@@ -3,10 +3,12 @@ using RaftLog.Server.Observability.KafkaNames;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>What a scrape reads of the whole cluster: what Metadata would answer on <paramref name="listener"/>, which is where kafka_exporter has it from.</summary>
+/// <summary>
+/// Provides the cluster layout for a metrics scrape, as Metadata would return it on <paramref name="listener"/>. kafka_exporter uses the same source.
+/// </summary>
 internal sealed class LayoutSource(HandlerServices services, string listener) : ILayoutSource
 {
-    /// <summary>Any but 0, which leaves out replicas.</summary>
+    /// <summary>Any version but 0, which omits unreachable replicas.</summary>
     private const short MetadataVersion = 1;
 
     /// <inheritdoc/>

@@ -6,9 +6,9 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>An address this broker listens on, and which part of the configuration says so.</summary>
+/// <summary>A listen address and the configuration section that defines it.</summary>
 /// <param name="section">The section with <c>address</c> and <c>port</c>: <c>listeners.0</c>.</param>
-/// <param name="endPoint">What to open.</param>
+/// <param name="endPoint">The endpoint to bind.</param>
 internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
 {
     internal ListenEndPoint EndPoint => endPoint;
@@ -20,13 +20,13 @@ internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
         Of(options, "admin", options.Admin.Address, options.Admin.Port),
     ];
 
-    /// <summary>Where other brokers connect.</summary>
+    /// <summary>Returns the peer listener's address.</summary>
     internal static ListenAddress ForPeers(BrokerOptions options) =>
-        Of(options, "cluster.listener", PeerListener.AddressOf(options)!, PeerListener.PortOf(options)); // checked: it is known
+        Of(options, "cluster.listener", PeerListener.AddressOf(options)!, PeerListener.PortOf(options)); // validated at startup
 
     /// <summary>Opens the sockets.</summary>
-    /// <param name="logger">Is told when another program has a part of localhost.</param>
-    /// <exception cref="BrokerStartException">The address cannot be had; the message says why and what to do.</exception>
+    /// <param name="logger">Receives a warning if another program holds the port on one of localhost's addresses.</param>
+    /// <exception cref="BrokerStartException">The address cannot be bound. The message gives the cause and the fix.</exception>
     internal void Open(ILogger logger)
     {
         try
@@ -45,7 +45,7 @@ internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
     {
         if (!HostAddress.IsLocalhost(address)) return new ListenAddress(section, new ListenEndPoint(HostAddress.ParseIp(address), port));
 
-        // Who asks for ::1 by itself, in a listener of its own, gets it there.
+        // If another listener explicitly binds ::1 on this port, localhost binds only IPv4.
         var isIPv6Elsewhere = port != 0 && options.Listeners.Select(static l => (l.Address, l.Port)).Append((options.Admin.Address, options.Admin.Port))
             .Any(other => other.Port == port && HostAddress.TryParseIp(other.Address, out var ip) && ip.Equals(IPAddress.IPv6Loopback));
         return new ListenAddress(section, isIPv6Elsewhere ? new ListenEndPoint(IPAddress.Loopback, port) : ListenEndPoint.Localhost(port));

@@ -10,10 +10,13 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>TLS of one listener for clients, from the files of its <c>tls</c> section. Any thread.</summary>
+/// <summary>A client listener's TLS settings, loaded from the files in its <c>tls</c> section. Thread-safe.</summary>
 internal sealed class ListenerTls : IClientTls, IDisposable
 {
-    /// <summary>Clients connect too often to look at the files each time. With the look at open connections, a withdrawal takes 3 s at most.</summary>
+    /// <summary>
+    /// The file polling interval; checking on every connection would cost too much. Including the sweep of open connections, a revocation takes
+    /// effect within 3 s.
+    /// </summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
     private readonly TlsIdentity _identity;
@@ -30,20 +33,20 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         _protocols = options.MinVersion == TlsVersion.Tls13 ? SslProtocols.Tls13 : SslProtocols.Tls12 | SslProtocols.Tls13;
     }
 
-    /// <summary>Reads the files, and follows them until it is disposed; null for a listener without TLS.</summary>
+    /// <summary>Loads the files and watches them until disposal. Returns null for a listener without TLS.</summary>
     /// <param name="options">The listener.</param>
-    /// <param name="index">Its place among the listeners.</param>
+    /// <param name="index">The listener's index in the configuration.</param>
     /// <param name="showExpiry">See <see cref="TlsIdentity"/>.</param>
-    /// <param name="time">The clock that certificates are held against.</param>
-    /// <param name="logger">Is told of renewed certificates, and of those that expire.</param>
-    /// <exception cref="BrokerStartException">A file cannot be read, or does not hold what clients will believe.</exception>
+    /// <param name="time">The clock for certificate validity checks.</param>
+    /// <param name="logger">Logs certificate renewals and expiry.</param>
+    /// <exception cref="BrokerStartException">A file is unreadable, or clients would not accept its contents.</exception>
     internal static ListenerTls? Open(ListenerOptions options, int index, Action<string, DateTimeOffset> showExpiry, TimeProvider time, ILogger logger)
     {
         return options.Security.IsEncrypted() ? Open(options.Tls, SectionOf(index), showExpiry, time, logger) : null;
     }
 
-    /// <summary>As the other one, for any section.</summary>
-    /// <exception cref="BrokerStartException">A file cannot be read, or does not hold what clients will believe.</exception>
+    /// <summary>Loads and watches the files of any TLS section.</summary>
+    /// <exception cref="BrokerStartException">A file is unreadable, or clients would not accept its contents.</exception>
     internal static ListenerTls Open(ListenerTlsOptions options, string section, Action<string, DateTimeOffset> showExpiry, TimeProvider time, ILogger logger)
     {
         var tls = new ListenerTls(new TlsIdentity(FilesOf(options, section), showExpiry, time, logger), options, section);
@@ -51,10 +54,10 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         return tls;
     }
 
-    /// <summary>The section of a listener by its place among the listeners.</summary>
+    /// <summary>Returns the name of the TLS section for a listener index.</summary>
     internal static string SectionOf(int index) => $"listeners.{index}.tls";
 
-    /// <summary>What is wrong with the files of a section; null when a broker can start with them.</summary>
+    /// <summary>Validates a section's files. Returns null if a broker can start with them.</summary>
     internal static TlsFileException? ProblemWith(ListenerTlsOptions options, string section)
     {
         try
@@ -71,7 +74,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
     /// <inheritdoc/>
     public void Dispose() => _identity.Dispose();
 
-    /// <summary>True when clients that compare names believe the certificate at this host.</summary>
+    /// <summary>True if the certificate passes host name verification for this host.</summary>
     internal bool IsFor(string host) => _identity.Latest.Own.TargetCertificate.MatchesHostname(host);
 
     /// <inheritdoc/>
@@ -85,7 +88,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         };
         if (credentials.Authorities is not { } authorities) return options;
 
-        // A client that comes back shows its certificate again: meanwhile it may have been withdrawn.
+        // Disable session resumption, so that a reconnecting client's certificate is checked for revocation again.
         options.AllowTlsResume = false;
         options.ClientCertificateRequired = true;
         options.CertificateChainPolicy = authorities.Policy();

@@ -6,10 +6,10 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>What the host writes to the log. Event ids 4000-4099.</summary>
+/// <summary>Log messages of the broker host. Event ids 4000-4099.</summary>
 internal static partial class Log
 {
-    /// <summary>The event id of a broker that is fenced, or in use again.</summary>
+    /// <summary>The event id for fencing or unfencing a broker.</summary>
     internal const int FenceChangedId = 4014;
 
     [LoggerMessage(4000, LogLevel.Error, "This broker could not open, change or delete its replica of {Topic}-{Partition} as the cluster's metadata ask. The other partitions go on; the next start tries it again")]

@@ -6,8 +6,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// The file <c>meta.properties</c> in the data directory, as Kafka's brokers have it. <c>kafka-metadata-quorum add-controller</c> reads the
-/// directory id there, and the rest in the configuration of the broker it adds; this file is both.
+/// Generates a Kafka-style <c>meta.properties</c> for the data directory. <c>kafka-metadata-quorum add-controller</c> reads the directory id from
+/// that file and everything else from the new voter's configuration file. This file serves as both.
 /// </summary>
 internal static class MetaProperties
 {
@@ -15,9 +15,9 @@ internal static class MetaProperties
 
     /// <param name="node">The broker.</param>
     /// <param name="nodeUuid">The identity of its data directory.</param>
-    /// <param name="clusterId">Its cluster.</param>
+    /// <param name="clusterId">The cluster id.</param>
     /// <param name="location">The data directory's full path.</param>
-    /// <param name="endpoint">Where clients find the broker; the tool insists on an address, and nobody uses it.</param>
+    /// <param name="endpoint">The broker's client endpoint. The tool requires an address, but it is never used.</param>
     internal static byte[] Write(NodeId node, Guid nodeUuid, string clusterId, string location, BrokerEndpoint endpoint)
     {
         var text = string.Create(CultureInfo.InvariantCulture, $"""

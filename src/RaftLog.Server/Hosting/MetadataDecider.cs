@@ -6,11 +6,11 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>Takes decisions of the controller on this broker, while it is the controller. Any thread.</summary>
+/// <summary>Runs controller decisions locally while this broker is the controller. Thread-safe.</summary>
 internal sealed class MetadataDecider(MetadataState state, StateMachineReplica group, PayloadPool payloads, ILogger logger)
 {
-    /// <summary>Decides; completes when what was written, or else what was read, is committed.</summary>
-    /// <exception cref="MetadataUnavailableException">This broker is not the controller, its disk fails, or it cannot decide.</exception>
+    /// <summary>Runs a decision. Completes when its records are committed or, if it wrote none, when the state it read is committed.</summary>
+    /// <exception cref="MetadataUnavailableException">This broker is not the controller, its disk failed, or the decision threw.</exception>
     internal Task<TResult> DecideAsync<TResult>(Func<MetadataMachine, Decision<TResult>> decide, CancellationToken cancellationToken)
     {
         var decision = new MetadataDecision<TResult>(state.Machine, payloads, decide, logger);

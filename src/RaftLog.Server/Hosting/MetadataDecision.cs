@@ -8,7 +8,7 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>One request to the controller: decided on the metadata group's pump, answered when what it wrote is committed.</summary>
+/// <summary>One controller request. It is decided on the metadata group's pump and completes when its records are committed.</summary>
 internal sealed class MetadataDecision<TResult>(
     MetadataMachine machine, PayloadPool payloads, Func<MetadataMachine, Decision<TResult>> decide, ILogger logger) : ReplicatedCommand
 {
@@ -16,7 +16,7 @@ internal sealed class MetadataDecision<TResult>(
     private TResult _result = default!; // set by Decide, read only after it
     private bool _isUndecidable;
 
-    /// <summary>The answer; fails with <see cref="MetadataUnavailableException"/> when this broker cannot decide.</summary>
+    /// <summary>The result. Faults with <see cref="MetadataUnavailableException"/> if this broker cannot decide.</summary>
     internal Task<TResult> Task => _completion.Task;
 
     /// <inheritdoc/>
@@ -31,7 +31,7 @@ internal sealed class MetadataDecision<TResult>(
             MetadataRecordCodec.Write(bytes, decision.Records);
             return payloads.Copy(bytes.WrittenSpan);
         }
-#pragma warning disable CA1031 // The seam of a decision, which changes nothing: one that breaks must not end this controller, and its successors when it is repeated.
+#pragma warning disable CA1031 // Deciding changes no state. An exception must not crash this controller, and then each successor on retry.
         catch (Exception e)
 #pragma warning restore CA1031
         {

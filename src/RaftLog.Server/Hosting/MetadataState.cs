@@ -6,8 +6,8 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// The controller's state machine as the metadata group replicates it. <see cref="MetadataMachine.Image"/> has everything appended; what
-/// the rest of the broker sees is <see cref="Committed"/>, the image as of the last committed entry.
+/// The controller's replicated state machine. <see cref="MetadataMachine.Image"/> includes uncommitted entries. The rest of the broker reads
+/// <see cref="Committed"/>, the image at the last committed entry.
 /// </summary>
 internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
 {
@@ -18,7 +18,7 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
     private long _committedIndex;
     private LogIndex _restoredIndex;
 
-    /// <summary>Told, on the pump, what the committed image is and up to which index it reaches, whenever that rises; must not block.</summary>
+    /// <summary>Raised on the pump with the committed image and index whenever the index advances. Handlers must not block.</summary>
     internal event Action<MetadataImage, LogIndex>? Advanced;
 
     /// <summary>The machine, for decisions on the pump.</summary>
@@ -62,13 +62,13 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
             _uncommitted.Dequeue();
         }
 
-        // A replica that is being refilled commits old entries again. The metadata that were handed out must not go back.
+        // A refilling replica commits old entries again. The published metadata must not move backwards.
         if (index < CommittedIndex) return;
 
-        // Of what a snapshot covers only the whole is known, and that once all of it is committed.
+        // A snapshot has no intermediate images, so publish nothing until its last index is committed.
         if (index < _restoredIndex) return;
 
-        // The image first: who sees the index relies on it.
+        // Publish the image first: a reader that sees the index expects the image to cover it.
         if (newest is not null) Volatile.Write(ref _committed, newest);
         Volatile.Write(ref _committedIndex, index.Value);
         Advanced?.Invoke(Committed, index);

@@ -4,7 +4,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>What a scrape reads of partitions and disks: the statuses they publish, no locks taken on them.</summary>
+/// <summary>Samples partitions and disks for a metrics scrape. Reads their published status without locking.</summary>
 internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBrokerMetricsSource
 {
     /// <inheritdoc/>

@@ -13,12 +13,12 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// Brings this broker's partitions in line with the committed metadata: opens what it should have, closes and trashes what a committed
-/// record deleted or moved away, hands on altered configs. Never deletes because something is absent.
+/// Reconciles the local partitions with the committed metadata. Opens assigned replicas, applies config changes, and trashes replicas that a
+/// committed record deleted or reassigned. Never deletes a replica merely because the metadata lacks it.
 /// </summary>
 /// <remarks>
-/// One loop applies images in their order, skipping those that are already outdated; opening and deleting block, so it runs on the thread
-/// pool, never on a pump. It begins with <see cref="Start"/>: until then images wait.
+/// A single loop applies images in order, skipping superseded images. Opening and deleting block, so the loop runs on the thread pool, never on a
+/// pump. Posted images wait until <see cref="Start"/>.
 /// </remarks>
 internal sealed class PartitionApplier
 {
@@ -30,7 +30,7 @@ internal sealed class PartitionApplier
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
 
-    // One signal is enough: the loop takes the newest image and everybody who waits.
+    // One pending signal is enough: each iteration takes the newest image and all waiters.
     private readonly Channel<bool> _signals = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private List<TaskCompletionSource> _waiting = [];
     private (MetadataImage Image, LogIndex Index)? _newest;
@@ -40,7 +40,7 @@ internal sealed class PartitionApplier
     private MetadataImage _applied = MetadataImage.Empty;
     private long _appliedIndex;
 
-    // What each open partition was told last: telling wakes a group that sleeps.
+    // The last placement sent to each open partition. Resending it would needlessly wake a quiesced group.
     private readonly Dictionary<RaftGroupId, Placement> _told = [];
     private long _sweepFrom = long.MaxValue;
     private bool _isSwept;
@@ -52,25 +52,25 @@ internal sealed class PartitionApplier
         _witnesses = new WitnessApplier(host, self, TryOpen, Try);
     }
 
-    /// <summary>Told, on the loop, before an image is applied: who is registered comes before what they lead.</summary>
+    /// <summary>Raised on the loop before an image is applied, so that new brokers are known before their partitions open.</summary>
     internal event Action<MetadataImage>? Applying;
 
-    /// <summary>Told, on the loop, which deleted topics this broker has nothing of any more.</summary>
+    /// <summary>Raised on the loop with the deleted topics that this broker has fully removed.</summary>
     internal event Action<IReadOnlyCollection<Guid>>? Deleted;
 
     /// <summary>The memory budget's cap on <c>log.cleaner.dedupe.buffer.size</c>.</summary>
     internal int KeyMapBytesMax { get; init; } = int.MaxValue;
 
-    /// <summary>Up to where the metadata are applied (inclusive); any thread.</summary>
+    /// <summary>The last applied metadata index (inclusive). Thread-safe.</summary>
     internal LogIndex AppliedIndex => new(Volatile.Read(ref _appliedIndex));
 
-    /// <summary>What this broker should have and cannot open: tried again until it can.</summary>
+    /// <summary>Assigned partitions that failed to open. They are retried until they succeed.</summary>
     internal UnopenedPartitions Unopened { get; }
 
-    /// <summary>Begins to apply.</summary>
+    /// <summary>Starts the loop.</summary>
     /// <param name="awaitsController">
-    /// True when the metadata here may be those of long ago, whose members would elect leaders beside those of today: nothing is opened by them, but only by
-    /// what the controller had when this broker registered (<see cref="CurrentFrom"/>).
+    /// True if the local metadata may be so old that its replica sets could elect rival leaders. No partition is then opened until the metadata
+    /// reaches the index given to <see cref="CurrentFrom"/>.
     /// </param>
     internal void Start(bool awaitsController)
     {
@@ -80,7 +80,7 @@ internal sealed class PartitionApplier
         _loop = Task.Run(ApplyAllAsync);
     }
 
-    /// <summary>Has an image applied, or a later one in its place. Does not block.</summary>
+    /// <summary>Queues an image, which a later image may replace. Does not block.</summary>
     internal void Post(MetadataImage image, LogIndex index)
     {
         lock (_lock)
@@ -92,10 +92,7 @@ internal sealed class PartitionApplier
         _signals.Writer.TryWrite(true);
     }
 
-    /// <summary>
-    /// Says up to where the controller's metadata had been committed when this broker registered: what they say from there on is no older than
-    /// this run.
-    /// </summary>
+    /// <summary>Sets the controller's commit index at this broker's registration. Images at or after that index are no older than this run.</summary>
     internal void CurrentFrom(LogIndex index)
     {
         Volatile.Write(ref _sweepFrom, index.Value);
@@ -116,7 +113,7 @@ internal sealed class PartitionApplier
         return done.Task;
     }
 
-    /// <summary>As <see cref="AppliedAsync"/>, and every partition that is open here knows its leader, or has had some seconds to find one.</summary>
+    /// <summary>Like <see cref="AppliedAsync"/>, but also waits up to a few seconds for every open partition to know its leader.</summary>
     internal async Task SettledAsync()
     {
         await AppliedAsync();
@@ -130,7 +127,7 @@ internal sealed class PartitionApplier
         if (!settled.IsCompleted) await Task.WhenAny(settled, Task.Delay(patience, _time));
     }
 
-    /// <summary>Applies what is queued and ends.</summary>
+    /// <summary>Applies the queued image and stops the loop.</summary>
     internal Task StopAsync()
     {
         _host.PartitionsDeleted -= LookAgain;
@@ -174,7 +171,7 @@ internal sealed class PartitionApplier
             return;
         }
 
-        // It says where the other brokers are, and one of them is the controller.
+        // Still publish the held image: its broker addresses are needed to reach the controller.
         Applying?.Invoke(image);
         lock (_lock) _newest ??= (image, index);
     }
@@ -184,7 +181,7 @@ internal sealed class PartitionApplier
         var before = _applied;
         if (ReferenceEquals(before, image))
         {
-            // An entry that changes nothing, such as a new leader's first one: this broker has followed it all the same.
+            // Advance the applied index even if the entry changes nothing, such as a new leader's no-op.
             Volatile.Write(ref _appliedIndex, index.Value);
             return;
         }
@@ -192,7 +189,7 @@ internal sealed class PartitionApplier
         _applied = image;
         Applying?.Invoke(image);
         var configsDiffer = ConfigsDiffer(before, image);
-        if (configsDiffer) ConfigureHost(image); // before partitions are opened: what they remember of producers depends on it
+        if (configsDiffer) ConfigureHost(image); // before opening partitions, whose producer state expiry depends on it
         if (!ReferenceEquals(before.TopicsById, image.TopicsById))
         {
             DeleteGone(before, image);
@@ -208,7 +205,7 @@ internal sealed class PartitionApplier
         Volatile.Write(ref _appliedIndex, index.Value);
     }
 
-    /// <summary>Nobody finds their partitions from here on; what they have on the disk goes behind.</summary>
+    /// <summary>Removes the partitions of deleted topics from lookups immediately. Their files are deleted in the background.</summary>
     private void DeleteGone(MetadataImage before, MetadataImage image)
     {
         foreach (var topic in before.TopicsById.Values.Where(topic => !image.TopicsById.ContainsKey(topic.Id)))
@@ -220,7 +217,7 @@ internal sealed class PartitionApplier
     }
 
     /// <summary>
-    /// Where a partition went on from one replica, this broker's follows before it is opened: as the survivor, or by giving up what it has (ADR 0013).
+    /// Applies unclean elections before replicas are opened. The local replica either continues as the survivor or gives up its log (ADR 0013).
     /// </summary>
     private void FollowSurvivors(MetadataImage before, MetadataImage image)
     {
@@ -239,19 +236,20 @@ internal sealed class PartitionApplier
         var group = topic.GroupOf(partition.Index);
         var name = new TopicPartition(topic.Name, partition.Index);
 
-        // The replica that is opened next has been told nothing.
+        // The replacement replica needs its placement sent again.
         if (_host.Survivors.IsOutdated(group, survivor.Epoch)) _told.Remove(group);
         var isLed = partition.LeaderEpoch > survivor.Epoch;
 
-        // Once others have what it had, a survivor that has not gone on yet is an old disk of it, as from a backup: it would begin a second history.
+        // Once other replicas have the survivor's log, a survivor that has not taken over must be an old disk, such as a backup. Taking over now
+        // would fork the log.
         var isOver = isLed && partition.State.Voters.Copies().Any(copy => copy != _self);
         if (survivor.Replica == _self && !isOver) _host.Survivors.GoOnAlone(group, name, survivor.Epoch);
         else _host.Survivors.Follow(group, name, survivor.Epoch, isLed, isWanted: IsMine(partition));
     }
 
     /// <summary>
-    /// A replica that belongs to its partition by no account, where a leader has reported a committed configuration without it, is thrown away.
-    /// Before a report nobody knows, and it stays.
+    /// Deletes replicas that are no longer placed on this broker, once a leader has reported a committed configuration without them. Until then the
+    /// replica is kept.
     /// </summary>
     private void DeleteMovedAway(MetadataImage before, MetadataImage image)
     {
@@ -274,9 +272,9 @@ internal sealed class PartitionApplier
     }
 
     /// <summary>
-    /// Once after the start: replicas of an earlier run that were moved away meanwhile. Not before the metadata have caught up with the
-    /// controller: an old image may say that a replica is gone which a later one has again. And not before the replica was asked: it may know
-    /// of a configuration that has it again and that no leader lived to report. Then it stays open, and whoever leads reports.
+    /// Runs once after startup, and deletes replicas that were reassigned while the broker was down. Waits for the metadata to catch up with the
+    /// controller, because a later image may assign the replica here again. Each replica is opened first: its log may hold a newer, unreported
+    /// configuration that includes it. In that case it stays open, and the next leader reports the configuration.
     /// </summary>
     private void SweepLeftovers(MetadataImage image, LogIndex index)
     {
@@ -298,7 +296,8 @@ internal sealed class PartitionApplier
     }
 
     /// <summary>
-    /// Of deleted topics that wait for this broker: what it had when it was not running, or had not thrown away yet when it ended, or could not.
+    /// Deletes the remaining replicas of deleted topics that await this broker's confirmation. Covers deletions that were missed while down, were
+    /// interrupted or failed.
     /// </summary>
     private void DeleteLeftovers(MetadataImage image)
     {
@@ -306,7 +305,7 @@ internal sealed class PartitionApplier
             _host.DeletePartitions(ReplicasOf(awaited).Select(group => (group, new TopicPartition(awaited[group.TopicId].Name, group.Partition))).ToList());
     }
 
-    /// <summary>Says which of the deleted topics that wait for this broker have nothing left here.</summary>
+    /// <summary>Raises <c>Deleted</c> for deleted topics that await this broker and have no replicas left here.</summary>
     private void ConfirmDeletions(MetadataImage image)
     {
         if (AwaitedHere(image) is not { Count: > 0 } awaited) return;
@@ -353,7 +352,7 @@ internal sealed class PartitionApplier
         }
     }
 
-    /// <summary>Tries those again that are due, and forgets those that this broker shall not have any more.</summary>
+    /// <summary>Retries unopened partitions that are due, and drops those no longer assigned to this broker.</summary>
     private void RetryUnopened(MetadataImage image)
     {
         foreach (var group in Unopened.All.Select(static each => each.Group).ToList())
@@ -384,16 +383,16 @@ internal sealed class PartitionApplier
     private static (TopicImage Topic, PartitionImage Partition)? Find(MetadataImage image, RaftGroupId group) =>
         image.TryGetTopic(group.TopicId, out var topic) && group.Partition < topic.Partitions.Length ? (topic, topic.Partitions[group.Partition]) : null;
 
-    /// <summary>It holds what the partition has left behind, and stays closed until the survivor leads.</summary>
+    /// <summary>True if an unclean election superseded the local replica's log. The replica stays closed until the survivor leads.</summary>
     private bool IsOutdated(TopicImage topic, PartitionImage partition) =>
         partition.Survivor is { } survivor && survivor.Replica != _self && _host.Survivors.IsOutdated(topic.GroupOf(partition.Index), survivor.Epoch);
 
-    /// <summary>This very replica is wanted or there; one of this broker's earlier data directory is not this one.</summary>
+    /// <summary>True if this replica is a current or target member. A replica of this broker's previous data directory does not count.</summary>
     private bool IsMine(PartitionImage partition) => partition.IsPlacedOn(_self);
 
     private Partition Open(MetadataImage image, TopicImage topic, PartitionImage partition)
     {
-        // Once more, if it could not be done before.
+        // Retry the takeover in case it failed earlier.
         if (partition.Survivor is { } survivor && survivor.Replica == _self) FollowSurvivor(topic, partition, survivor);
         return _host.OpenPartition(
             topic.GroupOf(partition.Index),
@@ -407,7 +406,7 @@ internal sealed class PartitionApplier
 
     private static Member[] MembersOf(ImmutableArray<ReplicaIdentity> replicas) => [.. replicas.Select(static replica => new Member(replica.Node, replica.NodeUuid))];
 
-    /// <summary>Every replica is told where its partition is meant to be and who is preferred; whichever leads acts on it.</summary>
+    /// <summary>Sends the reassignment target and preferred leader to every local replica. Only a leader acts on them.</summary>
     private void TellPlacements(MetadataImage before, MetadataImage image)
     {
         foreach (var (id, topic) in image.TopicsById)

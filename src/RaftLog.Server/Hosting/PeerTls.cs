@@ -8,8 +8,8 @@ using RaftLog.Server.Hosting.Tls;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// Mutual TLS between brokers, from the files of <c>cluster.listener.tls</c>. Whoever shows a certificate of the cluster's own authority is a
-/// broker; host names are not compared, because a broker may be dialled by an address that its certificate does not name. Any thread.
+/// Mutual TLS between brokers, configured by <c>cluster.listener.tls</c>. Any certificate from the cluster's CA is trusted as a broker. Host names
+/// are not verified, because a broker may be dialled at an address that is not in its certificate. Thread-safe.
 /// </summary>
 internal sealed class PeerTls : IDisposable
 {
@@ -20,12 +20,12 @@ internal sealed class PeerTls : IDisposable
 
     private PeerTls(TlsIdentity identity, ILogger logger) => (_identity, _logger) = (identity, logger);
 
-    /// <summary>Reads the files; null when there is to be no TLS.</summary>
-    /// <param name="options">Which files.</param>
+    /// <summary>Loads the files. Returns null if TLS is not configured.</summary>
+    /// <param name="options">The file paths.</param>
     /// <param name="showExpiry">See <see cref="TlsIdentity"/>.</param>
-    /// <param name="time">The clock that certificates are held against.</param>
-    /// <param name="logger">Is told of refused and of renewed certificates, and of those that expire.</param>
-    /// <exception cref="BrokerStartException">A file cannot be read, or does not hold what other brokers will believe.</exception>
+    /// <param name="time">The clock for certificate validity checks.</param>
+    /// <param name="logger">Logs rejected, renewed and expiring certificates.</param>
+    /// <exception cref="BrokerStartException">A file is unreadable, or other brokers would not accept its contents.</exception>
     internal static PeerTls? Open(PeerTlsOptions options, Action<string, DateTimeOffset> showExpiry, TimeProvider time, ILogger logger)
     {
         if (options is not { Certificate: { } certificate, Key: { } key, Ca: { } ca }) return null;
@@ -36,14 +36,14 @@ internal sealed class PeerTls : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _identity.Dispose();
 
-    /// <summary>Follows the files while nobody connects as well, until it is disposed.</summary>
+    /// <summary>Polls the files until disposal, so that changes are detected even without new connections.</summary>
     internal void Watch() => _identity.Watch(CheckInterval);
 
-    /// <summary>For a connection that another broker makes.</summary>
+    /// <summary>Returns the handshake options for an inbound peer connection.</summary>
     internal SslServerAuthenticationOptions ForAccepting()
     {
         var credentials = _identity.Current();
-        var authorities = credentials.Authorities!; // the files have some
+        var authorities = credentials.Authorities!; // peer TLS always has a CA file
         return new SslServerAuthenticationOptions
         {
             ServerCertificateContext = credentials.Own,
@@ -54,11 +54,11 @@ internal sealed class PeerTls : IDisposable
         };
     }
 
-    /// <summary>For a connection to another broker.</summary>
+    /// <summary>Returns the handshake options for an outbound peer connection.</summary>
     internal SslClientAuthenticationOptions ForDialling(PeerAddress address)
     {
         var credentials = _identity.Current();
-        var authorities = credentials.Authorities!; // the files have some
+        var authorities = credentials.Authorities!; // peer TLS always has a CA file
         return new SslClientAuthenticationOptions
         {
             TargetHost = address.Host,

@@ -4,8 +4,8 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// Hands out producer ids from blocks that the controller gave this broker: unique in the cluster, for ever, also across restarts, because
-/// what is left of a block is forgotten.
+/// Hands out producer ids from blocks allocated by the controller. Ids are never reused in the cluster, because a restart discards the rest of the
+/// block.
 /// </summary>
 internal sealed class ProducerIds(Func<Task<ProducerIdBlock>> allocate)
 {
@@ -14,7 +14,7 @@ internal sealed class ProducerIds(Func<Task<ProducerIdBlock>> allocate)
     private long _next;
     private long _end;
 
-    /// <summary>The next id; -1 with the error when there is none to be had.</summary>
+    /// <summary>Returns the next id, or -1 and an error if no block can be allocated.</summary>
     internal async ValueTask<(long ProducerId, ErrorCode Error)> NextAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -33,7 +33,7 @@ internal sealed class ProducerIds(Func<Task<ProducerIdBlock>> allocate)
 
     private async Task<ProducerIdBlock> RefillAsync()
     {
-        // Leaves the caller's lock before anything else happens.
+        // Yield so that the rest runs outside the caller's lock.
         await Task.Yield();
         var block = default(ProducerIdBlock);
         try

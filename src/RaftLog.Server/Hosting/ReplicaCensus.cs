@@ -7,8 +7,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// How each partition of this broker does, taken at one moment. Health checks, metrics and the question whether a broker may be restarted all ask
-/// here, so that they cannot contradict each other.
+/// A snapshot of the health of this broker's partitions. Health checks, metrics and the restart check all use it, so they cannot disagree.
 /// </summary>
 internal sealed class ReplicaCensus(BrokerNode node, ClusterMember member)
 {
@@ -28,24 +27,26 @@ internal sealed class ReplicaCensus(BrokerNode node, ClusterMember member)
         UnderMinInSync,
     }
 
-    /// <summary>One walk answers every question: partitions that sleep are in no cache of the processor, so reaching them is most of the work.</summary>
+    /// <summary>Computed in one pass for all queries, because CPU cache misses on quiesced partitions dominate the cost.</summary>
     private List<(TopicPartition Name, Trouble Trouble)> Troubled => field ??= FindTroubled();
 
     /// <summary>
-    /// Who leads the partition as far as this broker knows. Its own replica knows best while it works; for one that does not, the leader's last report counts,
-    /// unless that leader is this broker or is fenced.
+    /// Returns the leader known to the local replica. If that replica has failed, falls back to the last reported leader, unless that is this broker
+    /// or a fenced broker.
     /// </summary>
     internal NodeId LeaderOf(Partition partition, in PartitionStatus status) =>
         status.Health < PartitionHealth.Failed ? status.Leader : ReportedLeaderOf(partition.Id);
 
-    /// <summary>The same for a partition that is not open here.</summary>
+    /// <summary>Returns the last reported leader, unless that is this broker or a fenced broker.</summary>
     internal NodeId ReportedLeaderOf(RaftGroupId group)
     {
         if (!_image.TryGetPartition(group, out var partition) || partition.Leader == member.Metadata.SelfId) return NodeId.None;
         return _image.TryGetBroker(partition.Leader, out var broker) && !broker.IsFenced ? partition.Leader : NodeId.None;
     }
 
-    /// <summary>Replicas that serve nothing, or may lack records; empty when all are sound. One clause for each kind of trouble.</summary>
+    /// <summary>
+    /// Describes replicas that are out of service or may lack records, with one entry per kind of problem. Empty if all are healthy.
+    /// </summary>
     internal IReadOnlyList<string> Unsound() =>
     [
         .. Clause("damaged", Names(Trouble.Damaged)),
@@ -56,20 +57,20 @@ internal sealed class ReplicaCensus(BrokerNode node, ClusterMember member)
         .. Clause("may lack records until a leader has filled them again", Names(Trouble.Refilling)),
     ];
 
-    /// <summary>Partitions that clients cannot use, because nobody leads them.</summary>
+    /// <summary>Partitions that are offline because they have no leader.</summary>
     internal IReadOnlyList<string> Leaderless() =>
         [.. Names(Trouble.Leaderless), .. member.Unopened.Where(each => ReportedLeaderOf(each.Group).IsNone).Select(static each => $"{each.Name}")];
 
-    /// <summary>Partitions that this broker leads, and that refuse acks=all because too few replicas are in sync.</summary>
+    /// <summary>Partitions led here that reject acks=all because they are under min ISR.</summary>
     internal IReadOnlyList<string> UnderMinInSync() => Names(Trouble.UnderMinInSync);
 
-    /// <summary>True when produces are refused, to this broker or to one of its partitions, because the disk is full.</summary>
+    /// <summary>True when this broker, or any of its partitions, rejects produces because the disk is full.</summary>
     internal bool IsDiskFull() => !node.Host.AcceptsProduces || Troubled.Exists(static each => each.Trouble == Trouble.DiskFull);
 
     /// <summary>Partitions whose writes wait for a file descriptor or for kernel memory.</summary>
     internal List<string> OutOfFiles() => Names(Trouble.OutOfFiles);
 
-    /// <summary>Some names, and how many more there are.</summary>
+    /// <summary>Formats the first few names and a count of the rest.</summary>
     internal static string Some(IReadOnlyCollection<string> names) => names.Count <= NamesMax
         ? string.Join(", ", names.Order(StringComparer.Ordinal))
         : string.Create(CultureInfo.InvariantCulture, $"{string.Join(", ", names.Order(StringComparer.Ordinal).Take(NamesMax))} and {names.Count - NamesMax} more");

@@ -5,7 +5,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>Feeds the metrics of elections, commits and compaction, and the history with the elections that this broker wins.</summary>
+/// <summary>Records election, commit and compaction metrics, and adds the elections that this broker wins to the event history.</summary>
 internal sealed class ReplicationObserver(RaftMetrics metrics, CompactionMetrics compaction, RecentHistory history, NodeId self) : IReplicationObserver
 {
     /// <inheritdoc/>

@@ -4,7 +4,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>What connections and handlers report, as the broker's metrics.</summary>
+/// <summary>Records connection and handler events as broker metrics.</summary>
 internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMetrics
 {
     /// <inheritdoc/>

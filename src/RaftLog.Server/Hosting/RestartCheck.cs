@@ -9,12 +9,12 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// Whether every partition of this broker, and the cluster's metadata, would go on without one broker more, as far as this broker knows. Asked before the next
-/// one is restarted.
+/// Checks whether this broker's partitions and the cluster metadata would stay available if one more broker stopped, based on local knowledge. Used
+/// between the steps of a rolling restart.
 /// </summary>
 /// <remarks>
-/// What no waiting can change is no reason against it: a partition with one replica is away while its broker restarts, whenever that is. It only has to be
-/// as well as it can be.
+/// Conditions that waiting cannot improve do not block a restart. For example, a single-replica partition is always offline while its broker
+/// restarts. Each partition only has to be as healthy as its assignment allows.
 /// </remarks>
 internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
 {
@@ -22,13 +22,14 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     private readonly MetadataImage _image = member.Metadata.Image;
 
     /// <summary>
-    /// True when the healthy voters elect a leader and satisfy <c>min.insync.replicas</c> without any one of them, or when waiting adds no more of them.
+    /// True if the healthy voters could lose any one member and still elect a leader and satisfy <c>min.insync.replicas</c>, or if waiting would add
+    /// no more healthy voters.
     /// </summary>
     /// <param name="configuration">The voters, a witness included.</param>
-    /// <param name="healthy">Those of them that are alive, in sync and not suspect.</param>
-    /// <param name="votersMax">How many will be healthy in the end. A learner counts, because it votes once it has caught up.</param>
-    /// <param name="copiesMax">How many of these hold records.</param>
-    /// <param name="inSyncMin">How many acks=all needs.</param>
+    /// <param name="healthy">The voters that are alive, in sync and not suspect.</param>
+    /// <param name="votersMax">The number of voters that will eventually be healthy. Includes learners, which vote once they catch up.</param>
+    /// <param name="copiesMax">The number of those voters that store records.</param>
+    /// <param name="inSyncMin">The minimum ISR size for acks=all.</param>
     internal static bool Survives(RaftConfiguration configuration, IReadOnlyCollection<Member> healthy, int votersMax, int copiesMax, int inSyncMin)
     {
         var keepsQuorum = healthy.Count >= votersMax || (healthy.Count > 0 && healthy.All(ElectsWithout));
@@ -38,7 +39,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
             ElectionQuorum.Evaluate(configuration, voter => voter != stopped && healthy.Contains(voter) ? VoterState.Clean : VoterState.Unavailable) == QuorumResult.Complete;
     }
 
-    /// <summary>What speaks against it; empty when the next broker may be restarted.</summary>
+    /// <summary>Returns the reasons not to restart the next broker; empty if it is safe.</summary>
     internal IReadOnlyList<string> Reasons()
     {
         if (!member.IsInUse || !member.IsCaughtUp) return ["this broker is not registered yet, or not up to date"];
@@ -65,25 +66,28 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
         if (AwaitedVoters(voters) is { IsEmpty: false } awaited) yield return $"brokers that are to vote on the cluster's metadata, and do not yet: {string.Join(", ", awaited)}";
     }
 
-    /// <summary>A cluster that grows depends on its first broker until the others vote, and a seed that was wiped has to get its vote back.</summary>
+    /// <summary>
+    /// Returns the brokers that should be metadata voters but are not yet. A growing cluster depends on its first broker until the others vote, and a
+    /// wiped seed must regain its vote.
+    /// </summary>
     private ImmutableSortedSet<int> AwaitedVoters(IEnumerable<Member> voters)
     {
         var due = MetadataMachine.FindSeats(_image, [.. node.Options.Cluster.Seeds.Select(static seed => seed.Id)]);
         return due.Union(_image.MetadataVoters.Intersect(_image.Brokers.Keys)).Except(voters.Select(static voter => voter.Node.Value));
     }
 
-    /// <summary>Null for a partition that survives, and for one without a leader, which is named before.</summary>
+    /// <summary>Returns the reason that a partition blocks a restart, or null. Leaderless partitions are reported separately.</summary>
     private string? ExplainCopy(Partition partition)
     {
         if (_census.LeaderOf(partition, partition.Status).IsNone || !_image.TryGetPartition(partition.Id, out var known)) return null;
 
-        // The leader itself knows best where it is here.
+        // If this broker is the leader, its report is more current than the metadata.
         return partition.Report is { } report
             ? Explain(partition.Name, known, report.Voters, report.InSync, partition.InSyncReplicasMin, partition.HasUnhealthyWitness)
             : Explain(partition.Name, known, partition.InSyncReplicasMin, isWitnessUnhealthy: false);
     }
 
-    /// <summary>While a copy is away, the partition needs its witness as much as the other copy.</summary>
+    /// <summary>Checks a partition witnessed here. While one full replica is down, the witness is as essential as the other replica.</summary>
     private string? ExplainWitness(RaftGroupId group) =>
         _image.TryGetTopic(group.TopicId, out var topic) && _image.TryGetPartition(group, out var partition)
             ? Explain(new TopicPartition(topic.Name, partition.Index), partition, inSyncMin: 1, node.Host.IsWitnessSuspect(group))
@@ -106,7 +110,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
         return string.Create(CultureInfo.InvariantCulture, $"{name}: {healthy.Count - witnesses} of {copiesMax} replicas are in sync{witness}");
     }
 
-    /// <summary>The controller has it in use, and it is heard here.</summary>
+    /// <summary>True if the voter is registered, unfenced and reachable from this broker.</summary>
     private bool IsThere(Member voter) =>
         _image.IsInUse(new ReplicaIdentity(voter.Node, voter.ReplicaUuid)) && (voter.Node == member.Metadata.SelfId || node.Host.AlivePeers.Contains(voter.Node));
 }

@@ -8,16 +8,19 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// Finds out that this broker's data directory went back in time: by itself where it was copied, from what other brokers remember where it is an older
-/// snapshot. Its replicas are suspects then, before any of their votes count (ADR 0006). Any thread.
+/// Detects a rollback of this broker's data directory. A file copy is detected locally; an older disk snapshot is detected from the generations that
+/// peers remember. All replicas then become suspect before any of their votes count (ADR 0006). Thread-safe.
 /// </summary>
-/// <param name="age">The directory's age, and what is remembered of others'.</param>
-/// <param name="location">Where the directory is, for people.</param>
+/// <param name="age">This directory's generation and the remembered generations of peers.</param>
+/// <param name="location">The directory's path, for log messages.</param>
 /// <param name="time">The clock.</param>
-/// <param name="logger">Where it is said.</param>
+/// <param name="logger">The logger.</param>
 internal sealed class RollbackWatch(DirectoryAge age, string location, TimeProvider time, ILogger logger) : IDirectoryAges
 {
-    /// <summary>How long a start waits for what other brokers remember. One that is reached later says it then, and gets no vote before.</summary>
+    /// <summary>
+    /// The maximum startup wait for the generations that peers remember. A slower peer reports its value on connecting, and gets no vote from this
+    /// broker before that.
+    /// </summary>
     private static readonly TimeSpan HearingMax = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
@@ -29,7 +32,7 @@ internal sealed class RollbackWatch(DirectoryAge age, string location, TimeProvi
     /// <inheritdoc/>
     public long Own => age.Current;
 
-    /// <summary>Counts this start, before other brokers hear of it and before any replica is opened.</summary>
+    /// <summary>Advances the generation for this start. Call before connecting to peers or opening any replica.</summary>
     internal async Task StartAsync(ReplicationHost host)
     {
         _host = host;
@@ -39,7 +42,7 @@ internal sealed class RollbackWatch(DirectoryAge age, string location, TimeProvi
         if (!age.CanTellCopies) Log.CopiesLookAlike(logger, location);
     }
 
-    /// <summary>Every partition that the cluster's metadata give to this broker has been opened.</summary>
+    /// <summary>Ends rollback handling, once all partitions assigned to this broker are open.</summary>
     internal void Settle()
     {
         _isOpen = true;
@@ -50,11 +53,11 @@ internal sealed class RollbackWatch(DirectoryAge age, string location, TimeProvi
         }
         catch (DiskException)
         {
-            // The next start is as careful as this one was.
+            // Safe to ignore: the next start just repeats the same precautions.
         }
     }
 
-    /// <summary>Waits for the other brokers' word.</summary>
+    /// <summary>Waits for the peers to report the generation that they remember for this directory.</summary>
     internal async Task HearAsync(IPeerNetwork network, CancellationToken cancellationToken)
     {
         try
@@ -63,7 +66,7 @@ internal sealed class RollbackWatch(DirectoryAge age, string location, TimeProvi
         }
         catch (TimeoutException)
         {
-            // Whoever is so slow must not keep this broker from serving.
+            // A slow peer must not block startup.
         }
     }
 
@@ -81,13 +84,13 @@ internal sealed class RollbackWatch(DirectoryAge age, string location, TimeProvi
 
     private void Remember(PeerIdentity peer, long heard) => age.Remember(peer.NodeUuid, peer.Incarnation, heard);
 
-    /// <summary>One after the other: each connection says what its peer remembers.</summary>
+    /// <summary>Handles the generation that one peer remembers. Calls are serialized, because every connection reports one.</summary>
     private async Task PassAsync(Task before, PeerIdentity peer, long remembered)
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
         if (remembered < age.Current) return;
 
-        // Once in each start: what a leader has filled since is sound, whoever else remembers something.
+        // Mark replicas suspect only once per run: a replica refilled since then is intact, whatever other peers remember.
         if (!_isDistrusted) await DistrustAsync($"broker {peer.Node} has seen a later state of it");
         age.Grow(above: remembered, wentBack: true);
         if (_isOpen) Settle();

@@ -3,10 +3,10 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>Turns what can go wrong at a start into one clear message.</summary>
+/// <summary>Converts storage failures at startup into a <c>BrokerStartException</c> with a clear message.</summary>
 internal static class StartError
 {
-    /// <exception cref="BrokerStartException">The action failed in a way that a person can do something about.</exception>
+    /// <exception cref="BrokerStartException">The action failed for a reason that an operator can fix.</exception>
     internal static T Explain<T>(Func<T> action)
     {
         try

@@ -2,7 +2,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>Chance for election timeouts, from the runtime's shared generator.</summary>
+/// <summary>Randomness for election timeouts, from the runtime's shared generator.</summary>
 internal sealed class SystemRandom : IRandom
 {
     /// <inheritdoc/>

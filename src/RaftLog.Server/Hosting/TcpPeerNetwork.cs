@@ -84,7 +84,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     /// <inheritdoc/>
     public Task OnConnectedAsync(ConnectionContext connection)
     {
-        // Before the start no call can be answered; the other broker dials again.
+        // The transport has not started, so drop the connection. The peer reconnects.
         if (Volatile.Read(ref _transport) is { } transport) return new PeerConnectionHandler(transport).OnConnectedAsync(connection);
         connection.Abort();
         return Task.CompletedTask;

@@ -24,8 +24,8 @@ using RaftLog.Server.Security.Logins;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// The web server behind <see cref="Endpoints"/>, put together and without a socket. That takes a processor as long as opening the data directory
-/// does, and needs nothing of it, so a start does both at once.
+/// The web server for <see cref="Endpoints"/>, built but not yet bound. Building it takes about as long as opening the data directory and is
+/// independent of that, so startup does both in parallel.
 /// </summary>
 internal sealed class UnboundEndpoints : IAsyncDisposable
 {
@@ -48,13 +48,13 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private ListenOptions? _peers;
     private bool _isBound;
 
-    /// <param name="options">Checked options.</param>
+    /// <param name="options">The validated options.</param>
     /// <param name="limits">The bounds on connections.</param>
     /// <param name="listensToPeers">Whether other brokers will connect to this one.</param>
-    /// <param name="metrics">What the admin endpoint shows.</param>
-    /// <param name="health">Likewise.</param>
-    /// <param name="time">The clock that certificates are held against.</param>
-    /// <param name="loggers">Also the web server's.</param>
+    /// <param name="metrics">The metrics served by the admin endpoint.</param>
+    /// <param name="health">The health status served by the admin endpoint.</param>
+    /// <param name="time">The clock for certificate validity checks.</param>
+    /// <param name="loggers">The logger factory, also used by Kestrel.</param>
     /// <exception cref="BrokerStartException">The certificate of a listener cannot be used.</exception>
     internal UnboundEndpoints(
         BrokerOptions options, ResourceLimits limits, bool listensToPeers, BrokerMetrics metrics, IBrokerHealth health, TimeProvider time, ILoggerFactory loggers)
@@ -83,7 +83,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         _app = builder.Build();
         var blocks = _app.Services.GetRequiredService<PinnedBlockMemoryPool>();
         metrics.Resources.WatchMemory("sockets", () => blocks.RentedBytes + blocks.RetainedBytes);
-        _app.Use(next => context => _api.InvokeAsync(context, next)); // it has a gate of its own
+        _app.Use(next => context => _api.InvokeAsync(context, next)); // the admin API does its own access control
         if (AdminChecks.WantsLogins(options.Admin)) _app.Use(next => context => _access.InvokeAsync(context, next));
         _app.Use(next => context => files.InvokeAsync(context, next));
         var hosts = new HostCheck(options);
@@ -93,15 +93,15 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         foreach (var listener in options.Listeners) metrics.Connections.Listening(listener.Name);
     }
 
-    /// <summary>Binds every address; what was put together belongs to the result from then on.</summary>
-    /// <param name="network">The way to the other brokers; null for a broker that is alone.</param>
+    /// <summary>Binds every address and transfers ownership of the server to the result.</summary>
+    /// <param name="network">The peer network; null for a standalone broker.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="BrokerStartException">An address cannot be bound.</exception>
     internal async Task<Endpoints> BindAsync(IPeerNetwork? network, CancellationToken cancellationToken)
     {
         _network = network;
 
-        // Opened here and not by the server: that would log a failure with its stack trace, before the message that says what to do.
+        // Bind before starting Kestrel, which would log a failure's stack trace ahead of our actionable message.
         var logger = _loggers.CreateLogger("RaftLog.Server");
         foreach (var address in _addresses) address.Open(logger);
         await _app.StartAsync(cancellationToken);
@@ -127,10 +127,10 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         foreach (var owned in Owned()) owned?.Dispose();
     }
 
-    /// <summary>What follows its files for as long as the sockets are there.</summary>
+    /// <summary>The file watchers, which live as long as the sockets.</summary>
     private IEnumerable<IDisposable?> Owned() => [.. _tls, .. _logins.Select(static rules => rules?.Tokens)];
 
-    /// <summary>Tell clients an address instead of a name where possible: not every client can resolve localhost.</summary>
+    /// <summary>Advertises the bound IP address instead of localhost, which not every client can resolve.</summary>
     private static BrokerEndpoint AdvertisedOf(ListenerOptions listener, IPEndPoint bound)
     {
         var isLocalhost = listener.Advertised is null && HostAddress.IsLocalhost(listener.Address);
@@ -138,7 +138,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         return new BrokerEndpoint(listener.Name, host, port, listener.Security.KafkaName());
     }
 
-    /// <summary>Says what to listen to. The server asks before it is started, so the way to the other brokers is not known here.</summary>
+    /// <summary>Configures Kestrel's endpoints. Runs before the server starts, when the peer network is not yet set.</summary>
     private void Listen(KestrelServerOptions kestrel)
     {
         kestrel.AddServerHeader = false;
@@ -170,12 +170,15 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         if (_peerAddress is null) return;
         kestrel.Listen(_peerAddress.EndPoint, listen =>
         {
-            listen.Run(connection => _network!.OnConnectedAsync(connection)); // known once anything is bound
+            listen.Run(connection => _network!.OnConnectedAsync(connection)); // set before binding
             _peers = listen;
         });
     }
 
-    /// <summary>The admin endpoint has the limits of a listener, and counts by itself: whoever fills the listeners does not shut out who wants to know why.</summary>
+    /// <summary>
+    /// Applies the connection limits to the admin endpoint. It has a separate count, so operators can still connect when the Kafka listeners are
+    /// full.
+    /// </summary>
     private async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var address = (connection.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
@@ -196,7 +199,10 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         }
     }
 
-    /// <summary>A connection whose certificate is withdrawn ends at Kestrel's next heartbeat; the log says why when its client comes again.</summary>
+    /// <summary>
+    /// Returns the admin endpoint's handshake options. A connection with a revoked certificate is aborted at Kestrel's next heartbeat; the reason is
+    /// logged when the client reconnects.
+    /// </summary>
     private SslServerAuthenticationOptions Show(ListenerTls tls, ConnectionContext connection) => tls.ForAccepting(
         why => _access.CertificateRejected(connection.RemoteEndPoint, why),
         certificate => connection.Features.GetRequiredFeature<IConnectionHeartbeatFeature>().OnHeartbeat(
@@ -206,7 +212,10 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             },
             connection));
 
-    /// <summary>Completes when clients are served; null when this one has left before, as many do again and again while a broker waits for its cluster.</summary>
+    /// <summary>
+    /// Waits until the broker serves clients. Returns null if the connection is over a limit or closes first, which is common while a broker waits
+    /// for its cluster.
+    /// </summary>
     private async Task<ConnectionServices?> OpenedAsync(ConnectionContext connection, string listener)
     {
         if (_isOpen.Task.IsCompletedSuccessfully) return await _isOpen.Task;
@@ -232,7 +241,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         }
     }
 
-    /// <summary>Signals are the process's own business: the framework's lifetime would swallow them until everything is over.</summary>
+    /// <summary>Leaves signal handling to the host process. The default lifetime would swallow signals until shutdown completes.</summary>
     private sealed class NoLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -3,15 +3,15 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Hosting;
 
-/// <summary>A partition that this broker should have and cannot open.</summary>
+/// <summary>An assigned partition that this broker cannot open.</summary>
 /// <param name="Group">Topic id and partition.</param>
-/// <param name="Name">Its name.</param>
-/// <param name="Reason">What the disk said.</param>
+/// <param name="Name">The partition's name.</param>
+/// <param name="Reason">The error message.</param>
 internal sealed record UnopenedPartition(RaftGroupId Group, TopicPartition Name, string Reason);
 
 /// <summary>
-/// The partitions that could not be opened, with the time of each one's next attempt. The pauses double from one second to half a minute: what keeps
-/// files from being opened is mostly mended by hand, and whoever did it waits for the result. Any thread.
+/// Schedules retries for partitions that failed to open. The backoff doubles from 1 s and is capped at 30 s, because an operator usually fixes the
+/// cause and then waits for the result. Thread-safe.
 /// </summary>
 internal sealed class UnopenedPartitions(TimeProvider time) : IDisposable
 {
@@ -20,16 +20,16 @@ internal sealed class UnopenedPartitions(TimeProvider time) : IDisposable
     private readonly ConcurrentDictionary<RaftGroupId, (UnopenedPartition Partition, int Failures, long DueAt)> _partitions = new();
     private ITimer? _timer;
 
-    /// <summary>An attempt is due. Raised on a thread of the pool.</summary>
+    /// <summary>Raised on the thread pool when a retry is due.</summary>
     internal event Action? Due;
 
-    /// <summary>Those that are not open now, in no particular order.</summary>
+    /// <summary>All unopened partitions, in no particular order.</summary>
     internal IEnumerable<UnopenedPartition> All => _partitions.Select(static each => each.Value.Partition);
 
-    /// <summary>Those whose next attempt is due.</summary>
+    /// <summary>The partitions that are due for a retry.</summary>
     internal IEnumerable<RaftGroupId> DueNow => _partitions.Where(each => each.Value.DueAt <= time.GetTimestamp()).Select(static each => each.Key);
 
-    /// <summary>Notes a failure; returns the pause before the next attempt.</summary>
+    /// <summary>Records a failure and returns the delay before the next attempt.</summary>
     internal TimeSpan Add(UnopenedPartition partition)
     {
         var failures = _partitions.TryGetValue(partition.Group, out var known) ? known.Failures + 1 : 1;
@@ -38,10 +38,10 @@ internal sealed class UnopenedPartitions(TimeProvider time) : IDisposable
         return pause;
     }
 
-    /// <summary>It is open, or this broker shall not have it any more. False when it was not on the list.</summary>
+    /// <summary>Removes a partition that has opened or is no longer assigned. Returns false if it was not listed.</summary>
     internal bool Remove(RaftGroupId group) => _partitions.TryRemove(group, out _);
 
-    /// <summary>Has <see cref="Due"/> raised when the next attempt is due. For one thread at a time.</summary>
+    /// <summary>Schedules <see cref="Due"/> for the next retry. Must not be called concurrently.</summary>
     internal void WaitForNext()
     {
         if (_partitions.IsEmpty) return;

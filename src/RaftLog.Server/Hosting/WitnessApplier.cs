@@ -7,25 +7,25 @@ using RaftLog.Replication;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// Opens and throws out this broker's witnesses (ADR 0012) as the committed metadata say; a part of <see cref="PartitionApplier"/>, on its loop.
+/// Opens and deletes this broker's witnesses (ADR 0012) according to the committed metadata. Runs on the <see cref="PartitionApplier"/> loop.
 /// </summary>
 /// <remarks>
-/// A witness is stored apart from a copy of the same partition. So neither waits for the other to be gone when a broker changes from one to the other.
+/// A witness is stored separately from a full replica of the same partition, so a broker can switch between the two without waiting for a deletion.
 /// </remarks>
-/// <param name="host">What holds the witnesses.</param>
+/// <param name="host">Hosts the witnesses.</param>
 /// <param name="self">This broker.</param>
-/// <param name="tryOpen">Opens a witness; after a failure its topic comes again, see <see cref="Apply"/>.</param>
-/// <param name="tryIt">Does something else with a partition; a failure is logged and keeps nothing else from being done.</param>
+/// <param name="tryOpen">Opens a witness. After a failure, its topic is passed to <see cref="Apply"/> again.</param>
+/// <param name="tryIt">Runs any other step for one partition, logging a failure and continuing.</param>
 internal sealed class WitnessApplier(
     ReplicationHost host, ReplicaIdentity self, Action<TopicImage, PartitionImage, Action> tryOpen, Action<TopicImage, int, Action> tryIt)
 {
     private readonly ReplicaIdentity _witness = self.AsWitness();
     private readonly ConcurrentDictionary<RaftGroupId, bool> _open = [];
 
-    /// <summary>True when this broker shall have a witness of the partition, or has it still.</summary>
+    /// <summary>True if this broker is a current or target witness of the partition.</summary>
     internal bool IsMine(PartitionImage partition) => partition.IsPlacedOn(_witness);
 
-    /// <summary>Brings the witnesses of topics that changed, are new or could not be opened in line with the metadata.</summary>
+    /// <summary>Reconciles the witnesses of topics that are new, changed or due for a retry.</summary>
     internal void Apply(IEnumerable<TopicImage> topics)
     {
         var wanted = new List<(TopicImage Topic, PartitionImage Partition)>();
@@ -33,7 +33,7 @@ internal sealed class WitnessApplier(
         {
             foreach (var partition in topic.Partitions)
             {
-                // It has nothing that could be missed, and must not vote for what the partition has left behind (ADR 0013).
+                // Delete a witness superseded by an unclean election. It holds no records, and must not vote for the abandoned log (ADR 0013).
                 if (partition.Survivor is { } survivor && host.Survivors.IsOutdated(topic.GroupOf(partition.Index).ForWitness, survivor.Epoch))
                     ThrowOut(topic, partition, excludedAt: null);
                 var isOpen = _open.ContainsKey(topic.GroupOf(partition.Index));
@@ -46,15 +46,15 @@ internal sealed class WitnessApplier(
         Parallel.ForEach(wanted, row => Open(row.Topic, row.Partition));
     }
 
-    /// <summary>A topic was deleted: the host ends its witnesses with its copies.</summary>
+    /// <summary>Stops tracking a deleted topic's witnesses. The host deletes them with the topic's replicas.</summary>
     internal void Deleted(TopicImage topic)
     {
         foreach (var partition in topic.Partitions) _open.TryRemove(topic.GroupOf(partition.Index), out _);
     }
 
     /// <summary>
-    /// Once after the start: witnesses of an earlier run whose partitions have gone on without them. Each is opened first, since its log may show that it is a
-    /// member again.
+    /// Runs once after startup, and deletes witnesses that were removed while the broker was down. Each is opened first, because its log may show
+    /// that it is a member again.
     /// </summary>
     internal void SweepLeftovers(MetadataImage image)
     {

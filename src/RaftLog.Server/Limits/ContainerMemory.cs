@@ -6,7 +6,8 @@ namespace RaftLog.Server.Limits;
 internal static class ContainerMemory
 {
     /// <summary>
-    /// Null without a limit. The runtime caps its heap at 75 % of a limit, so a heap limit that an operator has set counts as 75 % of the budget too.
+    /// Returns the limit, or null if there is none. The runtime caps its heap at 75 % of the container limit, so an explicit heap limit is also
+    /// treated as 75 % of the budget.
     /// </summary>
     internal static long? ReadLimit() => ReadHeapLimit() / 3 * 4;
 

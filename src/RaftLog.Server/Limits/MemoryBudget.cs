@@ -21,7 +21,7 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
 {
     private const long MiB = 1 << 20;
 
-    /// <summary>The objects of one connection, beside its blocks.</summary>
+    /// <summary>The objects of one connection, excluding its socket buffers.</summary>
     private const int ConnectionOverheadBytes = 8 << 10;
 
     /// <summary>The buffers of OpenSSL and SslStream for one busy connection.</summary>
@@ -42,16 +42,20 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
     /// <summary>The largest request, and the largest batch after decompression.</summary>
     internal int RequestBytes => (int)Share(8, int.MaxValue);
 
-    /// <summary>The body of an admin request, or the records that it scans. Their JSON takes a multiple of that.</summary>
+    /// <summary>
+    /// The size limit for an admin request's body or the records that it scans. Their JSON form needs several times as much memory.
+    /// </summary>
     internal int AdminRequestBytes => (int)Share(32, 64 * MiB);
 
-    /// <summary>The number of such requests that run at once.</summary>
+    /// <summary>The maximum number of concurrent bulk admin requests.</summary>
     internal int AdminRequests => (int)Math.Clamp(Share(16, long.MaxValue) / AdminRequestBytes, 2, 16);
 
-    /// <summary>The free record buffers that are kept during a burst. Dropped ones would stay resident as garbage while new ones are allocated.</summary>
+    /// <summary>
+    /// The bytes of free record buffers kept during a burst. Dropped buffers would stay resident as garbage while new ones are allocated.
+    /// </summary>
     internal long IdleBufferBytes => Bytes is null ? 8 * MiB : Share(2, 512 * MiB);
 
-    /// <summary>A paused connection holds one or two blocks of input, and an idle one none.</summary>
+    /// <summary>The connection limit. A paused connection holds one or two input blocks; an idle connection holds none.</summary>
     internal int Connections =>
         (int)Math.Min(Share(3, long.MaxValue) / ((2 * Sockets.BlockBytes) + ConnectionOverheadBytes + (UsesTls ? TlsOverheadBytes : 0)), int.MaxValue);
 
@@ -65,7 +69,7 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
         }
     }
 
-    /// <summary>The resident memory of a broker without data: code, stacks and the youngest generation.</summary>
+    /// <summary>The resident memory of a broker without data: code, stacks and GC generation 0.</summary>
     private static long RuntimeBytes => (RuntimeFeature.IsDynamicCodeCompiled ? 128 : 64) * MiB;
 
     internal ConnectionOptions Apply(ConnectionOptions options) => options with
@@ -101,6 +105,6 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
         ControlQueueBytesMax = Share(32, options.ControlQueueBytesMax),
     };
 
-    /// <summary>One of <paramref name="parts"/> equal parts of the memory beyond the runtime's, and at most <paramref name="max"/>.</summary>
+    /// <summary>Divides the budget, minus the runtime's memory, by <paramref name="parts"/>, and caps the result at <paramref name="max"/>.</summary>
     private long Share(int parts, long max) => Bytes is { } bytes ? Math.Min(Math.Max(bytes - RuntimeBytes, 32 * MiB) / parts, max) : max;
 }

@@ -78,7 +78,7 @@ internal sealed class MemoryReclaimer : IDisposable
         Collect();
     }
 
-    /// <summary>At the end of each window, drops the buffers beyond the most that were in use during it.</summary>
+    /// <summary>At the end of each window, trims the buffer pool to that window's peak usage.</summary>
     /// <returns>True when less than half of the pool's peak was in use throughout the window.</returns>
     private bool TrimUnusedBuffers()
     {

@@ -7,24 +7,24 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.Producing;
 
 /// <summary>
-/// Checks a produced batch against its topic and turns it into what a partition appends, changed in place only where the topic demands it
+/// Validates a produced batch against its topic's configs and prepares it for appending. The batch is modified only where the topic requires it
 /// (docs/internals/architecture.md, The life of a produce).
 /// </summary>
 internal static class BatchAdmission
 {
     private const short ZstdFromVersion = 7;
 
-    /// <summary>Admits or refuses the batch of one partition.</summary>
+    /// <summary>Accepts one partition's batch and returns null, or returns the rejection.</summary>
     /// <param name="received">The request's records.</param>
-    /// <param name="partition">Where they are to go.</param>
+    /// <param name="partition">The target partition.</param>
     /// <param name="settings">The topic's configs.</param>
     /// <param name="version">The version of the request.</param>
-    /// <param name="verifier">Whom the partition asks about a transactional batch; null when such a batch is refused.</param>
+    /// <param name="verifier">Verifies transactional batches with their coordinator; null to reject them.</param>
     /// <param name="nowMs">The broker's clock.</param>
-    /// <param name="decompressedBytesMax">Cap on what compressed records may come to.</param>
-    /// <param name="recordErrorsRoom">How many more bad records the answer can name.</param>
-    /// <param name="batch">The batch to append, whose payload carries one reference; default when refused.</param>
-    /// <param name="summary">What is known of its records.</param>
+    /// <param name="decompressedBytesMax">The maximum size of the decompressed records.</param>
+    /// <param name="recordErrorsRoom">The number of additional record errors that the response can include.</param>
+    /// <param name="batch">The batch to append, whose payload carries one reference; default when rejected.</param>
+    /// <param name="summary">The validator's summary of the batch.</param>
     internal static BatchRefusal? Admit(
         in ReceivedRecords received,
         TopicPartition partition,
@@ -47,10 +47,10 @@ internal static class BatchAdmission
 
         var refusal = KeepOrRecompress(received, settings, summary, rules, partition, out var payload);
         if (refusal is not null) return refusal;
-        if (summary.MaxTimestampNeedsRepair) RecordBatch.RepairMaxTimestamp(payload!.Span, summary.MaxTimestamp); // not refused, so there
+        if (summary.MaxTimestampNeedsRepair) RecordBatch.RepairMaxTimestamp(payload!.Span, summary.MaxTimestamp); // not null unless rejected
         batch = new ProducedBatch
         {
-            Payload = payload!, // likewise
+            Payload = payload!, // not null, as above
             RecordSpan = summary.LastOffsetDelta + 1,
             ProducerId = summary.ProducerId,
             ProducerEpoch = summary.ProducerEpoch,
@@ -91,9 +91,9 @@ internal static class BatchAdmission
 
         var fault = RecordBatch.Recompress(received.Bytes, codec, LevelOf(settings), rules.DecompressedBytesMax, received.Payloads, out payload);
         if (fault != RecordFault.None) return BatchRefusal.Of(BatchValidationResult.CompressionInvalid, received.Bytes, rules, partition, room: 0);
-        if (payload!.Length <= settings.MaxMessageBytes) return null; // no fault, so there
+        if (payload!.Length <= settings.MaxMessageBytes) return null; // not null without a fault
 
-        // max.message.bytes holds for what is stored.
+        // max.message.bytes applies to the recompressed batch.
         var bytes = payload.Length;
         payload.Release();
         payload = null;

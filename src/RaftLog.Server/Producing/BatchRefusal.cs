@@ -4,25 +4,25 @@ using RaftLog.Records;
 
 namespace RaftLog.Server.Producing;
 
-/// <summary>Why a batch is not appended.</summary>
+/// <summary>The reason that a batch was rejected.</summary>
 /// <param name="Error">The partition's error.</param>
-/// <param name="Message">A sentence for the response.</param>
+/// <param name="Message">The error message for the response.</param>
 internal sealed record BatchRefusal(ErrorCode Error, string Message)
 {
-    /// <summary>How many records an answer names at most: their texts may take more room than the records did.</summary>
+    /// <summary>The maximum number of record errors per response. Their messages can be larger than the records.</summary>
     internal const int RecordErrorsMax = 10_000;
 
     private const int ErrorsInMessage = 3;
 
-    /// <summary>The records to blame, with a sentence for each; empty when the batch as a whole is.</summary>
+    /// <summary>The invalid records, each with a message. Empty if the error applies to the whole batch.</summary>
     internal IReadOnlyList<RecordError> RecordErrors { get; private init; } = [];
 
-    /// <summary>The refusal that stands for a validation result.</summary>
-    /// <param name="result">What the validation said.</param>
-    /// <param name="records">What was validated.</param>
-    /// <param name="rules">By which rules.</param>
-    /// <param name="partition">Where it was to go.</param>
-    /// <param name="room">How many more records the answer can name.</param>
+    /// <summary>Creates the rejection for a validation result.</summary>
+    /// <param name="result">The validation result.</param>
+    /// <param name="records">The validated batch.</param>
+    /// <param name="rules">The validation rules.</param>
+    /// <param name="partition">The target partition.</param>
+    /// <param name="room">The number of additional record errors that the response can include.</param>
     internal static BatchRefusal Of(
         BatchValidationResult result, ReadOnlySpan<byte> records, in BatchValidationRules rules, TopicPartition partition, int room) => result switch
         {
@@ -32,7 +32,9 @@ internal sealed record BatchRefusal(ErrorCode Error, string Message)
             _ => new BatchRefusal(ErrorOf(result), BatchExplanation.Of(result, records, rules)),
         };
 
-    /// <summary>Names the records to blame, as many as there is room for and those of the message; codes and texts are Kafka's, which clients show.</summary>
+    /// <summary>
+    /// Lists as many invalid records as fit, and at least those quoted in the message. Uses Kafka's codes and wording, which clients display.
+    /// </summary>
     private static BatchRefusal OfRecords(ReadOnlySpan<byte> records, in BatchValidationRules rules, TopicPartition partition, int room)
     {
         var errors = new List<RecordError>();
@@ -65,7 +67,7 @@ internal sealed record BatchRefusal(ErrorCode Error, string Message)
         BatchValidationResult.LengthInvalid or
         BatchValidationResult.CrcMismatch => ErrorCode.CorruptMessage,
 
-        // Kafka's answer. Clients would send a corrupt batch again, and this one will never be readable.
+        // As in Kafka. Clients retry CORRUPT_MESSAGE, but this batch will never be readable.
         BatchValidationResult.CompressionInvalid => ErrorCode.UnknownServerError,
         BatchValidationResult.TooLarge or
         BatchValidationResult.DecompressedTooLarge => ErrorCode.MessageTooLarge,
@@ -78,12 +80,12 @@ internal sealed record BatchRefusal(ErrorCode Error, string Message)
         _ => ErrorCode.InvalidRecord,
     };
 
-    /// <summary>What is wrong with one record.</summary>
-    /// <param name="BatchIndex">Its place in the batch, from 0.</param>
-    /// <param name="Message">A sentence for the response.</param>
+    /// <summary>The error for one record.</summary>
+    /// <param name="BatchIndex">The record's zero-based index in the batch.</param>
+    /// <param name="Message">The error message for the response.</param>
     internal readonly record struct RecordError(int BatchIndex, string Message)
     {
-        /// <summary>As it shows in the message about the whole batch.</summary>
+        /// <summary>Formats the error for the batch-level message.</summary>
         public override string ToString() => $"RecordError(batchIndex={BatchIndex}, message='{Message}')";
     }
 }

@@ -8,7 +8,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server.Producing;
 
-/// <summary>The answer to a Produce request while it fills. Guarded by the operation's lock.</summary>
+/// <summary>Builds a Produce response. Guarded by the operation's lock.</summary>
 internal sealed class ProduceAnswers
 {
     private const short LeaderHintsFromVersion = 10;
@@ -43,25 +43,26 @@ internal sealed class ProduceAnswers
         }
     }
 
-    /// <summary>The answer.</summary>
     internal ProduceResponse Response { get; } = new();
 
-    /// <summary>How many partitions it has.</summary>
+    /// <summary>The number of partitions in the response.</summary>
     internal int Slots => _slots.Count;
 
-    /// <summary>How many more bad records it can name. Only the handler's thread refuses batches, so it may ask without the lock.</summary>
+    /// <summary>
+    /// The number of additional record errors that fit. Only the handler's thread rejects batches, so it may read this without the lock.
+    /// </summary>
     internal int RecordErrorsRoom => BatchRefusal.RecordErrorsMax - _recordErrors;
 
-    /// <summary>The first error in it.</summary>
+    /// <summary>The first error in the response.</summary>
     internal ErrorCode FirstError { get; private set; }
 
-    /// <summary>Notes which partition a slot belongs to, so that a client at the wrong broker can be told the right one, and for those who watch.</summary>
+    /// <summary>Records a slot's partition, for leader hints and traffic taps.</summary>
     internal void Locate(int slot, RaftGroupId group) => _groups[slot] = group;
 
-    /// <summary>The partition of a slot; null when there is none such.</summary>
+    /// <summary>The partition of a slot; null if it does not exist.</summary>
     internal RaftGroupId? GroupOf(int slot) => _groups[slot];
 
-    /// <summary>A batch was appended to the level asked for, or not.</summary>
+    /// <summary>Records the partition's outcome for a batch.</summary>
     internal void Produced(int slot, in ProduceOutcome outcome)
     {
         var row = _slots[slot];
@@ -73,13 +74,13 @@ internal sealed class ProduceAnswers
             return;
         }
 
-        // A producer whose batch is not part of its transaction can abort that and go on (KP-53).
+        // If the batch is not part of its transaction, the producer can abort the transaction and continue (KP-53).
         Fail(row, _isTransactional && outcome.Status == ProduceStatus.InvalidTransactionState ? ErrorCode.TransactionAbortable : ErrorOf(outcome.Status));
         row.ErrorMessage = Explain(slot, outcome.Status);
         if (outcome.Status == ProduceStatus.NotLeader) (_misdirected ??= []).Add(slot);
     }
 
-    /// <summary>A batch was refused before it reached its partition.</summary>
+    /// <summary>Records that a batch was rejected before it reached its partition.</summary>
     internal void Refused(int slot, BatchRefusal refusal)
     {
         var row = _slots[slot];
@@ -94,14 +95,14 @@ internal sealed class ProduceAnswers
         }
     }
 
-    /// <summary>Gives the finished answer. One that tells where the leaders are looks when its turn has come.</summary>
+    /// <summary>Completes the request. Leader hints are looked up later, just before the response is written.</summary>
     internal void GiveTo(RequestContext context)
     {
         if (_misdirected is null || _version < LeaderHintsFromVersion) context.Respond(Response);
         else context.RespondInTurn(ResponseWithHints);
     }
 
-    /// <summary>Tells those who watch what has failed.</summary>
+    /// <summary>Reports the failed batches to the traffic taps.</summary>
     internal void TapRefusals()
     {
         for (var slot = 0; slot < _slots.Count; slot++)
@@ -110,7 +111,7 @@ internal sealed class ProduceAnswers
         }
     }
 
-    /// <summary>The client's patience ended.</summary>
+    /// <summary>Records that the request timed out before this batch completed.</summary>
     internal void TimedOut(int slot) => Fail(_slots[slot], ErrorCode.RequestTimedOut);
 
     private void Fail(ProduceResponse.PartitionProduceResponse row, ErrorCode error)
@@ -121,11 +122,13 @@ internal sealed class ProduceAnswers
 
     private ProduceResponse ResponseWithHints()
     {
-        foreach (var slot in _misdirected!) HintAtLeader(slot); // only asked for when there are some
+        foreach (var slot in _misdirected!) HintAtLeader(slot); // called only when the list exists
         return Response;
     }
 
-    /// <summary>Saves the producer a round of Metadata (KIP-951); it believes only an epoch newer than its own.</summary>
+    /// <summary>
+    /// Adds a leader hint, saving the producer a Metadata request (KIP-951). Producers accept the hint only if its epoch is newer than theirs.
+    /// </summary>
     private void HintAtLeader(int slot)
     {
         if (_groups[slot] is not { } group || Leadership.HintAt(_services, group, _listener) is not { } hint) return;
@@ -142,7 +145,7 @@ internal sealed class ProduceAnswers
         });
     }
 
-    /// <summary>A sentence where the code alone would not say what to look for.</summary>
+    /// <summary>Returns an explanatory message if the error code alone is not actionable.</summary>
     private string? Explain(int slot, ProduceStatus status) => status switch
     {
         ProduceStatus.NotEnoughReplicas when _groups[slot] is { } group && _services.Partitions.TryGet(group, out var partition) =>
@@ -157,7 +160,7 @@ internal sealed class ProduceAnswers
         _ => null,
     };
 
-    /// <summary>What a partition said, in Kafka's terms.</summary>
+    /// <summary>Maps a partition's produce status to a Kafka error.</summary>
     internal static ErrorCode ErrorOf(ProduceStatus status) => status switch
     {
         ProduceStatus.Ok => ErrorCode.None,
@@ -166,7 +169,7 @@ internal sealed class ProduceAnswers
         ProduceStatus.InvalidProducerEpoch => ErrorCode.InvalidProducerEpoch,
         ProduceStatus.OutOfOrderSequence => ErrorCode.OutOfOrderSequenceNumber,
         ProduceStatus.StorageError => ErrorCode.KafkaStorageError,
-        // Retriable, and without the metadata refresh that would do nothing for it.
+        // Retriable, and does not trigger a useless metadata refresh.
         ProduceStatus.Overloaded => ErrorCode.NotEnoughReplicas,
         ProduceStatus.Deleted => ErrorCode.UnknownTopicOrPartition,
         ProduceStatus.Unverified => ErrorCode.NotEnoughReplicas,

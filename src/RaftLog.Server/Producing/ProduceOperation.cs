@@ -7,16 +7,14 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Producing;
 
 /// <summary>
-/// One Produce request on its way: collects the outcome of each partition, from whichever thread it comes, and answers when the last is
-/// there or the client's patience ends.
+/// An in-flight Produce request. Collects each partition's outcome from any thread, and responds when all have arrived or the timeout expires.
 /// </summary>
 /// <remarks>
-/// A batch that is still on its way at the deadline is answered REQUEST_TIMED_OUT and may be committed later: the producer's
-/// retry meets the idempotence check (KP-9).
+/// A batch still pending at the deadline gets REQUEST_TIMED_OUT but may commit later. The idempotence check deduplicates the producer's retry (KP-9).
 /// </remarks>
 internal sealed class ProduceOperation : Deadline, IProduceObserver
 {
-    /// <summary>How long an append may take that waits for room: as long as clients usually wait for answers.</summary>
+    /// <summary>The timeout for an acks=0 or acks=1 append that is delayed by backpressure. Matches clients' usual request timeout.</summary>
     private static readonly TimeSpan AppendPatience = TimeSpan.FromSeconds(30);
 
     /// <summary>A request may decompress this much, plus <see cref="CompressionRatioMax"/> times its size.</summary>
@@ -34,9 +32,9 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     private bool _isFinished;
 
     /// <param name="context">The request.</param>
-    /// <param name="acks">When its partitions are answered.</param>
-    /// <param name="answers">Where the outcomes go; one slot per partition of the request.</param>
-    /// <param name="services">Where its deadline waits, and who counts.</param>
+    /// <param name="acks">The required acknowledgement level.</param>
+    /// <param name="answers">Collects the outcomes, in one slot per partition.</param>
+    /// <param name="services">Provides the deadline wheel and the metrics.</param>
     internal ProduceOperation(RequestContext context, AckLevel acks, ProduceAnswers answers, HandlerServices services)
     {
         _context = context;
@@ -45,20 +43,20 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
         _services = services;
         _batches = new Batch[answers.Slots];
 
-        // One for the handler, so that nothing is answered while it is still posting.
+        // The extra count prevents a response while the handler is still posting batches.
         _remaining = answers.Slots + 1;
     }
 
-    /// <summary>The most that the next batch may decompress to. For the handler's thread.</summary>
+    /// <summary>The maximum decompressed size of the next batch. Handler thread only.</summary>
     internal int DecompressedBytesMax => (int)Math.Clamp(_decompressionLeft, 0, _services.DecompressedBytesMax);
 
     /// <summary>Counts a batch, valid or not, against the request's limit on decompression.</summary>
     internal void Validated(int bytes, int decompressedBytes) => _decompressionLeft += (CompressionRatioMax * bytes) - decompressedBytes;
 
-    /// <summary>A partition's batch is about to be posted. Says what it comes to, for the metrics once it is appended.</summary>
+    /// <summary>Records a batch's size before it is posted, for the metrics reported after the append.</summary>
     internal void Admitted(int slot, string topic, int bytes, int records) => _batches[slot] = new Batch(topic, bytes, records);
 
-    /// <summary>A partition's batch was not even posted.</summary>
+    /// <summary>Completes a slot whose batch was rejected before being posted.</summary>
     internal void Refused(int slot, BatchRefusal refusal)
     {
         lock (_lock)
@@ -75,7 +73,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     {
         if (outcome is { Status: ProduceStatus.Ok, IsDuplicate: false })
         {
-            // Whether or not anybody still waits for its answer.
+            // Count the batch even if the request has already timed out.
             ref readonly var batch = ref _batches[slot];
             _services.Metrics.Received(batch.Topic, batch.Bytes, batch.Records);
             if (_services.Taps.AreOpen && _answers.GroupOf(slot) is { } group) _services.Taps.Produced(group, batch.Bytes, outcome.Times);
@@ -99,14 +97,14 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     /// <inheritdoc/>
     public void Paused(int slot, bool isPaused) => _context.PauseReading(isPaused);
 
-    /// <summary>Every partition has been posted: answers when all outcomes are there, otherwise waits for them.</summary>
-    /// <param name="patience">How long to wait for a commit. At the end of any patience, a producer that wants no answer loses its connection (KP-8).</param>
+    /// <summary>Called after all batches are posted. Responds if all outcomes have arrived, otherwise starts the timeout.</summary>
+    /// <param name="patience">The commit timeout, used for acks=all. With acks=0, a timeout closes the connection (KP-8).</param>
     internal void Posted(TimeSpan patience)
     {
         if (Release()) return;
         _services.Deadlines.Add(this, _acks == AckLevel.Quorum ? patience : AppendPatience);
 
-        // The last outcome may have come in between, and found nothing to cancel.
+        // The last outcome may have arrived before the deadline was added, and so not cancelled it.
         if (IsFinished) _services.Deadlines.Cancel(this);
     }
 
@@ -162,13 +160,13 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
         if (_acks != AckLevel.None) _answers.GiveTo(_context);
         else if (_answers.FirstError == ErrorCode.None) _context.RespondNothing();
 
-        // A producer that wants no answer learns of a failure by the connection's end (KP-8).
+        // With acks=0, closing the connection is the only way to signal a failure (KP-8).
         else _context.CloseConnection();
     }
 
     private record struct Batch(string Topic, int Bytes, int Records)
     {
-        /// <summary>True once its outcome is in the answer; under the lock.</summary>
+        /// <summary>True once the batch's outcome is in the response. Guarded by the lock.</summary>
         internal bool IsDone { get; set; }
     }
 }

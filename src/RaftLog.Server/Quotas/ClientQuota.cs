@@ -2,16 +2,16 @@ using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Server.Quotas;
 
-/// <summary>The quotas that a broker holds its clients to.</summary>
+/// <summary>The client quotas that a broker enforces.</summary>
 internal enum ClientQuota
 {
     /// <summary>Bytes per second in Produce requests.</summary>
     Produced,
 
-    /// <summary>Bytes per second in answers to Fetch.</summary>
+    /// <summary>Bytes per second in Fetch responses.</summary>
     Fetched,
 
-    /// <summary>Seconds of threads per second.</summary>
+    /// <summary>Thread time spent on requests, as a percentage of one thread.</summary>
     RequestTime,
 
     /// <summary>Partitions per second that are created or deleted.</summary>
@@ -21,7 +21,7 @@ internal enum ClientQuota
     Connections,
 }
 
-/// <summary>What Kafka calls them.</summary>
+/// <summary>Kafka's names for the quotas.</summary>
 internal static class ClientQuotaNames
 {
     /// <summary>Every quota, in the order of <see cref="ClientQuota"/>.</summary>
@@ -30,6 +30,6 @@ internal static class ClientQuotaNames
         QuotaKeys.ProducerByteRate, QuotaKeys.ConsumerByteRate, QuotaKeys.RequestPercentage, QuotaKeys.ControllerMutationRate, QuotaKeys.ConnectionCreationRate,
     ];
 
-    /// <summary>The name of one.</summary>
+    /// <summary>Returns a quota's Kafka name.</summary>
     internal static string Name(this ClientQuota quota) => All[(int)quota];
 }

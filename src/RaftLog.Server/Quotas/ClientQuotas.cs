@@ -8,16 +8,16 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Quotas;
 
 /// <summary>
-/// Holds this broker's clients to the quotas in the metadata. Who takes more than a quota gets all the same, and is then not heard for as long as the rate
-/// takes to catch up (KIP-219). Without quotas, nothing is counted. Any thread.
+/// Enforces the client quotas in the metadata. A request that exceeds a quota is still served; the client is then muted until its rate is back within
+/// the quota (KIP-219). Nothing is counted if no quotas are set. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Each broker counts for itself, as in Kafka; changes of topics are counted by the controller. Divergences from Kafka: clients without an id have the
-/// quotas that are the default of client ids.
+/// As in Kafka, each broker counts separately, and the controller counts topic mutations. Divergences from Kafka: clients without a client id get the
+/// default client-id quotas.
 /// </remarks>
 internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
 {
-    /// <summary>The longest pause for time that was spent: it says nothing of what the next request will take.</summary>
+    /// <summary>The maximum throttle time for the request-time quota, because one request's cost does not predict the next.</summary>
     private static readonly TimeSpan RequestTimePauseMax = TimeSpan.FromSeconds(1);
 
     private readonly QuotaBuckets _buckets = new();
@@ -27,13 +27,13 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     private volatile QuotaTable? _table;
     private volatile TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>True while there are quotas. All that a request looks at when there are none.</summary>
+    /// <summary>True if any quota is set. Otherwise, reading this is a request's only quota overhead.</summary>
     internal bool AreSet => _table is not null;
 
     private TimeSpan Now => time.GetElapsedTime(_startTimestamp);
 
-    /// <summary>Takes over the quotas of an image. One thread at a time.</summary>
-    /// <returns>True when they are others than before: whoever is being held back now is to be let go, and judged anew.</returns>
+    /// <summary>Loads the quotas from an image. Must not be called concurrently.</summary>
+    /// <returns>True if the quotas changed. The caller must then unmute throttled clients, so that the new quotas apply.</returns>
     internal bool Follow(MetadataImage image)
     {
         if (ReferenceEquals(_source, image.Quotas)) return false;
@@ -46,25 +46,30 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
         return true;
     }
 
-    /// <summary>Who has been kept waiting since the quotas last changed: by which rate, and for how long up to now.</summary>
+    /// <summary>Returns the clients throttled since the last quota change, with the quota rate and the total throttle time so far.</summary>
     internal Dictionary<PauseBook.Paused, (double Rate, TimeSpan Waited)> ReadPauses() => _pauses.Read(Now);
 
-    /// <summary>Counts the bytes of a Produce. Before it is handled, since its answer may leave at once and has to tell of the pause.</summary>
+    /// <summary>
+    /// Charges a Produce request's bytes. Call before handling it, because the response may be sent immediately and must carry the throttle time.
+    /// </summary>
     internal void Received(RequestContext request, int bytes)
     {
         if (request.Api == ApiKey.Produce) Charge(request, ClientQuota.Produced, bytes);
     }
 
-    /// <summary>A thread has worked on a request for so long.</summary>
+    /// <summary>Charges thread time spent on a request.</summary>
     internal void Spent(RequestContext request, TimeSpan onThread)
     {
-        // Before a login, nobody knows whose time it is.
+        // Before authentication there is no principal to charge.
         if (request.Client.Login is null or { IsLoggedIn: true }) Charge(request, ClientQuota.RequestTime, onThread.TotalSeconds * 100);
     }
 
-    /// <summary>How many bytes of records a Fetch may get: a second's worth at least, so that they arrive evenly. 0 for a client that has a debt.</summary>
+    /// <summary>
+    /// Returns the record bytes that a Fetch may return. The quota allows at least one second's worth, to keep delivery smooth. Returns 0 for a
+    /// client that is over its quota.
+    /// </summary>
     /// <param name="request">The request.</param>
-    /// <param name="asked">What it would get otherwise.</param>
+    /// <param name="asked">The limit without a quota.</param>
     internal int FetchBytesMax(RequestContext request, int asked)
     {
         if (Find(request, ClientQuota.Fetched) is not { } share) return asked;
@@ -74,7 +79,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
         return 0;
     }
 
-    /// <summary>Counts the bytes of records in the answer to a Fetch.</summary>
+    /// <summary>Charges the record bytes in a Fetch response.</summary>
     internal void Fetched(RequestContext request, long bytes)
     {
         if (bytes > 0) Charge(request, ClientQuota.Fetched, bytes);
@@ -82,9 +87,9 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
 
     /// <summary>Counts partitions that are to be created or deleted.</summary>
     /// <param name="request">The request, on the controller.</param>
-    /// <param name="partitions">How many; negative for those that were not, after all.</param>
-    /// <param name="isStrict">Whether to take nothing when there is a debt already, because the client knows the error for it.</param>
-    /// <returns>For how long the client is to leave topics alone; zero when it may go on. If strict, nothing was taken unless it is zero.</returns>
+    /// <param name="partitions">The number of partitions; negative to refund unused quota.</param>
+    /// <param name="isStrict">True to charge nothing if the quota is already exceeded, for clients that understand THROTTLING_QUOTA_EXCEEDED.</param>
+    /// <returns>The throttle time, or zero. In strict mode, a nonzero result means that nothing was charged.</returns>
     internal TimeSpan Mutate(RequestContext request, int partitions, bool isStrict)
     {
         if (Find(request, ClientQuota.Mutations) is not { } share) return TimeSpan.Zero;
@@ -96,11 +101,11 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     }
 
     /// <summary>Waits until an address may open another connection.</summary>
-    /// <param name="address">Where it comes from.</param>
-    /// <param name="patience">A connection takes a place while it waits, so none waits for longer.</param>
-    /// <param name="gone">The connection has ended, or is to.</param>
-    /// <exception cref="OperationCanceledException"><paramref name="gone"/> came first.</exception>
-    /// <returns>The limit that forbids the connection; null when it may stay.</returns>
+    /// <param name="address">The client's address.</param>
+    /// <param name="patience">The maximum delay. Longer delays cause a rejection, because a waiting connection occupies a slot.</param>
+    /// <param name="gone">Cancelled when the connection closes or the broker stops.</param>
+    /// <exception cref="OperationCanceledException"><paramref name="gone"/> was cancelled during the delay.</exception>
+    /// <returns>The exceeded limit, or null if the connection is accepted.</returns>
     internal async ValueTask<(string Name, int Allowed)?> AdmitAsync(IPAddress address, TimeSpan patience, CancellationToken gone)
     {
         var replaced = _replaced;
@@ -116,7 +121,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
             return (ClientQuota.Connections.Name(), (int)Math.Ceiling(rate));
         }
 
-        // Other quotas let in whoever waits for these.
+        // A quota change ends the delay early.
         var turn = replaced.Task.WaitAsync(pause, time, gone);
         metrics.Throttled(ClientQuota.Connections.Name(), pause);
         _pauses.Add(new(ClientQuota.Connections, "", new ClientName("", key.ToString())), rate, pause, Now);
@@ -126,7 +131,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
         }
         catch (TimeoutException)
         {
-            // It is this one's turn.
+            // The delay has elapsed, so accept the connection.
         }
         catch (OperationCanceledException)
         {
@@ -152,7 +157,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
         Pause(request, quota, pause);
     }
 
-    /// <summary>Has a client not heard for a while.</summary>
+    /// <summary>Mutes a client for the given time.</summary>
     internal void Pause(RequestContext request, ClientQuota quota, TimeSpan pause)
     {
         var added = request.Mute(pause);

@@ -2,19 +2,19 @@ using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Server.Quotas;
 
-/// <summary>What one quota is for every user and client id. Immutable.</summary>
+/// <summary>The configured rates of one quota, by user and client id. Immutable.</summary>
 internal sealed class ClientRates
 {
     private readonly Dictionary<(QuotaName? User, QuotaName? ClientId), double> _rates = [];
 
-    /// <summary>Takes over the quota of each entity that has it.</summary>
+    /// <summary>Indexes the rates by entity.</summary>
     internal ClientRates(IEnumerable<KeyValuePair<QuotaEntity, double>> rates)
     {
         foreach (var (entity, rate) in rates) _rates[(entity.User, entity.ClientId)] = rate;
     }
 
     /// <summary>
-    /// The quota that holds for a client: that of the most specific entity. The user counts before the client id, and a name before the default.
+    /// Returns the quota of the most specific matching entity. The user takes precedence over the client id, and an exact name over the default.
     /// </summary>
     internal QuotaShare? Find(string user, string clientId)
     {
@@ -26,7 +26,7 @@ internal sealed class ClientRates
             {
                 if (!_rates.TryGetValue((asUser, asClientId), out var rate)) continue;
 
-                // A default is a quota for each of those it is for, and not for all of them together.
+                // A default quota applies to each user or client id separately; it is not shared.
                 return new QuotaShare(rate, asUser is null ? null : user, asClientId is null ? null : clientId);
             }
         }

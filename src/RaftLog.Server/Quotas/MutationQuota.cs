@@ -4,19 +4,21 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Quotas;
 
-/// <summary>How many partitions one request may create or delete (KIP-599).</summary>
+/// <summary>Applies the controller mutation quota to one request (KIP-599).</summary>
 /// <param name="quotas">The quotas.</param>
 /// <param name="context">The request.</param>
-/// <param name="strictFrom">The first version that knows THROTTLING_QUOTA_EXCEEDED. Clients with older ones get what they ask for, and wait afterwards.</param>
+/// <param name="strictFrom">
+/// The first version that supports THROTTLING_QUOTA_EXCEEDED. Older requests succeed, and the client is throttled afterwards.
+/// </param>
 internal sealed class MutationQuota(ClientQuotas quotas, RequestContext context, short strictFrom)
 {
     private TimeSpan _pause;
 
-    /// <summary>For how long the client is to leave topics alone.</summary>
+    /// <summary>The throttle time for the response.</summary>
     internal int ThrottleTimeMs => (int)_pause.TotalMilliseconds;
 
-    /// <summary>Takes the partitions of a topic that is about to change. The last topic that is allowed may be larger than what is left.</summary>
-    /// <returns>The error when nothing is left.</returns>
+    /// <summary>Charges a topic's partitions before the change. The last accepted topic may overdraw the quota.</summary>
+    /// <returns>The error if the quota is exhausted, otherwise null.</returns>
     internal (ErrorCode Error, string? Message)? Veto(string topic, int partitions)
     {
         if (!quotas.AreSet) return null;
@@ -26,7 +28,7 @@ internal sealed class MutationQuota(ClientQuotas quotas, RequestContext context,
         return isStrict && pause > TimeSpan.Zero ? (ErrorCode.ThrottlingQuotaExceeded, KafkaTexts.Of(ErrorCode.ThrottlingQuotaExceeded)) : null;
     }
 
-    /// <summary>Gives back what <see cref="Veto"/> took for topics that this request has not changed after all.</summary>
+    /// <summary>Refunds the partitions that <see cref="Veto"/> charged for topics that this request did not change.</summary>
     internal void GiveBack(int partitions)
     {
         if (quotas.AreSet && partitions > 0) quotas.Mutate(context, -partitions, isStrict: false);

@@ -2,17 +2,17 @@ using RaftLog.Server.Connections;
 
 namespace RaftLog.Server.Quotas;
 
-/// <summary>Who was kept waiting by which quota, and for how long. Written only when somebody is. Any thread.</summary>
+/// <summary>Tracks total throttle time per client and quota. Updated only when a client is throttled. Thread-safe.</summary>
 internal sealed class PauseBook
 {
-    /// <summary>Strangers choose the names. When the book is full, those go who do not wait now.</summary>
+    /// <summary>Bounds the table, because clients choose the keys. When it is full, clients that are not currently throttled are evicted.</summary>
     internal const int CountMax = 1000;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Paused, (double Rate, TimeSpan Total, TimeSpan Until)> _pauses = [];
     private TimeSpan _fullUntil;
 
-    /// <summary>Somebody is to wait from now on. Time for which they wait already, on this connection or another, counts once.</summary>
+    /// <summary>Records a throttle that starts now. Overlapping throttles, on any of the client's connections, count once.</summary>
     internal void Add(Paused who, double rate, TimeSpan pause, TimeSpan now)
     {
         lock (_lock)
@@ -23,13 +23,12 @@ internal sealed class PauseBook
         }
     }
 
-    /// <summary>All are let go.</summary>
     internal void Clear()
     {
         lock (_lock) _pauses.Clear();
     }
 
-    /// <summary>For each the quota's rate, and how long they have waited up to now.</summary>
+    /// <summary>Returns each entry's quota rate and the throttle time elapsed so far.</summary>
     internal Dictionary<Paused, (double Rate, TimeSpan Waited)> Read(TimeSpan now)
     {
         lock (_lock)
@@ -52,6 +51,6 @@ internal sealed class PauseBook
         return _pauses.Count < CountMax;
     }
 
-    /// <summary>A client and the quota that holds it back.</summary>
+    /// <summary>A client and the quota that throttles it.</summary>
     internal readonly record struct Paused(ClientQuota Quota, string Principal, ClientName Client);
 }

@@ -3,14 +3,14 @@ using System.Collections.Concurrent;
 namespace RaftLog.Server.Quotas;
 
 /// <summary>
-/// A bucket for each share of a quota. Strangers choose the names in the keys, so the number is bounded: whoever comes when all places are taken by others
-/// who have been busy in the last seconds shares one bucket with the rest. Any thread.
+/// The token buckets, by quota, user and client id. Their number is bounded because clients choose the keys. If all buckets were recently active, new
+/// clients share one overflow bucket. Thread-safe.
 /// </summary>
 internal sealed class QuotaBuckets
 {
     internal const int CountMax = 10_000;
 
-    /// <summary>Longer names count by their beginning.</summary>
+    /// <summary>Longer names are truncated.</summary>
     private const int NameCharsMax = 256;
 
     private static readonly TimeSpan PruneInterval = TimeSpan.FromSeconds(1);
@@ -19,10 +19,9 @@ internal sealed class QuotaBuckets
     private readonly Lock _lock = new();
     private TimeSpan _prunedAt = -PruneInterval;
 
-    /// <summary>How many there are.</summary>
     internal int Count => _buckets.Count;
 
-    /// <summary>The bucket of a share.</summary>
+    /// <summary>Gets or creates the bucket for a quota, user and client id.</summary>
     internal TokenBucket Of(ClientQuota quota, string? user, string? clientId, TimeSpan now)
     {
         var key = (quota, Cut(user), Cut(clientId));

@@ -5,7 +5,7 @@ using RaftLog.Server.Connections;
 
 namespace RaftLog.Server.Quotas;
 
-/// <summary>The quotas in the metadata, arranged for those who look at them with each request. Immutable.</summary>
+/// <summary>The quotas in the metadata, indexed for per-request lookups. Immutable.</summary>
 internal sealed class QuotaTable
 {
     private readonly ClientRates?[] _rates;
@@ -33,13 +33,13 @@ internal sealed class QuotaTable
         ];
     }
 
-    /// <summary>Arranges quotas; null when there are none.</summary>
+    /// <summary>Builds the table; returns null if there are no quotas.</summary>
     internal static QuotaTable? Of(ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> quotas) =>
         quotas.IsEmpty ? null : new QuotaTable(quotas);
 
-    /// <summary>The quota that holds for a user and client id; null for none.</summary>
+    /// <summary>Returns the quota that applies to a user and client id, or null.</summary>
     internal QuotaShare? Find(ClientQuota quota, string user, string clientId) => _rates[(int)quota]?.Find(user, clientId);
 
-    /// <summary>How many connections a second an address may open; null for no bound.</summary>
+    /// <summary>Returns an address's limit on new connections per second; null for unlimited.</summary>
     internal double? Find(IPAddress address) => _addresses.TryGetValue(address, out var rate) ? rate : _anyAddress;
 }

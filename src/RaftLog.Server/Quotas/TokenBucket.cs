@@ -1,12 +1,12 @@
 namespace RaftLog.Server.Quotas;
 
 /// <summary>
-/// What is left of a rate. Up to ten seconds' worth can be saved up, as with Kafka's ten samples of a second, and all of it spent at once. Nothing is
-/// ever refused: who takes more than is there leaves a debt, and is to wait until it has been paid off. Any thread.
+/// A token bucket that allows a burst of ten seconds' worth, like Kafka's ten one-second samples. Taking tokens never fails: the balance goes
+/// negative, and the caller must wait until it recovers. Thread-safe.
 /// </summary>
 internal sealed class TokenBucket
 {
-    /// <summary>For how long a rate is saved up.</summary>
+    /// <summary>The bucket's capacity, as time at the quota rate.</summary>
     internal static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
@@ -14,11 +14,11 @@ internal sealed class TokenBucket
     private double _secondsToFill;
     private TimeSpan _asOf;
 
-    /// <summary>Takes an amount, which may be 0 to look, or negative to give back.</summary>
-    /// <param name="amount">How much.</param>
-    /// <param name="rate">What is added in a second. It may be another one each time.</param>
-    /// <param name="now">Time on any clock that never goes back.</param>
-    /// <returns>What is left; negative for a debt.</returns>
+    /// <summary>Takes tokens. Pass 0 to read the balance, or a negative amount to refund.</summary>
+    /// <param name="amount">The number of tokens.</param>
+    /// <param name="rate">The tokens added per second. May differ between calls.</param>
+    /// <param name="now">The time on any monotonic clock.</param>
+    /// <returns>The new balance, which may be negative.</returns>
     internal double Take(double amount, double rate, TimeSpan now)
     {
         lock (_lock)
@@ -31,7 +31,7 @@ internal sealed class TokenBucket
         }
     }
 
-    /// <summary>True when it is as full as a new one, so that nothing is lost with it.</summary>
+    /// <summary>True when the bucket is full, so it can be discarded without losing state.</summary>
     internal bool IsFull(TimeSpan now)
     {
         lock (_lock) return (now - _asOf).TotalSeconds >= _secondsToFill;

@@ -6,8 +6,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Requests;
 
 /// <summary>
-/// The APIs this broker serves: feeds dispatch, ApiVersions and the declared authorization checks, so that what is claimed is what is
-/// served. An API that is not complete is not in it. How one gets there: src/RaftLog.Server/README.md.
+/// The APIs that this broker serves. Dispatch, ApiVersions and the declared authorization checks all use this table, so they cannot disagree. Only
+/// fully implemented APIs are listed. To add one, see src/RaftLog.Server/README.md.
 /// </summary>
 internal sealed class ApiTable
 {
@@ -35,7 +35,7 @@ internal sealed class ApiTable
         return api is not null;
     }
 
-    /// <summary>The rows of an ApiVersions answer.</summary>
+    /// <summary>Returns the rows of an ApiVersions response.</summary>
     internal List<ApiVersionsResponse.ApiVersion> Advertised()
     {
         var rows = new List<ApiVersionsResponse.ApiVersion>(All.Count);
@@ -43,14 +43,12 @@ internal sealed class ApiTable
         return rows;
     }
 
-    /// <summary>
-    /// The answer, in version 0, to a version of ApiVersions we do not know: the range we do, and nothing else (KIP-511).
-    /// </summary>
+    /// <summary>Builds the v0 response to an unsupported ApiVersions version. It lists only the supported ApiVersions range (KIP-511).</summary>
     internal ApiVersionsResponse UnsupportedApiVersions()
     {
         var known = TryGet(ApiKey.ApiVersions, out var api);
         Invariant.Check(known);
-        return new ApiVersionsResponse { ErrorCode = ErrorCode.UnsupportedVersion, ApiKeys = [RowOf(api!)] }; // TryGet answered true
+        return new ApiVersionsResponse { ErrorCode = ErrorCode.UnsupportedVersion, ApiKeys = [RowOf(api!)] }; // TryGet returned true
     }
 
     private static ApiVersionsResponse.ApiVersion RowOf(ServedApi api) =>

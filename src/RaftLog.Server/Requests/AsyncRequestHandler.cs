@@ -18,7 +18,7 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
         else _ = FinishAsync(context, request, answer);
     }
 
-    /// <summary>The answer. Must not block; must copy what it keeps of the request's bytes before its first await.</summary>
+    /// <summary>Builds the response. Must not block, and must copy any request bytes that it needs before its first await.</summary>
     protected abstract Task<TResponse> AnswerAsync(RequestContext context, TRequest request);
 
     private async Task FinishAsync(RequestContext context, TRequest request, Task<TResponse> answer)
@@ -34,11 +34,11 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
         }
         catch (TimeoutException)
         {
-            // The client's own patience; what it asked for may still come about.
+            // The client's timeout expired. The operation may still complete.
             context.Note(ErrorCode.RequestTimedOut);
             Respond(context, Refuse(context, request, ErrorCode.RequestTimedOut));
         }
-#pragma warning disable CA1031 // The request's one seam, see RequestDispatcher.
+#pragma warning disable CA1031 // The request's exception boundary; see RequestDispatcher.
         catch (Exception e)
 #pragma warning restore CA1031
         {

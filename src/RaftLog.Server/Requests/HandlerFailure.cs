@@ -2,10 +2,10 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Requests;
 
-/// <summary>What a client is told when a handler broke, or was not asked.</summary>
+/// <summary>Sends the error response when a handler throws or is bypassed.</summary>
 internal static class HandlerFailure
 {
-    /// <summary>Answers with the API's own form of an error, or closes the connection when it has none.</summary>
+    /// <summary>Responds with the API's error response, or closes the connection if the API has none.</summary>
     internal static void Answer(IRequestHandler handler, RequestContext context, IWireMessage request, ErrorCode error = ErrorCode.UnknownServerError)
     {
         if (context.IsAnswered) return;

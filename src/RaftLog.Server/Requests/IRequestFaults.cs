@@ -2,10 +2,12 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Requests;
 
-/// <summary>What goes wrong with requests because a test of a client wants it to.</summary>
+/// <summary>Injects request faults for client tests.</summary>
 internal interface IRequestFaults
 {
-    /// <summary>Asked once for each request of a served version when it arrives, on the connection's thread. Null lets it pass.</summary>
+    /// <summary>
+    /// Returns the fault for a request, or null for none. Called once per request of a supported version, on the connection's thread.
+    /// </summary>
     RequestFault? Next(ApiKey api, string clientId);
 
     /// <summary>
@@ -15,8 +17,8 @@ internal interface IRequestFaults
     Task? CutOff(ApiKey api, string clientId);
 }
 
-/// <summary>What goes wrong with one request.</summary>
-/// <param name="Error">What it is refused with, before anything is done; <see cref="ErrorCode.None"/> has it carried out.</param>
-/// <param name="Delay">How long the answer is held back once it is there, and with it all later answers on the connection.</param>
-/// <param name="LosesAnswer">The connection is closed in place of the answer.</param>
+/// <summary>The fault to inject into one request.</summary>
+/// <param name="Error">The error to return without running the handler; <see cref="ErrorCode.None"/> runs the handler.</param>
+/// <param name="Delay">The time to delay the finished response, which also delays later responses on the connection.</param>
+/// <param name="LosesAnswer">True to close the connection instead of responding.</param>
 internal sealed record RequestFault(ErrorCode Error = ErrorCode.None, TimeSpan Delay = default, bool LosesAnswer = false);

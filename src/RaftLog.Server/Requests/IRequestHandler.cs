@@ -2,15 +2,15 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Requests;
 
-/// <summary>Serves one API. Stateless but for what it was given; called by many connections at once.</summary>
+/// <summary>Serves one API. Called concurrently by many connections, and holds no per-request state.</summary>
 internal interface IRequestHandler
 {
     /// <summary>
-    /// Answers <paramref name="request"/> now or later through <paramref name="context"/>. Runs on a socket's thread and must not block.
-    /// Bytes and records of the request are slices of the frame: whatever is needed after this returns has to be copied.
+    /// Responds to <paramref name="request"/> through <paramref name="context"/>, now or later. Runs on a socket thread and must not block. The
+    /// request's bytes and records are slices of the frame, so copy any that are needed after returning.
     /// </summary>
     void Handle(RequestContext context, IWireMessage request);
 
-    /// <summary>An answer that fails the whole request with <paramref name="error"/>; null when the API has no way to say so.</summary>
+    /// <summary>Builds a response that fails the whole request with <paramref name="error"/>. Returns null if the API cannot express that.</summary>
     IWireMessage? Refuse(RequestContext context, IWireMessage request, ErrorCode error);
 }

@@ -1,29 +1,29 @@
 namespace RaftLog.Server.Requests;
 
-/// <summary>Where a request's answer goes: the queue that keeps a connection's answers in the order of its requests.</summary>
+/// <summary>Receives responses and keeps them in the connection's request order.</summary>
 internal interface IResponseQueue
 {
-    /// <summary>The answer of <paramref name="request"/> is there. Called once per request, on any thread.</summary>
+    /// <summary>Signals that the response to <paramref name="request"/> is ready. Called once per request, on any thread.</summary>
     void Completed(RequestContext request);
 
-    /// <summary>The answer will hold, or no longer holds, so many bytes before it is written.</summary>
+    /// <summary>Adjusts the connection's count of actual or expected unsent response bytes.</summary>
     void Retain(long bytes);
 
-    /// <summary>An answer has so many bytes in memory, or no longer has: what <see cref="MemoryPressure"/> goes by.</summary>
+    /// <summary>Adjusts the broker-wide count of response memory, which determines <see cref="MemoryPressure"/>.</summary>
     void Hold(long bytes)
     {
-        // Only where answers wait for clients.
+        // Only queues backed by a client connection track this.
     }
 
-    /// <summary>Stops reading from the client until every call has been taken back. Any thread; does not block.</summary>
+    /// <summary>Pauses or resumes reading. Pauses nest: reading continues once each has been resumed. Thread-safe; does not block.</summary>
     void PauseReading(bool isPaused)
     {
-        // Only where something is read.
+        // Only queues backed by a client connection can pause.
     }
 
-    /// <summary>Has the client not heard for a while, because it is over a quota. Any thread; does not block.</summary>
-    /// <returns>By how much that is longer than it would have been.</returns>
-    TimeSpan Mute(TimeSpan duration) => TimeSpan.Zero; // only where something is read
+    /// <summary>Mutes a client that has exceeded a quota. Thread-safe; does not block.</summary>
+    /// <returns>The time by which the mute was extended.</returns>
+    TimeSpan Mute(TimeSpan duration) => TimeSpan.Zero; // only client connections can be muted
 
     /// <summary>The state of the memory for the unsent responses of all clients.</summary>
     MemoryPressure MemoryPressure => MemoryPressure.None;

@@ -4,10 +4,10 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Requests;
 
 /// <summary>
-/// A handler whose answer says what is known when it leaves. A connection's requests are worked on side by side, and an answer that waited
-/// behind another would otherwise contradict it with something older.
+/// A handler whose response is built just before it is written. A connection's requests run concurrently, so a response built earlier could be staler
+/// than the response that precedes it.
 /// </summary>
-/// <param name="logger">For answers that cannot be put together.</param>
+/// <param name="logger">Logs failures to build a response.</param>
 internal abstract class InTurnRequestHandler<TRequest, TResponse>(ILogger logger) : RequestHandler<TRequest, TResponse>
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
@@ -21,7 +21,7 @@ internal abstract class InTurnRequestHandler<TRequest, TResponse>(ILogger logger
     }
 
     /// <summary>
-    /// Does what has to be done first, and returns what puts the answer together once its turn has come: from memory, and without waiting.
+    /// Does any preparatory work and returns a function that builds the response. That function must use only in-memory state and must not block.
     /// </summary>
     protected abstract Task<Func<TResponse>> PrepareAsync(RequestContext context, TRequest request);
 
@@ -33,7 +33,7 @@ internal abstract class InTurnRequestHandler<TRequest, TResponse>(ILogger logger
         }
         catch (Exception e)
         {
-            // The request's one seam, see RequestDispatcher.
+            // The request's exception boundary; see RequestDispatcher.
             Connections.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
             HandlerFailure.Answer(this, context, request);
         }
@@ -47,10 +47,10 @@ internal abstract class InTurnRequestHandler<TRequest, TResponse>(ILogger logger
         }
         catch (Exception e)
         {
-            // The same seam: the answer may be put together long after the dispatcher has returned.
+            // Also an exception boundary: the response may be built long after the dispatcher has returned.
             Connections.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
             context.Note(ErrorCode.UnknownServerError);
-            return Refuse(context, request, ErrorCode.UnknownServerError)!; // these APIs have an answer for it
+            return Refuse(context, request, ErrorCode.UnknownServerError)!; // these APIs always have an error response
         }
     });
 }

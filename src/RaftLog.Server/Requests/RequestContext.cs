@@ -6,8 +6,8 @@ using RaftLog.Server.Connections;
 namespace RaftLog.Server.Requests;
 
 /// <summary>
-/// One request and its place among the answers of its connection. A handler answers it exactly once, on any thread; what comes
-/// after the first answer is dropped, so that a timeout and a completion may race.
+/// One request and its position in the connection's response queue. A handler may respond on any thread. Only the first response counts, so a timeout
+/// can safely race with a completion.
 /// </summary>
 internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client, RequestHeader header, TimeProvider time)
 {
@@ -23,72 +23,71 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     private Func<IWireMessage>? _answerInTurn;
     private IWireMessage? _response;
 
-    /// <summary>Who asks.</summary>
+    /// <summary>The requesting client.</summary>
     internal ClientIdentity Client => client;
 
     /// <summary>The API.</summary>
     internal ApiKey Api { get; } = header.RequestApiKey;
 
-    /// <summary>The version of request and answer.</summary>
+    /// <summary>The API version of the request and response.</summary>
     internal short Version { get; init; } = header.RequestApiVersion;
 
-    /// <summary>The client's number for the request.</summary>
     internal int CorrelationId { get; } = header.CorrelationId;
 
-    /// <summary>The client's name for itself; empty when it has none.</summary>
+    /// <summary>The <c>client.id</c>; empty if there is none.</summary>
     internal string ClientId { get; } = header.ClientId ?? "";
 
     /// <summary>
-    /// What holds the request's bytes, for a handler that keeps part of them; null when they are the connection's own. Only until the handler
-    /// returns.
+    /// The payload that owns the request's bytes, for handlers that retain some of them. Null if they are in the connection's buffer. Valid only
+    /// until the handler returns.
     /// </summary>
     internal Payload? Frame { get; init; }
 
-    /// <summary>What goes wrong with it on purpose; null but in tests of clients.</summary>
+    /// <summary>The injected fault; null except in client tests.</summary>
     internal RequestFault? Fault { get; init; }
 
-    /// <summary>Told the answer before the client is; null when nobody wants to know. With a null answer there is none yet, or never.</summary>
+    /// <summary>Optional callback, invoked before the response is sent. The argument is null if the response is deferred or there is none.</summary>
     internal Action<IWireMessage?>? Answered { get; set; }
 
     /// <summary>The first error noted, for metrics.</summary>
     internal ErrorCode FirstError { get; private set; }
 
-    /// <summary>True once an answer has been given.</summary>
+    /// <summary>True once the request has been completed.</summary>
     internal bool IsAnswered => Volatile.Read(ref _isAnswered) != 0;
 
-    // What follows belongs to the response queue.
+    // The following members are used by the response queue.
 
-    /// <summary>The answer; null for none. First read when its turn has come, and put together then if it was to be.</summary>
+    /// <summary>The response, or null if there is none. A deferred response is built on first access.</summary>
     internal IWireMessage? Response => _response ?? PutTogether();
 
-    /// <summary>What the answer borrows; disposed once it is written or dropped.</summary>
+    /// <summary>The buffers that the response references; disposed once it is written or dropped.</summary>
     internal IDisposable? Borrowed { get; private set; }
 
-    /// <summary>True when the connection is to be closed in place of an answer.</summary>
+    /// <summary>True to close the connection instead of responding.</summary>
     internal bool ClosesConnection { get; private set; }
 
-    /// <summary>Why the connection ends with the answer; null when it goes on.</summary>
+    /// <summary>The reason to close the connection after this response; null to keep it open.</summary>
     internal ConnectionEnd? EndsWith { get; set; }
 
-    /// <summary>True when request and answer are SASL tokens without headers.</summary>
+    /// <summary>True when the request and response are raw SASL tokens without headers.</summary>
     internal bool IsRawToken { get; init; }
 
-    /// <summary>True once the queue may write the answer; guarded by the queue's lock.</summary>
+    /// <summary>True once the queue may write the response; guarded by the queue's lock.</summary>
     internal bool IsReady { get; set; }
 
     /// <summary>The next request of the connection.</summary>
     internal RequestContext? Next { get; set; }
 
-    /// <summary>Another written answer whose bytes are not sent yet; of the thread in the writer's place.</summary>
+    /// <summary>Links the responses that are written but not yet sent. Owned by the thread with the writer role.</summary>
     internal RequestContext? NextUnsent { get; set; }
 
-    /// <summary>Bytes of the request that are charged to the broker's budget until the answer is there.</summary>
+    /// <summary>The request bytes charged to the broker's memory budget until the response is ready.</summary>
     internal int ChargedBytes { get; set; }
 
-    /// <summary>True when nothing after this request is read before it is answered.</summary>
+    /// <summary>True if no further request is read until this request completes.</summary>
     internal bool IsExclusive { get; set; }
 
-    /// <summary>Notes an error of the answer.</summary>
+    /// <summary>Records an error for metrics. Only the first is kept.</summary>
     internal void Note(ErrorCode error)
     {
         if (FirstError == ErrorCode.None) FirstError = error;
@@ -97,62 +96,60 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     /// <summary>The state of the memory for unsent responses.</summary>
     internal MemoryPressure MemoryPressure => queue.MemoryPressure;
 
-    /// <summary>How long ago the request was there as a whole.</summary>
+    /// <summary>The time since the request was fully received.</summary>
     internal TimeSpan Age => time.GetElapsedTime(_receivedTimestamp);
 
-    /// <summary>When the answer was there, on the broker's monotonic clock.</summary>
+    /// <summary>The time at which the response became ready, on the broker's monotonic clock.</summary>
     internal long AnsweredTimestamp => _answeredTimestamp;
 
-    /// <summary>Counts bytes the answer holds, or will, against what the connection may hold.</summary>
+    /// <summary>Charges the response's actual or expected bytes against the connection's limit on unsent bytes.</summary>
     internal void Retain(long bytes)
     {
         _retainedBytes += bytes;
         queue.Retain(bytes);
     }
 
-    /// <summary>The answer has so many bytes in memory until it is released.</summary>
+    /// <summary>Counts response memory toward the broker-wide total until the response is released.</summary>
     internal void Hold(long bytes)
     {
         _heldBytes += bytes;
         queue.Hold(bytes);
     }
 
-    /// <summary>Reads nothing more from the client until this is taken back.</summary>
+    /// <summary>Pauses or resumes reading from the client.</summary>
     internal void PauseReading(bool isPaused) => queue.PauseReading(isPaused);
 
-    /// <summary>Has the client not heard for a while, because it is over a quota.</summary>
-    /// <returns>By how much that is longer than it would have been.</returns>
+    /// <summary>Mutes a client that has exceeded a quota.</summary>
+    /// <returns>The time by which the mute was extended.</returns>
     internal TimeSpan Mute(TimeSpan duration) => queue.Mute(duration);
 
-    /// <summary>Answers.</summary>
-    /// <param name="response">The answer, in the version of the request.</param>
-    /// <param name="borrowed">What the answer's bytes are borrowed from; disposed once they are written or dropped.</param>
-    /// <returns>False when it had been answered before; <paramref name="borrowed"/> has then been disposed.</returns>
+    /// <summary>Completes the request with a response.</summary>
+    /// <param name="response">The response, in the request's version.</param>
+    /// <param name="borrowed">The owner of the response's buffers; disposed once they are written or dropped.</param>
+    /// <returns>False if the request was already completed, in which case <paramref name="borrowed"/> has been disposed.</returns>
     internal bool Respond(IWireMessage response, IDisposable? borrowed = null) => Finish(response, null, borrowed, closes: false);
 
     /// <summary>
-    /// Answers with what is known when everything before this request has been answered: the answer may wait behind others, and must not take
-    /// back what they say. What an exclusive request behind it changes does not show in it (<see cref="RequestOrder.Exclusive"/>).
+    /// Completes the request with a deferred response, built after all earlier responses so that it is never staler than they are. It does not
+    /// reflect changes made by a later exclusive request (<see cref="RequestOrder.Exclusive"/>).
     /// </summary>
-    /// <param name="answer">Puts the answer together, on the thread that writes it: from memory, and without waiting.</param>
+    /// <param name="answer">Builds the response, usually on the writing thread. Must use only in-memory state and must not block.</param>
     /// <param name="borrowed">As for <see cref="Respond"/>.</param>
     internal bool RespondInTurn(Func<IWireMessage> answer, IDisposable? borrowed = null) => Finish(null, answer, borrowed, closes: false);
 
-    /// <summary>Ends the request without an answer (acks=0).</summary>
+    /// <summary>Completes the request without a response (acks=0).</summary>
     internal bool RespondNothing() => Finish(null, null, null, closes: false);
 
-    /// <summary>Closes the connection once everything before this request has been answered.</summary>
+    /// <summary>Closes the connection after all earlier responses have been sent.</summary>
     internal bool CloseConnection() => Finish(null, null, null, closes: true);
 
-    /// <summary>The handler has returned; the answer may come later, or have come already.</summary>
+    /// <summary>Records that the handler has returned, whether or not it has responded.</summary>
     internal void Handled()
     {
         if (!IsAnswered) Volatile.Write(ref _handledTimestamp, time.GetTimestamp());
     }
 
-    /// <summary>
-    /// Registers work that is told when the client no longer waits for the answer: at once, if that is so already.
-    /// </summary>
+    /// <summary>Registers work to notify when the request is abandoned or hurried. Notifies immediately if that has already happened.</summary>
     internal void Pend(IPendingWork work)
     {
         Volatile.Write(ref _pending, work);
@@ -161,7 +158,7 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
         else if (Volatile.Read(ref _isHurried)) work.Hurry();
     }
 
-    /// <summary>The connection is gone.</summary>
+    /// <summary>Notifies the pending work that the connection has closed.</summary>
     internal void Abandon()
     {
         Volatile.Write(ref _isAbandoned, true);
@@ -169,7 +166,7 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
         Volatile.Read(ref _pending)?.Abandon();
     }
 
-    /// <summary>The broker is stopping.</summary>
+    /// <summary>Makes the pending work respond now, because the connection is draining.</summary>
     internal void Hurry()
     {
         Volatile.Write(ref _isHurried, true);
@@ -177,10 +174,10 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
         Volatile.Read(ref _pending)?.Hurry();
     }
 
-    /// <summary>Where the time went, as of now: the answer is being written.</summary>
+    /// <summary>Returns the latency breakdown. Call when the response is written.</summary>
     internal RequestTimes TimesUntilNow()
     {
-        // An answer on another thread may overtake the handler's return, which then says nothing of the wait.
+        // Another thread may respond before the handler returns. The waiting time is then zero.
         var handled = Volatile.Read(ref _handledTimestamp);
         if (handled == 0 || handled > _answeredTimestamp) handled = _answeredTimestamp;
         return new RequestTimes(
@@ -189,7 +186,7 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
             time.GetElapsedTime(_answeredTimestamp));
     }
 
-    /// <summary>Lets go of the answer, written or not.</summary>
+    /// <summary>Releases the response's resources, whether or not it was written.</summary>
     internal void Release()
     {
         Borrowed?.Dispose();
@@ -201,7 +198,7 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
         _heldBytes = 0;
     }
 
-    /// <summary>Called by the thread that writes, or by the one that reads the client's next request. The second gets the same answer.</summary>
+    /// <summary>Builds a deferred response once. The writing and reading threads may both call this, and get the same response.</summary>
     private IWireMessage? PutTogether()
     {
         if (_answerInTurn is not { } answer) return null;

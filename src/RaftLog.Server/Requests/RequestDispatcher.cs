@@ -12,10 +12,10 @@ namespace RaftLog.Server.Requests;
 internal static class RequestDispatcher
 {
     /// <summary>
-    /// Dispatches one frame on the calling thread. The request has its place in <paramref name="answers"/> before its handler runs; the
-    /// frame's memory may be reused when this returns.
+    /// Dispatches one frame on the calling thread. The request is queued in <paramref name="answers"/> before its handler runs. The frame's memory
+    /// may be reused after this returns.
     /// </summary>
-    /// <returns>What is wrong with the frame, so that the connection has to be closed; null when nothing is.</returns>
+    /// <returns>A protocol violation that requires closing the connection, or null.</returns>
     internal static Refusal? Dispatch(
         ConnectionServices services, ClientConnection connection, ResponseQueue answers, in ContiguousFrame frame, int chargedBytes)
     {
@@ -43,7 +43,7 @@ internal static class RequestDispatcher
             if (status == DecodeStatus.Done) return Dispatch(services, answers, api, context, frame.Memory, header, bodyOffset);
             if (header.RequestApiKey == ApiKey.ApiVersions)
             {
-                // KIP-511: an answer in version 0, whose body of the request is not looked at.
+                // KIP-511: respond in v0 without parsing the request body.
                 answers.Enter(context);
                 context.Note(ErrorCode.UnsupportedVersion);
                 context.Respond(services.Apis.UnsupportedApiVersions());
@@ -55,7 +55,7 @@ internal static class RequestDispatcher
         return Explain(status, header, connection.Client, frame.Memory.Span);
     }
 
-    /// <summary>A token without a header is handled as the request that others put it in.</summary>
+    /// <summary>Handles a raw SASL token as a SaslAuthenticate request.</summary>
     private static Refusal? DispatchToken(
         ConnectionServices services, ClientConnection connection, ResponseQueue answers, in ContiguousFrame frame, int chargedBytes)
     {
@@ -73,8 +73,8 @@ internal static class RequestDispatcher
     }
 
     /// <summary>
-    /// kafkajs overlooks that its token was refused and asks for metadata. A closed connection it would try again until it gives up, so each topic gets the
-    /// error. No handler is asked: the answer says nothing of the cluster.
+    /// Works around kafkajs, which ignores a rejected token and requests metadata. It would keep retrying a closed connection, so return the
+    /// authentication error for each topic. No handler runs, so the response reveals nothing about the cluster.
     /// </summary>
     private static Refusal? RepeatRefusal(ResponseQueue answers, RequestContext context, ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset)
     {
@@ -91,7 +91,7 @@ internal static class RequestDispatcher
 
     private static Refusal Explain(DecodeStatus status, RequestHeader header, ClientIdentity client, ReadOnlySpan<byte> frame)
     {
-        // Read as a header, credentials would end up in the log.
+        // Detect SASL tokens first: parsed as a header, their credentials would be logged.
         if (ForeignProtocol.IsSaslToken(frame)) return Refusal.Sasl(client);
         client.NoteId(header.ClientId);
         return status switch
@@ -116,7 +116,7 @@ internal static class RequestDispatcher
         var status = RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out var problem, services.Options.RequestElementsMax);
         if (status != DecodeStatus.Done)
         {
-            // Everything before it is still answered; the place it took closes the connection.
+            // Earlier requests still get their responses; the connection closes when the queue reaches this request.
             context.CloseConnection();
             if (status == DecodeStatus.TooManyElements) return new Refusal($"a {header.RequestApiKey} request that is too large", $": {problem?.TrimEnd('.')}");
             return new Refusal($"a malformed {header.RequestApiKey} request of version {header.RequestApiVersion}", $": {problem}");
@@ -141,7 +141,7 @@ internal static class RequestDispatcher
             context.Handled();
             if (services.Quotas.AreSet) services.Quotas.Spent(context, context.Age);
         }
-#pragma warning disable CA1031 // The request's one seam: a handler that breaks answers its client and leaves the connection intact.
+#pragma warning disable CA1031 // Exception boundary: a handler failure becomes an error response, and the connection stays open.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -149,7 +149,7 @@ internal static class RequestDispatcher
         }
     }
 
-    /// <summary>Answers a request whose handler threw with that API's error, so that the client does not wait for nothing (KP-5).</summary>
+    /// <summary>Sends an error response when a handler throws, so that the client is not left waiting (KP-5).</summary>
     private static void Fail(
         ConnectionServices services, IRequestHandler handler, RequestContext context, IWireMessage request, Exception exception)
     {

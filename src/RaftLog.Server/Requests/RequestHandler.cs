@@ -2,7 +2,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Requests;
 
-/// <summary>A handler that answers when it chooses; the base of all handlers.</summary>
+/// <summary>The base class of request handlers. A handler may respond at any time.</summary>
 /// <typeparam name="TRequest">The API's request.</typeparam>
 /// <typeparam name="TResponse">The API's response.</typeparam>
 internal abstract class RequestHandler<TRequest, TResponse> : IRequestHandler

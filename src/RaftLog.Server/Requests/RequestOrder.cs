@@ -1,14 +1,13 @@
 namespace RaftLog.Server.Requests;
 
-/// <summary>How the requests of one connection get along.</summary>
+/// <summary>The ordering of a request relative to later requests on the same connection.</summary>
 internal enum RequestOrder : byte
 {
     /// <summary>
-    /// Takes effect, or its place in a partition's queue, before its handler returns; what the client pipelined behind it may start
-    /// while its answer waits.
+    /// The request takes effect, or is queued at its partition, before its handler returns. Later requests may start while its response is pending.
     /// </summary>
     Concurrent,
 
-    /// <summary>May take effect after its handler returned: nothing behind it starts before it is answered.</summary>
+    /// <summary>The request may take effect after its handler returns, so later requests wait until it completes.</summary>
     Exclusive,
 }

@@ -2,7 +2,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Requests;
 
-/// <summary>A handler that answers from memory, at once.</summary>
+/// <summary>A handler that responds synchronously from in-memory state.</summary>
 internal abstract class SyncRequestHandler<TRequest, TResponse> : RequestHandler<TRequest, TResponse>
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
@@ -10,6 +10,6 @@ internal abstract class SyncRequestHandler<TRequest, TResponse> : RequestHandler
     /// <inheritdoc/>
     protected sealed override void Handle(RequestContext context, TRequest request) => context.Respond(Answer(context, request));
 
-    /// <summary>The answer. Must not block.</summary>
+    /// <summary>Builds the response. Must not block.</summary>
     protected abstract TResponse Answer(RequestContext context, TRequest request);
 }

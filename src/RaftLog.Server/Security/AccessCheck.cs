@@ -3,6 +3,6 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Security;
 
 /// <summary>A permission: an operation on a kind of resource.</summary>
-/// <param name="Operation">What is done.</param>
-/// <param name="Resource">To what kind of thing.</param>
+/// <param name="Operation">The operation.</param>
+/// <param name="Resource">The resource type.</param>
 internal readonly record struct AccessCheck(AclOperation Operation, AclResource Resource);

@@ -14,34 +14,34 @@ using RaftLog.Server.Security.Logins;
 namespace RaftLog.Server.Security;
 
 /// <summary>
-/// Lets into the admin endpoint whoever has the token of <c>admin.tokenFile</c>, or logs in as a user who may look at the cluster. Probes have no way to
-/// log in: they get in, and learn what <see cref="AdminEndpoints"/> tells strangers.
+/// Guards the admin endpoint. Accepts the token in <c>admin.tokenFile</c>, or an authenticated user with the required cluster ACL. Health probes
+/// cannot authenticate, so they get the reduced response that <see cref="AdminEndpoints"/> gives unauthenticated clients.
 /// </summary>
 /// <param name="token">The token; null when there is none.</param>
-/// <param name="tls">Says who shows a certificate; null without TLS.</param>
+/// <param name="tls">Maps client certificates to principals; null without TLS.</param>
 /// <param name="time">The broker's clock.</param>
-/// <param name="logger">Is told who could not log in.</param>
+/// <param name="logger">Logs authentication failures.</param>
 internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProvider time, ILogger logger)
 {
-    /// <summary>The endpoint's name where a listener's is expected.</summary>
+    /// <summary>The listener name used for the admin endpoint.</summary>
     internal const string Listener = "admin";
 
-    /// <summary>Has a browser ask for name and password.</summary>
+    /// <summary>Makes a browser prompt for a user name and password.</summary>
     internal const string Challenge = "Basic realm=\"RaftLog\", charset=\"UTF-8\"";
 
     private static readonly LoginRules Rules = new([SaslMechanisms.Plain]);
 
     private volatile Users? _users;
 
-    /// <summary>Users can log in from now on. Before that the broker does not know them.</summary>
+    /// <summary>Enables user authentication, once the broker has loaded its users.</summary>
     internal void Open(LoginServices logins, IAuthorizer authorizer) => _users = new Users(logins, authorizer);
 
-    /// <summary>Answers who does not get in, and passes on the others.</summary>
+    /// <summary>Middleware that rejects unauthorized requests and passes on the rest.</summary>
     internal async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         var status = await JudgeAsync(context);
 
-        // A probe that shows who it is must not learn less than one that does not: a broker would be ended for it.
+        // A probe with credentials must not fail where an anonymous probe succeeds, or the orchestrator would kill the broker.
         if (status is StatusCodes.Status403Forbidden or StatusCodes.Status503ServiceUnavailable && AdminEndpoints.IsProbe(context.Request)) status = AnswerStranger(context);
         if (status == StatusCodes.Status200OK)
         {
@@ -56,7 +56,9 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         await context.Response.WriteAsync(TextOf(status), context.RequestAborted);
     }
 
-    /// <summary>Finds out who asks, and by what they have shown it. What is wrong is logged, and slowed down.</summary>
+    /// <summary>
+    /// Authenticates the request and returns the client and credential type. Failures are logged, and repeated password failures are delayed.
+    /// </summary>
     internal async Task<(ClientIdentity Client, Credential Shown)> IdentifyAsync(HttpContext context)
     {
         var client = new ClientIdentity(Listener, new IPEndPoint(context.Connection.RemoteIpAddress ?? IPAddress.None, context.Connection.RemotePort));
@@ -94,7 +96,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         var (client, shown) = await IdentifyAsync(context);
         return shown switch
         {
-            // Who reads metrics has no name, and so no permission to change anything.
+            // The scraper token has no principal, so it is read-only.
             Credential.Token => isReading ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden,
             Credential.Password or Credential.Certificate => Permit(client, isReading ? AclOperation.Describe : AclOperation.Alter),
             Credential.TooEarly => StatusCodes.Status503ServiceUnavailable,
@@ -118,15 +120,17 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         return StatusCodes.Status200OK;
     }
 
-    /// <summary>By the way of Kafka's clients, so that a password counts here as it does there, and guessing costs the same.</summary>
+    /// <summary>Authenticates through SASL/PLAIN, so that the same passwords and brute-force delays apply as for Kafka clients.</summary>
     private async Task LogInAsync(ClientIdentity client, AuthenticationHeaderValue shown, CancellationToken clientGone)
     {
-        var login = new Login(_users!.Logins, Rules, client, clientGone); // as was checked
+        var login = new Login(_users!.Logins, Rules, client, clientGone); // checked by the caller
         login.Choose(SaslMechanisms.Plain, 1);
         await login.AnswerAsync(PlainTokenOf(shown));
     }
 
-    /// <summary><c>user:password</c> as PLAIN has it; what is something else is a token that the login refuses.</summary>
+    /// <summary>
+    /// Converts Basic credentials (<c>user:password</c>) to a PLAIN token. Invalid input gives an empty token, which fails authentication.
+    /// </summary>
     private static byte[] PlainTokenOf(AuthenticationHeaderValue shown)
     {
         if (!shown.Scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase) || !Base64.IsValid(shown.Parameter ?? "")) return [];

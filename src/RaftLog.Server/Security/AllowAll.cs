@@ -3,7 +3,7 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security;
 
-/// <summary>The authorizer of a broker without access rules.</summary>
+/// <summary>The authorizer used when ACLs are disabled.</summary>
 internal sealed class AllowAll : IAuthorizer
 {
     /// <inheritdoc/>

@@ -3,10 +3,10 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security;
 
-/// <summary>The authorized-operations fields of Metadata and its kin: bit n stands for the operation numbered n (KP-26).</summary>
+/// <summary>Computes the authorized-operations fields of Metadata and similar responses. Bit n represents operation code n (KP-26).</summary>
 internal static class AuthorizedOperations
 {
-    /// <summary>What the field holds when nobody asked.</summary>
+    /// <summary>The field's value when the client did not request it.</summary>
     internal const int NotAsked = int.MinValue;
 
     private static readonly AclOperation[] OfTopics =
@@ -26,15 +26,15 @@ internal static class AuthorizedOperations
         AclOperation.Read, AclOperation.Describe, AclOperation.Delete, AclOperation.DescribeConfigs, AclOperation.AlterConfigs,
     ];
 
-    /// <summary>What the client may do to a topic.</summary>
+    /// <summary>Returns the client's authorized operations on a topic.</summary>
     internal static int OnTopic(IAuthorizer authorizer, RequestContext context, string topic) =>
         Collect(authorizer, context, OfTopics, AclResource.Topic, topic);
 
-    /// <summary>What the client may do to a group.</summary>
+    /// <summary>Returns the client's authorized operations on a group.</summary>
     internal static int OnGroup(IAuthorizer authorizer, RequestContext context, string groupId) =>
         Collect(authorizer, context, OfGroups, AclResource.Group, groupId);
 
-    /// <summary>What the client may do to the cluster. As in Kafka, nothing is reported without Describe on the cluster.</summary>
+    /// <summary>Returns the client's authorized operations on the cluster. As in Kafka, none are reported without Describe on the cluster.</summary>
     internal static int OnCluster(IAuthorizer authorizer, RequestContext context) =>
         authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.LeaveOut)
             ? Collect(authorizer, context, OfCluster, AclResource.Cluster, IAuthorizer.ClusterName)

@@ -1,23 +1,23 @@
 namespace RaftLog.Server.Security;
 
-/// <summary>What a request to the admin endpoint has shown.</summary>
+/// <summary>The credential presented by a request to the admin endpoint.</summary>
 internal enum Credential
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No credential.</summary>
     None,
 
-    /// <summary>A token or a password that is not right.</summary>
+    /// <summary>An invalid token or password.</summary>
     Wrong,
 
-    /// <summary>A password, before the broker knows its users.</summary>
+    /// <summary>A password, presented before the broker has loaded its users.</summary>
     TooEarly,
 
-    /// <summary>The token of <c>admin.tokenFile</c>, which has no name.</summary>
+    /// <summary>The token in <c>admin.tokenFile</c>, which has no principal.</summary>
     Token,
 
     /// <summary>A user's password.</summary>
     Password,
 
-    /// <summary>A certificate that <c>admin.tls.ca</c> vouches for.</summary>
+    /// <summary>A certificate trusted by <c>admin.tls.ca</c>.</summary>
     Certificate,
 }

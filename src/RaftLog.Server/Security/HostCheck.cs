@@ -8,9 +8,9 @@ namespace RaftLog.Server.Security;
 /// <summary>Prevents DNS rebinding: a web page whose name points at this broker must not read what is served without authentication.</summary>
 internal sealed class HostCheck(BrokerOptions options)
 {
-    /// <summary>True for a name that no web page's owner controls.</summary>
+    /// <summary>True for a host name that an attacker's web page cannot control.</summary>
     /// <param name="host">The request's Host header, without the port.</param>
-    /// <param name="allowsSingleLabel">True to accept a name without a dot, by which containers call each other.</param>
+    /// <param name="allowsSingleLabel">True to accept a name without a dot, as used between containers.</param>
     internal bool IsOwnName(string host, bool allowsSingleLabel) =>
         IPAddress.TryParse(host, out _)
         || HostAddress.IsLocalhost(host)
@@ -18,7 +18,9 @@ internal sealed class HostCheck(BrokerOptions options)
         || (allowsSingleLabel && !host.Contains('.', StringComparison.Ordinal))
         || options.Listeners.Exists(listener => listener.AdvertisedEndpoint(listener.Port).Host.Equals(host, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Guards metrics and health on loopback. Probes pass under any name, and get no details.</summary>
+    /// <summary>
+    /// Checks the Host header of metrics and health requests on loopback. Probes with any other host name pass, but get no details.
+    /// </summary>
     internal Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         if (IsOwnName(context.Request.Host.Host, allowsSingleLabel: true)) return next(context);

@@ -4,18 +4,18 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security;
 
-/// <summary>Decides who may do what. Any thread; must not block.</summary>
+/// <summary>Authorizes client operations. Called on any thread; must not block.</summary>
 internal interface IAuthorizer
 {
     /// <summary>The name of the one cluster resource, as in Kafka.</summary>
     const string ClusterName = AccessRule.ClusterName;
 
-    /// <summary>True when access rules exist at all; otherwise requests about rules are answered with SECURITY_DISABLED.</summary>
+    /// <summary>True when ACLs are enabled. Otherwise the ACL APIs return SECURITY_DISABLED.</summary>
     bool HasRules { get; }
 
-    /// <summary>Whether the client of <paramref name="context"/> may.</summary>
+    /// <summary>True if the client of <paramref name="context"/> may perform the operation on the resource.</summary>
     bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnRefusal onRefusal = OnRefusal.Fail);
 
-    /// <summary>Whether the client may do this to at least one resource of the kind.</summary>
+    /// <summary>True if the client may perform the operation on at least one resource of this type.</summary>
     bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource);
 }

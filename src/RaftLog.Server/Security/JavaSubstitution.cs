@@ -10,7 +10,9 @@ internal sealed partial class JavaSubstitution
     /// <summary>A pattern may backtrack exponentially on a name that it was not made for.</summary>
     private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>The name of each capturing group, or null. Java numbers named groups in their place, and .NET after all others.</summary>
+    /// <summary>
+    /// The name of each capturing group, or null. Java numbers named groups by position, whereas .NET numbers them after all unnamed groups.
+    /// </summary>
     private readonly List<string?> _groups = [];
     private readonly Regex _whole;
     private readonly Regex _anywhere;
@@ -88,7 +90,7 @@ internal sealed partial class JavaSubstitution
         if (token.Groups["escaped"] is { Success: true } escaped) return escaped.Value == "$" ? "$$" : escaped.Value;
         if (token.Groups["name"] is { Success: true } name && _groups.IndexOf(name.Value) is var index and >= 0) return $"${{{index + 1}}}";
 
-        // Java takes as many digits as name a group: with one group, $10 is that group and a zero.
+        // Java uses the longest digit prefix that is a valid group number: with one group, $10 is group 1 followed by a zero.
         var digits = token.Groups["digits"].Value;
         for (var length = digits.Length; length > 0; length--)
         {

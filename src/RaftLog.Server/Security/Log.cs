@@ -5,7 +5,7 @@ using RaftLog.Server.Connections;
 
 namespace RaftLog.Server.Security;
 
-/// <summary>Log lines about who clients are; event ids 5100-5199.</summary>
+/// <summary>Log messages about authentication and auditing; event ids 5100-5199.</summary>
 internal static partial class Log
 {
     [LoggerMessage(5100, LogLevel.Information, "Read {Count} keys for tokens from {Source}.")]

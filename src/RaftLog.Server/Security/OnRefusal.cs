@@ -1,14 +1,14 @@
 namespace RaftLog.Server.Security;
 
-/// <summary>What a handler does when an operation is not allowed. Only the first is a refusal that somebody notices.</summary>
+/// <summary>A handler's reaction to a denied operation. Only <c>Fail</c> is logged and audited as a denial.</summary>
 internal enum OnRefusal
 {
     /// <summary>The client gets an error.</summary>
     Fail,
 
-    /// <summary>The handler asks for another permission that would do as well.</summary>
+    /// <summary>The handler checks an alternative permission.</summary>
     AskForOther,
 
-    /// <summary>Something is left out of an answer that the client did not ask for by name.</summary>
+    /// <summary>The handler silently omits an item that the client did not request by name.</summary>
     LeaveOut,
 }

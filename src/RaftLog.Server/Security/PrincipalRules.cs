@@ -3,8 +3,8 @@ using System.Text;
 namespace RaftLog.Server.Security;
 
 /// <summary>
-/// Who the owner of a certificate is, by Kafka's rules (<c>ssl.principal.mapping.rules</c>): <c>RULE:pattern/replacement/</c>, with <c>L</c> or <c>U</c>
-/// behind it for lower or upper case, and <c>DEFAULT</c> for the subject as it is. The first one that fits the whole subject counts.
+/// Maps a certificate subject to a principal, with Kafka's <c>ssl.principal.mapping.rules</c> syntax. <c>RULE:pattern/replacement/</c> may end in
+/// <c>L</c> or <c>U</c> for lower or upper case; <c>DEFAULT</c> keeps the subject unchanged. The first rule that matches the whole subject wins.
 /// </summary>
 internal sealed class PrincipalRules
 {
@@ -17,9 +17,9 @@ internal sealed class PrincipalRules
     {
     }
 
-    /// <summary>Reads rules with commas between them.</summary>
+    /// <summary>Parses comma-separated rules.</summary>
     /// <param name="text">The rules; null for <c>DEFAULT</c>.</param>
-    /// <exception cref="FormatException">They are none; the message says what is wrong.</exception>
+    /// <exception cref="FormatException">The rules are invalid; the message gives the reason.</exception>
     internal static PrincipalRules Parse(string? text)
     {
         var rules = new PrincipalRules();
@@ -34,7 +34,7 @@ internal sealed class PrincipalRules
         }
     }
 
-    /// <summary>The principal's name without <c>User:</c>; null when no rule fits.</summary>
+    /// <summary>Returns the principal's name without <c>User:</c>, or null if no rule matches.</summary>
     internal string? NameOf(string subject)
     {
         foreach (var rule in _rules)
@@ -68,7 +68,7 @@ internal sealed class PrincipalRules
         return new Rule(new JavaSubstitution(pattern, replacement), letters);
     }
 
-    /// <summary>Up to the next slash without a backslash before it.</summary>
+    /// <summary>Reads up to the next unescaped slash.</summary>
     private static string ReadPart(ref ReadOnlySpan<char> rest, string rule)
     {
         var part = new StringBuilder();

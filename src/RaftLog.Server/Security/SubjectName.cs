@@ -5,8 +5,8 @@ using System.Text;
 namespace RaftLog.Server.Security;
 
 /// <summary>
-/// The subject of a certificate as Kafka writes it (RFC 2253): <c>CN=alice,OU=eng,O=Acme,C=US</c>. Permissions are given to that text, so every character
-/// counts.
+/// Formats a certificate subject as Kafka does (RFC 2253): <c>CN=alice,OU=eng,O=Acme,C=US</c>. ACLs refer to this text, so it must match Kafka's
+/// exactly.
 /// </summary>
 internal static class SubjectName
 {
@@ -25,7 +25,7 @@ internal static class SubjectName
         ["0.9.2342.19200300.100.1.25"] = "DC",
     };
 
-    /// <summary>The text of a name; its most specific part comes first.</summary>
+    /// <summary>Formats a distinguished name, most specific part first.</summary>
     internal static string Of(X500DistinguishedName name) =>
         string.Join(',', name.EnumerateRelativeDistinguishedNames(reversed: true).Select(static part => TextOf(part.RawData)));
 
@@ -51,7 +51,10 @@ internal static class SubjectName
         else text.Append('#').Append(Convert.ToHexStringLower(encoded.Span));
     }
 
-    /// <summary>Null for what is no text. Java takes the bytes of every type for UTF-8, and so does this: another text would be another client.</summary>
+    /// <summary>
+    /// Decodes a string value; returns null for other types. Like Java, treats every string type as UTF-8, because different text would be a
+    /// different principal.
+    /// </summary>
     private static string? ValueOf(ReadOnlyMemory<byte> encoded)
     {
         var reader = new AsnReader(encoded, AsnEncodingRules.BER);

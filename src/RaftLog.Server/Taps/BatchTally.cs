@@ -2,14 +2,14 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.Taps;
 
-/// <summary>Batches that were taken, and where their time went.</summary>
-/// <param name="Count">How many.</param>
-/// <param name="Bytes">Their size.</param>
-/// <param name="Sum">The times of all.</param>
-/// <param name="Slowest">Those of the slowest.</param>
+/// <summary>Totals and latency breakdown for accepted batches.</summary>
+/// <param name="Count">The number of batches.</param>
+/// <param name="Bytes">Their total size.</param>
+/// <param name="Sum">The summed latencies.</param>
+/// <param name="Slowest">The latencies of the slowest batch.</param>
 internal readonly record struct BatchTally(long Count, long Bytes, ProduceTimes Sum, ProduceTimes Slowest)
 {
-    /// <summary>Zero without batches.</summary>
+    /// <summary>The mean latencies; zero if there are no batches.</summary>
     internal ProduceTimes Mean => Count == 0 ? default : new(Sum.Queue / Count, Sum.Disk / Count, Sum.Followers / Count);
 
     public static BatchTally operator +(BatchTally a, BatchTally b) => new(

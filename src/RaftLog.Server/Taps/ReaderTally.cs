@@ -2,9 +2,9 @@ using RaftLog.Server.Connections;
 
 namespace RaftLog.Server.Taps;
 
-/// <summary>How a client has fetched a partition.</summary>
+/// <summary>A summary of one client's fetches from a partition.</summary>
 /// <param name="Client">The client.</param>
-/// <param name="Offset">What it asked for last.</param>
-/// <param name="RepeatedOffset">From where it got records most often; null when it got none twice.</param>
-/// <param name="Times">How often.</param>
+/// <param name="Offset">The last fetch offset.</param>
+/// <param name="RepeatedOffset">The fetch offset that returned records most often; null if none did so twice.</param>
+/// <param name="Times">The number of fetches that returned records at that offset.</param>
 internal sealed record ReaderTally(ClientName Client, long Offset, long? RepeatedOffset, int Times);

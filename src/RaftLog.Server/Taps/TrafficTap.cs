@@ -5,12 +5,12 @@ using RaftLog.Server.Connections;
 
 namespace RaftLog.Server.Taps;
 
-/// <summary>What one watcher has seen of produces and fetches. Any thread.</summary>
-/// <param name="read">The partitions whose fetches are of interest.</param>
-/// <param name="topic">The only topic whose produces are; null for all.</param>
+/// <summary>The produce and fetch statistics collected for one observer. Thread-safe.</summary>
+/// <param name="read">The partitions whose fetches are recorded.</param>
+/// <param name="topic">The topic whose produces are recorded; null for all topics.</param>
 internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
 {
-    /// <summary>Clients choose their ids.</summary>
+    /// <summary>Bounds the clients tracked per partition, because clients choose their ids.</summary>
     private const int ReadersMax = 64;
 
     private readonly Lock _lock = new();
@@ -18,7 +18,7 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
     private readonly Dictionary<RaftGroupId, Dictionary<ClientName, Reader>> _readers = read.ToDictionary(static group => group, static _ => new Dictionary<ClientName, Reader>());
     private BatchTally _batches;
 
-    /// <summary>Those that were taken.</summary>
+    /// <summary>The accepted batches.</summary>
     internal BatchTally Batches
     {
         get
@@ -51,7 +51,7 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
         }
     }
 
-    /// <summary>With the message of the last batch of each kind.</summary>
+    /// <summary>Lists rejection counts by partition and error, each with its latest message.</summary>
     internal List<(RaftGroupId Group, ErrorCode Error, int Count, string? Message)> ListRefusals()
     {
         lock (_lock) return [.. _refusals.Select(static each => (each.Key.Group, each.Key.Error, each.Value.Count, each.Value.Message))];
@@ -65,7 +65,7 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
 
     private sealed class Reader
     {
-        /// <summary>Who reads on never comes back, and who is stuck comes back soon.</summary>
+        /// <summary>A small bound is enough: a healthy consumer never repeats an offset, and a stuck consumer repeats it quickly.</summary>
         private const int OffsetsMax = 64;
 
         private readonly Dictionary<long, int> _served = [];

@@ -5,10 +5,12 @@ using RaftLog.Server.Connections;
 
 namespace RaftLog.Server.Taps;
 
-/// <summary>Lets somebody watch produces and fetches for a while. With nobody watching, a request pays for one look at <see cref="AreOpen"/>. Any thread.</summary>
+/// <summary>
+/// Lets diagnostics observe produces and fetches temporarily. With no open tap, a request pays only for reading <see cref="AreOpen"/>. Thread-safe.
+/// </summary>
 internal sealed class TrafficTaps
 {
-    /// <summary>Each is work for every request.</summary>
+    /// <summary>The maximum number of open taps. Each adds work to every request.</summary>
     internal const int OpenMax = 8;
 
     private readonly Lock _lock = new();
@@ -32,19 +34,19 @@ internal sealed class TrafficTaps
         lock (_lock) _open = Array.FindAll(_open, other => other != tap);
     }
 
-    /// <summary>A batch has been taken.</summary>
+    /// <summary>Records an accepted batch.</summary>
     internal void Produced(RaftGroupId group, int bytes, in ProduceTimes times)
     {
         foreach (var tap in _open) tap.Produced(group, bytes, times);
     }
 
-    /// <summary>A batch is answered with an error.</summary>
+    /// <summary>Records a rejected batch.</summary>
     internal void Refused(RaftGroupId group, ErrorCode error, string? message)
     {
         foreach (var tap in _open) tap.Refused(group, error, message);
     }
 
-    /// <summary>A fetch of a partition is answered, with records or without.</summary>
+    /// <summary>Records a partition's fetch response, with or without records.</summary>
     internal void Fetched(ClientName client, RaftGroupId group, long offset, bool hasRecords)
     {
         foreach (var tap in _open) tap.Fetched(client, group, offset, hasRecords);

@@ -4,7 +4,9 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Handlers.Admin;
 
-/// <summary>Between Kafka's rows and rules. A number nobody knows stays one, and the decision refuses it.</summary>
+/// <summary>
+/// Converts between Kafka's ACL messages and <c>AccessRule</c>. Unknown enum values pass through and are rejected by the controller's decision.
+/// </summary>
 internal static class AccessRuleMapping
 {
     internal static AccessRule RuleOf(CreateAclsRequest.AclCreation row) => new(

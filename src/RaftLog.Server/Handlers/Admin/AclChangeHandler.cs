@@ -3,7 +3,7 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Handlers.Admin;
 
-/// <summary>What the two ways to change access rules have in common: who may, and what they are told when there is no authorizer.</summary>
+/// <summary>Base class for CreateAcls and DeleteAcls. Authorizes the client, and returns SECURITY_DISABLED if there is no authorizer.</summary>
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">The response.</typeparam>
 internal abstract class AclChangeHandler<TRequest, TResponse>(HandlerServices services) : AdminHandler<TRequest, TResponse>(services)
@@ -28,9 +28,9 @@ internal abstract class AclChangeHandler<TRequest, TResponse>(HandlerServices se
         return ResponseOf(request, error, KafkaTexts.Of(error));
     }
 
-    /// <summary>Changes the rules.</summary>
+    /// <summary>Applies the ACL changes.</summary>
     protected abstract Task<TResponse> ChangeAsync(RequestContext context, TRequest request);
 
-    /// <summary>The answer that says the same of everything that is asked.</summary>
+    /// <summary>Builds a response with the same error for every requested item.</summary>
     protected abstract TResponse ResponseOf(TRequest request, ErrorCode error, string? message);
 }

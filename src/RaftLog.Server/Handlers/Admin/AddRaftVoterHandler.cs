@@ -8,8 +8,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>AddRaftVoter (key 80), versions 0-1.</summary>
 /// <remarks>
-/// A registered broker is to vote in the metadata group; answered when the group's configuration has it, or from v1 on, when asked so, as
-/// soon as that is decided. Divergences from Kafka: listeners are those of the broker's registration, not those of the request.
+/// Makes a registered broker a voter in the metadata group. Responds once the group's configuration includes it; v1+ can request a response as soon
+/// as the change is decided. Divergences from Kafka: the listeners come from the broker's registration, not from the request.
 /// </remarks>
 internal sealed class AddRaftVoterHandler(HandlerServices services) : AdminHandler<AddRaftVoterRequest, AddRaftVoterResponse>(services)
 {

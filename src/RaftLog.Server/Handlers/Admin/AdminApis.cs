@@ -7,7 +7,7 @@ using static RaftLog.Protocol.AclOperation;
 
 namespace RaftLog.Server.Handlers.Admin;
 
-/// <summary>The rows of the API table that administer the cluster.</summary>
+/// <summary>The API table entries for cluster administration.</summary>
 /// <remarks>APIs that change something are exclusive, so a client that pipelines "create" and "describe" sees what it created.</remarks>
 internal static class AdminApis
 {
@@ -51,7 +51,7 @@ internal static class AdminApis
             Concurrent(ApiKey.DescribeTopicPartitions, new DescribeTopicPartitionsHandler(services), OnTopic(Describe)),
         ];
 
-        // What the controller alone can answer travels there; it, too, is answered before anything behind it starts.
+        // Controller-only requests are forwarded. They are also exclusive: later requests on the connection wait for the response.
         ServedApi Controlled(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
             Exclusive(key, new ControllerHandler(services, handler), checks);
     }

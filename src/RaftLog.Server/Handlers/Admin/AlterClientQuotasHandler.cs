@@ -9,8 +9,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>AlterClientQuotas (key 49), versions 0-1.</summary>
 /// <remarks>
-/// Divergences from Kafka: an address is never a host's name, since brokers may resolve it differently; an entity that is named twice keeps all its
-/// quotas, where Kafka reports the same error and has changed some.
+/// Divergences from Kafka: IP entities cannot be host names, because brokers may resolve them differently. A duplicated entity keeps all its quotas,
+/// whereas Kafka returns the same error but applies some of the changes.
 /// </remarks>
 internal sealed class AlterClientQuotasHandler(HandlerServices services)
     : AdminHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>(services)

@@ -6,7 +6,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>AlterConfigs (key 33), versions 0-2.</summary>
-/// <remarks>Replaces the whole set: what is not named reverts to its default. v2 flexible. Divergences from Kafka: none known.</remarks>
+/// <remarks>Replaces the whole config: omitted keys revert to their defaults. v2 flexible. Divergences from Kafka: none known.</remarks>
 internal sealed class AlterConfigsHandler(HandlerServices services)
     : ConfigChangeHandler<AlterConfigsRequest, AlterConfigsResponse, ResourceReplacement>(services)
 {

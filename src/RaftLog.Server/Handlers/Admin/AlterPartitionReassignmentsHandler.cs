@@ -8,9 +8,9 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>AlterPartitionReassignments (key 45), versions 0-1.</summary>
 /// <remarks>
-/// KIP-455: null replicas cancel. The answer says that the move is decided; the partition's leader carries it out, and
-/// ListPartitionReassignments shows it until it has ended. v1 may forbid another number of replicas (KIP-860). Divergences from Kafka:
-/// a cancelled move that has begun is listed until its new replicas are gone again.
+/// KIP-455: a null replica list cancels a reassignment. Success means that the reassignment is accepted; the partition leader executes it, and
+/// ListPartitionReassignments shows it until it completes. v1 can forbid changing the replication factor (KIP-860). Divergences from Kafka: a
+/// reassignment cancelled after it started stays listed until its new replicas are removed.
 /// </remarks>
 internal sealed class AlterPartitionReassignmentsHandler(HandlerServices services)
     : AdminHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(services)

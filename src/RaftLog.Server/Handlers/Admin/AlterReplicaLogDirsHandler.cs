@@ -7,8 +7,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>AlterReplicaLogDirs (key 34), versions 1-2.</summary>
 /// <remarks>
-/// A broker has one directory, so a replica is in it or nowhere. kafka-reassign-partitions asks for it by name when it takes a reassignment back
-/// with what it had printed, and asks again while the replica is not there yet. v2 flexible. Divergences from Kafka: none for one directory.
+/// A broker has one log directory, so replicas never change directory. kafka-reassign-partitions sends this request when it executes the rollback
+/// plan that it printed, and retries until the replica exists. v2 flexible. Divergences from Kafka: none for a single directory.
 /// </remarks>
 internal sealed class AlterReplicaLogDirsHandler(HandlerServices services)
     : SyncRequestHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>

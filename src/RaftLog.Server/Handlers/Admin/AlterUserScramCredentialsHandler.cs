@@ -10,8 +10,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>AlterUserScramCredentials (key 51), version 0.</summary>
 /// <remarks>
-/// What arrives is the salted password; only the keys that follow from it are kept. Divergences from Kafka: a user may get both mechanisms in one
-/// request, as Kafka documents it and its controller refuses it; a salted password of the wrong length is refused.
+/// The request carries the salted password; only the derived keys are stored. Divergences from Kafka: one request may set both mechanisms for a user,
+/// which Kafka documents but its controller rejects. A salted password of the wrong length is rejected.
 /// </remarks>
 internal sealed class AlterUserScramCredentialsHandler(HandlerServices services)
     : AdminHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(services)
@@ -42,7 +42,9 @@ internal sealed class AlterUserScramCredentialsHandler(HandlerServices services)
         return new AlterUserScramCredentialsResponse { Results = [.. users.Distinct().Select(user => RowOf(user, error, KafkaTexts.Of(error)))] };
     }
 
-    /// <summary>The credential; one without keys, which is refused, when there could be none.</summary>
+    /// <summary>
+    /// Derives the credential. A salted password of the wrong length gives a credential without keys, which the controller rejects.
+    /// </summary>
     private static ScramCredential CredentialOf(AlterUserScramCredentialsRequest.ScramCredentialUpsertion row)
     {
         var (mechanism, salt) = ((ScramMechanism)row.Mechanism, ImmutableArray.Create(row.Salt.Span));

@@ -5,10 +5,10 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
-/// <summary>Who may see or change the configs of what.</summary>
+/// <summary>Authorizes access to config resources.</summary>
 internal static class ConfigAccess
 {
-    /// <summary>A topic's configs are the topic's and a group's the group's; all others are the cluster's.</summary>
+    /// <summary>Checks topic and group configs against that topic's or group's ACLs, and all other configs against the cluster's.</summary>
     internal static ErrorCode Check(IAuthorizer authorizer, RequestContext context, ConfigResource resource, AclOperation operation)
     {
         var (kind, name, refusal) = resource.Type switch

@@ -7,10 +7,10 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Handlers.Admin;
 
-/// <summary>What the two ways to alter configs have in common: one answer per resource, each with its own permission and error.</summary>
+/// <summary>Base class for AlterConfigs and IncrementalAlterConfigs. Each resource is authorized separately and gets its own result.</summary>
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">The response.</typeparam>
-/// <typeparam name="TChange">What is asked for one resource.</typeparam>
+/// <typeparam name="TChange">The requested change to one resource.</typeparam>
 internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(HandlerServices services) : AdminHandler<TRequest, TResponse>(services)
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
@@ -46,14 +46,14 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(Handle
     protected sealed override TResponse Refuse(RequestContext context, TRequest request, ErrorCode error) =>
         ResponseOf(ChangesOf(request).Select(static change => change.Resource).Distinct().Select(resource => Refused(resource, error)));
 
-    /// <summary>What is asked, resource by resource, in the order of the request.</summary>
+    /// <summary>Returns the change for each resource, in request order.</summary>
     protected abstract IEnumerable<(ConfigResource Resource, TChange Change)> ChangesOf(TRequest request);
 
-    /// <summary>What that comes to.</summary>
+    /// <summary>Runs the controller's decision for the changes.</summary>
     protected abstract Decision<ImmutableArray<AlterConfigsResult>> Decide(
         MetadataMachine machine, TRequest request, ImmutableArray<TChange> changes);
 
-    /// <summary>The answer that says so.</summary>
+    /// <summary>Builds the response from the results.</summary>
     protected abstract TResponse ResponseOf(IEnumerable<AlterConfigsResult> results);
 
     private void Tell(MetadataImage before, MetadataImage after, ImmutableArray<AlterConfigsResult> altered)

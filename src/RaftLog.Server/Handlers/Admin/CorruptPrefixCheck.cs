@@ -10,8 +10,9 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>
-/// Decides whether DeleteRecords may trim a compact-only partition: only if that removes lost corrupt ranges, and no readable record that compaction
-/// would keep. Compaction skips a corrupt segment, so superseded records may remain around the corruption. One instance serves one request.
+/// Decides whether DeleteRecords may trim a compact-only partition. The trim must remove unrecoverable corrupt ranges, and no readable record that
+/// compaction would keep. Compaction skips a corrupt segment, so superseded records may remain around the corruption. One instance serves one
+/// request.
 /// </summary>
 internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBlockingThreads threads)
 {
@@ -26,7 +27,7 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
     private IReadOnlyList<CorruptRange> _ranges = [];
     private Offset _next;
 
-    /// <returns>None if the trim is allowed. PolicyViolation also if that cannot be shown within the limits on keys and reads.</returns>
+    /// <returns>None if the trim is allowed. PolicyViolation if it is not, or if the check exceeds its limits on keys and reads.</returns>
     internal async Task<ErrorCode> RunAsync(CancellationToken cancellationToken)
     {
         _ranges = await partition.DescribeCorruptionAsync();
@@ -57,7 +58,7 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
     /// <summary>Reads once and advances. Blocks.</summary>
     private ErrorCode ReadNext()
     {
-        // Every readable record before the offset counts, but only a committed record supersedes one.
+        // Track every readable record before the trim offset, but let only committed records supersede them.
         var isPrefix = _next < before;
         var read = partition.ReadFromDisk(_next, ReadBytes, atLeastOne: true, onlyStable: !isPrefix);
         using var lease = read.Batches;

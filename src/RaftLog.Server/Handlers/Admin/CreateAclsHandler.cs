@@ -8,7 +8,9 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>CreateAcls (key 30), versions 1-3.</summary>
-/// <remarks>v1 prefixed patterns; v2 flexible; v3 the resource type user. Divergences from Kafka: a value that is for filters only is refused with the reason.</remarks>
+/// <remarks>
+/// v1 prefixed patterns; v2 flexible; v3 the User resource type. Divergences from Kafka: filter-only values are rejected with an explanatory message.
+/// </remarks>
 internal sealed class CreateAclsHandler(HandlerServices services) : AclChangeHandler<CreateAclsRequest, CreateAclsResponse>(services)
 {
     /// <inheritdoc/>

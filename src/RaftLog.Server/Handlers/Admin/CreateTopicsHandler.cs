@@ -12,8 +12,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>CreateTopics (key 19), versions 2-7.</summary>
 /// <remarks>
-/// v4 the broker's defaults for -1 partitions and replicas (KIP-464); v5 flexible, effective configs and counts in the answer; v7 topic
-/// id. Divergences from Kafka: the error text of an unknown config adds a suggestion, and a topic that lacks witnesses comes with a message.
+/// v4 broker defaults for -1 partitions and replicas (KIP-464); v5 flexible, effective configs and counts in the response; v7 topic id. Divergences
+/// from Kafka: the error for an unknown config includes a suggestion, and a topic created without its witnesses gets a warning message.
 /// </remarks>
 internal sealed class CreateTopicsHandler(HandlerServices services) : AdminHandler<CreateTopicsRequest, CreateTopicsResponse>(services)
 {

@@ -8,7 +8,7 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DeleteAcls (key 31), versions 1-3.</summary>
-/// <remarks>v1 patterns; v2 flexible; v3 the resource type user. Divergences from Kafka: none.</remarks>
+/// <remarks>v1 patterns; v2 flexible; v3 the User resource type. Divergences from Kafka: none.</remarks>
 internal sealed class DeleteAclsHandler(HandlerServices services) : AclChangeHandler<DeleteAclsRequest, DeleteAclsResponse>(services)
 {
     /// <inheritdoc/>

@@ -10,9 +10,9 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DeleteRecords (key 21), versions 0-2.</summary>
 /// <remarks>
-/// Raises the log start by a committed entry, so that it survives a change of leader; the offset -1 stands for the high watermark
-/// (KP-37). Rejected with <c>cleanup.policy=compact</c>. v2 flexible. Divergence from Kafka: such a topic accepts a trim that loses only corrupt
-/// offsets (<see cref="CorruptPrefixCheck"/>).
+/// Advances the log start offset through a committed entry, so that it survives a leader change. Offset -1 means the high watermark (KP-37). Rejected
+/// with <c>cleanup.policy=compact</c>. v2 flexible. Divergence from Kafka: a compacted topic accepts a trim that loses only corrupt offsets
+/// (<see cref="CorruptPrefixCheck"/>).
 /// </remarks>
 internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHandler<DeleteRecordsRequest, DeleteRecordsResponse>(services)
 {
@@ -21,7 +21,7 @@ internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHand
     /// <inheritdoc/>
     protected override async Task<DeleteRecordsResponse> AnswerAsync(RequestContext context, DeleteRecordsRequest request)
     {
-        // All of them are begun before the first is waited for.
+        // Start all trims before awaiting any.
         var timeout = Patience.Of(request.TimeoutMs);
         var answers = request.Topics
             .Select(topic => topic.Partitions.Select(partition => TrimAsync(context, topic.Name, partition, timeout)).ToList())
@@ -70,17 +70,17 @@ internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHand
         if (isCompactOnly)
         {
             // Records that arrive during the check must stay, so -1 is resolved first.
-            if (asked.Offset == -1) before = partition!.Status.HighWatermark; // no error, so found
+            if (asked.Offset == -1) before = partition!.Status.HighWatermark; // not null without an error
             var started = Services.Time.GetTimestamp();
             using var deadline = new CancellationTokenSource(timeout, Services.Time);
-            error = await new CorruptPrefixCheck(partition!, before, Services.Blocking).RunAsync(deadline.Token); // likewise
+            error = await new CorruptPrefixCheck(partition!, before, Services.Blocking).RunAsync(deadline.Token); // not null, as above
             if (error != ErrorCode.None) return Row(asked.PartitionIndex, error);
             timeout = TimeSpan.FromTicks(Math.Max(0, (timeout - Services.Time.GetElapsedTime(started)).Ticks));
         }
 
         try
         {
-            var outcome = await partition!.TrimAsync(before).WaitAsync(timeout, Services.Time); // no error, so found
+            var outcome = await partition!.TrimAsync(before).WaitAsync(timeout, Services.Time); // not null without an error
             error = ErrorOf(outcome.Status);
             return Row(asked.PartitionIndex, error, error == ErrorCode.None ? outcome.LogStartOffset.Value : NoLowWatermark);
         }

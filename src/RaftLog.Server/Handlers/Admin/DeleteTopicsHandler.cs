@@ -12,7 +12,7 @@ using DeletableTopicResult = RaftLog.Protocol.Messages.DeleteTopicsResponse.Dele
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DeleteTopics (key 20), versions 1-6.</summary>
-/// <remarks>v4 flexible; v5 error messages; v6 by name or id. Internal topics are refused. Divergences from Kafka: none known.</remarks>
+/// <remarks>v4 flexible; v5 error messages; v6 by name or id. Internal topics cannot be deleted. Divergences from Kafka: none known.</remarks>
 internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandler<DeleteTopicsRequest, DeleteTopicsResponse>(services)
 {
     private const short StrictQuotaFromVersion = 5;
@@ -39,7 +39,7 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
         response.ThrottleTimeMs = quota.ThrottleTimeMs;
         return response;
 
-        // A topic that was not there a moment ago may be one that somebody is creating, which takes the permission to delete it.
+        // Authorize again at decision time: a topic that did not exist during the first check may have been created since.
         (ErrorCode Error, string? Message)? Veto(string name, int partitions) => mayDeleteAny || AllowsTopic(context, AclOperation.Delete, name, OnRefusal.LeaveOut)
             ? quota.Veto(name, partitions)
             : (ErrorCode.UnknownTopicOrPartition, KafkaTexts.Of(ErrorCode.UnknownTopicOrPartition));
@@ -73,7 +73,7 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
         var isThere = asked.Name is null ? image.TryGetTopic(asked.Id, out var topic) : image.TryGetTopic(asked.Name, out topic);
         if ((asked.Name ?? topic?.Name) is not { } name) return null;
         var maySee = AllowsTopic(context, AclOperation.Describe, name, OnRefusal.LeaveOut);
-        if (!isThere && maySee) return null; // then it may know that there is none
+        if (!isThere && maySee) return null; // the client may learn that the topic does not exist
         if (AllowsTopic(context, AclOperation.Delete, name) && (maySee || asked.Name is null)) return null;
         var shown = asked.Name is not null || maySee ? name : null;
         return Row(shown, asked.Id, ErrorCode.TopicAuthorizationFailed, KafkaTexts.Of(ErrorCode.TopicAuthorizationFailed));
@@ -85,7 +85,7 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
         Dictionary<TopicToDelete, DeletableTopicResult> refusals,
         ImmutableArray<DeleteTopicResult> results)
     {
-        // The controller answers each distinct topic once, in order; refusals keep their places among them.
+        // The controller returns one result per distinct topic, in order. Merge them with the local rejections in request order.
         var response = new DeleteTopicsResponse();
         var next = 0;
         foreach (var topic in asked.Distinct())

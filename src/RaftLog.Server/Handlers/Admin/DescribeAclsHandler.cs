@@ -7,12 +7,12 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DescribeAcls (key 29), versions 1-3.</summary>
 /// <remarks>
-/// v1 patterns; v2 flexible; v3 the resource type user. Without an authorizer, that is the answer (KP-85): UIs take it as the sign to hide their page
-/// of access rules. A filter with a number nobody knows finds nothing, where DeleteAcls refuses it. Divergences from Kafka: none.
+/// v1 patterns; v2 flexible; v3 the User resource type. Without an authorizer it returns SECURITY_DISABLED (KP-85), which makes UIs hide their ACL
+/// page. A filter with an unknown enum value matches nothing, whereas DeleteAcls rejects it. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeAclsHandler(HandlerServices services) : SyncRequestHandler<DescribeAclsRequest, DescribeAclsResponse>
 {
-    /// <summary>Kafka's words for this API; those of its two neighbours are shorter.</summary>
+    /// <summary>Kafka's exact message for this API. CreateAcls and DeleteAcls use a shorter one.</summary>
     private const string NoAuthorizer = "No Authorizer is configured on the broker";
 
     /// <inheritdoc/>

@@ -8,7 +8,7 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DescribeClientQuotas (key 48), versions 0-1.</summary>
 /// <remarks>
-/// The quotas that are set, not what follows from them for a client. A strict filter without components matches nothing. Divergences from Kafka: none.
+/// Returns the configured quotas, not a client's effective quota. A strict filter without components matches nothing. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeClientQuotasHandler(HandlerServices services) : SyncRequestHandler<DescribeClientQuotasRequest, DescribeClientQuotasResponse>
 {

@@ -55,7 +55,7 @@ internal sealed class DescribeClusterHandler(HandlerServices services)
         return new DescribeClusterResponse { ErrorCode = error, ErrorMessage = message };
     }
 
-    /// <summary>A client that may not describe the cluster is not told its other permissions either.</summary>
+    /// <summary>Returns the authorized operations, or none if the client may not describe the cluster.</summary>
     private int OperationsOf(RequestContext context, DescribeClusterRequest request)
     {
         if (!request.IncludeClusterAuthorizedOperations) return AuthorizedOperations.NotAsked;

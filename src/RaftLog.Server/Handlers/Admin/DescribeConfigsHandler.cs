@@ -7,8 +7,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DescribeConfigs (key 32), versions 1-4.</summary>
 /// <remarks>
-/// Every config with its default, source and, when asked, synonyms (v1) and documentation (v3); v4 flexible. Divergences from Kafka: broker
-/// loggers, client metrics and groups are described as empty.
+/// Returns every config with its default and source, plus synonyms (v1) and documentation (v3) on request; v4 flexible. Divergences from Kafka:
+/// broker loggers, client metrics and groups have no configs.
 /// </remarks>
 internal sealed class DescribeConfigsHandler(HandlerServices services)
     : SyncRequestHandler<DescribeConfigsRequest, DescribeConfigsResponse>

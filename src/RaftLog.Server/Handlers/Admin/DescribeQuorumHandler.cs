@@ -10,9 +10,9 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DescribeQuorum (key 55), versions 0-2.</summary>
 /// <remarks>
-/// The metadata group as its leader sees it; offsets are log indexes, since that log has no offsets. v1 timestamps: that of the answer for a
-/// member that answered within the last election timeout (or keeps up), -1 for one that did not. v2 directory ids, error messages and
-/// endpoints. Divergences from Kafka: endpoints are those of client listeners.
+/// Returns the leader's view of the metadata group. The metadata log has no offsets, so log indexes are reported instead. v1 timestamps: the last
+/// fetch is the current time if the member responded within an election timeout, and the last catch-up is the current time if it is in sync;
+/// otherwise they are -1. v2 directory ids, error messages and endpoints. Divergences from Kafka: the endpoints are client listeners.
 /// </remarks>
 internal sealed class DescribeQuorumHandler(HandlerServices services)
     : AdminHandler<DescribeQuorumRequest, DescribeQuorumResponse>(services)

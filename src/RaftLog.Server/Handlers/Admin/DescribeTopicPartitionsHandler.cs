@@ -9,8 +9,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DescribeTopicPartitions (key 75), version 0.</summary>
 /// <remarks>
-/// KIP-966: topics page by page, ordered by name, all of them when none is named. Eligible leader replicas are empty: Raft elects from the
-/// voters, and those are known. Divergences from Kafka: none.
+/// KIP-966: returns pages of topics in name order; an empty list means all topics. Eligible leader replicas are always empty, because Raft elects the
+/// leader from the voters. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
     : InTurnRequestHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(services.Logger)
@@ -42,7 +42,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
             if (response.NextCursor is not null) break;
         }
 
-        // Of a question about everything, what must not be known is left out in silence (KP-85).
+        // When listing all topics, silently omit those that the client may not describe (KP-85).
         if (request.Topics.Count == 0) return response;
         foreach (var name in names.Where(name => !MayDescribe(context, name, OnRefusal.Fail)))
             response.Topics.Add(Failed(context, name, ErrorCode.TopicAuthorizationFailed));
@@ -59,7 +59,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
         return response;
     }
 
-    /// <summary>The topics from the cursor on, each once, by name.</summary>
+    /// <summary>Returns the distinct topic names in order, starting at the cursor.</summary>
     private static IEnumerable<string> NamesFrom(DescribeTopicPartitionsRequest request, MetadataImage image)
     {
         var names = request.Topics.Count == 0
@@ -68,7 +68,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
         return request.Cursor is { } cursor ? names.Where(name => string.CompareOrdinal(name, cursor.TopicName) >= 0) : names;
     }
 
-    /// <summary>The cursor of a question about all topics may name one that has been deleted since.</summary>
+    /// <summary>Validates the cursor. When listing all topics, it may name a topic that has since been deleted.</summary>
     private static bool IsValid(DescribeTopicPartitionsRequest request, List<string> names) =>
         request.Cursor is not { } cursor
         || (cursor.PartitionIndex >= 0 && (request.Topics.Count == 0 || names.Contains(cursor.TopicName, StringComparer.Ordinal)));
@@ -82,8 +82,8 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
     private bool MayDescribe(RequestContext context, string topic, OnRefusal onRefusal) =>
         services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic, onRefusal);
 
-    /// <summary>Adds a topic's partitions from <paramref name="first"/> on, and the cursor when not all of them fit.</summary>
-    /// <returns>How many were added, at most <paramref name="room"/>.</returns>
+    /// <summary>Adds a topic's partitions starting at <paramref name="first"/>, and sets the next cursor if they do not all fit.</summary>
+    /// <returns>The number of partitions added, at most <paramref name="room"/>.</returns>
     private int Add(
         RequestContext context, DescribeTopicPartitionsResponse response, MetadataImage image, string name, int first, int room)
     {

@@ -8,7 +8,7 @@ using Row = RaftLog.Protocol.Messages.DescribeUserScramCredentialsResponse.Descr
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DescribeUserScramCredentials (key 50), version 0.</summary>
-/// <remarks>Mechanisms and iterations, never salts or keys. Divergences from Kafka: none.</remarks>
+/// <remarks>Returns mechanisms and iteration counts, never salts or keys. Divergences from Kafka: none.</remarks>
 internal sealed class DescribeUserScramCredentialsHandler(HandlerServices services)
     : SyncRequestHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
 {
@@ -18,7 +18,7 @@ internal sealed class DescribeUserScramCredentialsHandler(HandlerServices servic
         if (!services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName))
             return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
 
-        // No names ask for everybody, whether the list is absent or empty.
+        // A null or empty list means all users.
         var users = services.Cluster.Image.Users;
         var rows = request.Users is { Count: > 0 } asked
             ? asked.GroupBy(static user => user.Name, StringComparer.Ordinal).Select(names => Describe(names.Key, names.Count() > 1, users.GetValueOrDefault(names.Key)))

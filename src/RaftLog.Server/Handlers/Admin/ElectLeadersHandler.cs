@@ -10,9 +10,9 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>ElectLeaders (key 43), versions 0-2.</summary>
 /// <remarks>
-/// A preferred election has the leader hand over to the first replica of the assignment, and is answered when that one leads or could not.
-/// An unclean one has a partition go on from the best log that is left (ADR 0013). v1 election type; v2 flexible. Divergences from Kafka: an unclean
-/// election is held only where no majority can elect a leader.
+/// A preferred election transfers leadership to the first assigned replica, and responds when the transfer succeeds or fails. An unclean election
+/// recovers a partition from the best surviving log (ADR 0013). v1 election type; v2 flexible. Divergences from Kafka: an unclean election runs only
+/// if no majority can elect a leader.
 /// </remarks>
 internal sealed class ElectLeadersHandler(HandlerServices services) : AdminHandler<ElectLeadersRequest, ElectLeadersResponse>(services)
 {

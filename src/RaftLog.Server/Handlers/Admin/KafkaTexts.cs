@@ -2,16 +2,13 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Handlers.Admin;
 
-/// <summary>
-/// What Kafka says with an error that has no detail of its own. Tools print these and some match on them, so that here the words are part
-/// of the protocol.
-/// </summary>
+/// <summary>Kafka's default error messages. Tools print them and some match on them, so the wording is effectively part of the protocol.</summary>
 internal static class KafkaTexts
 {
-    /// <summary>What a topic that may not be created is answered with, in place of the error's own text.</summary>
+    /// <summary>The message for an unauthorized topic creation, used instead of the error's default.</summary>
     internal const string CreationNotAuthorized = "Authorization failed.";
 
-    /// <summary>The text that goes with <paramref name="error"/>; null without one.</summary>
+    /// <summary>Returns the message for <paramref name="error"/>, or null if it has none.</summary>
     internal static string? Of(ErrorCode error) => error switch
     {
         ErrorCode.None => null,

@@ -9,8 +9,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>ListConfigResources (key 74), versions 0-1.</summary>
 /// <remarks>
-/// v0 lists client metrics subscriptions, of which there are none; v1 any kinds (KIP-1142), all of them when none is named. Divergences from
-/// Kafka: none.
+/// v0 lists client metrics subscriptions, which is always empty. v1 lists the requested resource types (KIP-1142), or all types if none is given.
+/// Divergences from Kafka: none.
 /// </remarks>
 internal sealed class ListConfigResourcesHandler(HandlerServices services)
     : SyncRequestHandler<ListConfigResourcesRequest, ListConfigResourcesResponse>

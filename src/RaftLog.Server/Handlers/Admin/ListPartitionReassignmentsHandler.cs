@@ -7,8 +7,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>ListPartitionReassignments (key 46), version 0.</summary>
 /// <remarks>
-/// The moves under way, of all topics or of those named; partitions that do not move, or do not exist, are left out. Divergences from
-/// Kafka: a cancelled move is listed while it is taken back.
+/// Lists ongoing reassignments for all topics or the named topics. Unknown partitions and those without a reassignment are omitted. Divergences from
+/// Kafka: a cancelled reassignment stays listed while it is rolled back.
 /// </remarks>
 internal sealed class ListPartitionReassignmentsHandler(HandlerServices services)
     : AdminHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(services)

@@ -6,14 +6,14 @@ using RaftLog.Raft;
 
 namespace RaftLog.Server.Handlers.Admin;
 
-/// <summary>What adding to and removing from the voters of the metadata group have in common.</summary>
-/// <param name="services">What handlers are built from.</param>
+/// <summary>Logic shared by AddRaftVoter and RemoveRaftVoter.</summary>
+/// <param name="services">The shared handler dependencies.</param>
 internal sealed class MetadataVoters(HandlerServices services)
 {
-    /// <summary>How often the group's configuration is looked at while it changes: a matter of seconds, and nobody tells of it.</summary>
+    /// <summary>The polling interval during a voter change. The change takes only seconds, and raises no event.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Decides that a broker is to vote.</summary>
+    /// <summary>Decides to add a broker as a voter.</summary>
     internal Decision<MetadataResult> Add(MetadataMachine machine, NodeId node, Guid directoryId)
     {
         var voters = Wanted(machine.Image);
@@ -29,7 +29,7 @@ internal sealed class MetadataVoters(HandlerServices services)
         return machine.DecideSetMetadataVoters(voters.Add(node.Value));
     }
 
-    /// <summary>Decides that a broker is to vote no longer.</summary>
+    /// <summary>Decides to remove a broker from the voters.</summary>
     /// <param name="machine">The metadata.</param>
     /// <param name="node">The voter's broker.</param>
     /// <param name="directoryId">The voter's data directory.</param>
@@ -64,25 +64,23 @@ internal sealed class MetadataVoters(HandlerServices services)
             machine.Image.IsInUse(new ReplicaIdentity(voter.Node, voter.ReplicaUuid)) && !members.Any(m => m.Member == voter && m.IsUnreachable);
     }
 
-    /// <summary>Says why a request is for another cluster; null when it is for this one, or does not say.</summary>
+    /// <summary>Returns an error message if the request names a different cluster, otherwise null.</summary>
     internal string? CheckCluster(string? clusterId) => clusterId is null || clusterId == services.Cluster.ClusterId
         ? null
         : $"The request is for cluster {clusterId}; this is {services.Cluster.ClusterId}.";
 
-    /// <summary>True when the group itself has this voter.</summary>
+    /// <summary>True when the current Raft configuration includes this voter.</summary>
     internal bool Votes(NodeId node, Guid directoryId) =>
         services.Quorum.Status.Configuration.Voters.Contains(new Member(node, directoryId));
 
-    /// <summary>
-    /// True when the change is already decided. After a lost answer the same request is made again, and finds that its first attempt succeeded.
-    /// </summary>
-    /// <param name="result">How the decision ended.</param>
-    /// <param name="voted">What <see cref="Votes"/> said before it.</param>
+    /// <summary>True if the change is decided, either now or by an earlier attempt whose response was lost.</summary>
+    /// <param name="result">The decision's result.</param>
+    /// <param name="voted">The result of <see cref="Votes"/> before the decision.</param>
     internal static bool IsDecided(MetadataResult result, bool voted) =>
         result.Succeeded || result.Error == (voted ? ErrorCode.VoterNotFound : ErrorCode.DuplicateVoter);
 
-    /// <summary>Waits until the group itself has, or has no longer, a voter.</summary>
-    /// <exception cref="TimeoutException">It took longer; it may still come about.</exception>
+    /// <summary>Waits until the Raft configuration reflects the voter's addition or removal.</summary>
+    /// <exception cref="TimeoutException">The timeout expired; the change may still complete.</exception>
     internal async Task WaitUntilAsync(NodeId node, bool votes, TimeSpan patience)
     {
         var begun = services.Time.GetTimestamp();
@@ -93,13 +91,13 @@ internal sealed class MetadataVoters(HandlerServices services)
         }
     }
 
-    /// <summary>True while a broker votes, also when that is about to end.</summary>
+    /// <summary>True if the broker is a voter, including an outgoing voter.</summary>
     internal static bool IsVoter(RaftConfiguration configuration, NodeId node) =>
         configuration.Voters.Union(configuration.OutgoingVoters).Any(member => member.Node == node);
 
     private static Decision<MetadataResult> Refuse(ErrorCode error, string message) => new([], new(error, message));
 
-    /// <summary>Who is to vote; as long as nobody has said so, who does.</summary>
+    /// <summary>Returns the desired voters, or the current voters if none have been set.</summary>
     private ImmutableSortedSet<int> Wanted(MetadataImage image) => image.MetadataVoters.IsEmpty
         ? [.. services.Quorum.Status.Configuration.Voters.Select(static voter => voter.Node.Value)]
         : image.MetadataVoters;

@@ -3,7 +3,7 @@ using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Server.Handlers.Admin;
 
-/// <summary>The entities of quotas as clients write them: a list of types, each with a name or the default.</summary>
+/// <summary>Converts quota entities to and from their wire form: a list of types, each with a name or the default.</summary>
 internal static class QuotaEntities
 {
     internal const string User = "user";
@@ -12,8 +12,8 @@ internal static class QuotaEntities
 
     /// <summary>Reads an entity.</summary>
     /// <param name="parts">Types and names.</param>
-    /// <param name="problem">What is wrong with it, in Kafka's words.</param>
-    /// <returns>The entity; null when something is wrong.</returns>
+    /// <param name="problem">The validation error, in Kafka's wording.</param>
+    /// <returns>The entity, or null if it is invalid.</returns>
     internal static QuotaEntity? Read(IReadOnlyCollection<(string Type, string? Name)> parts, out string? problem)
     {
         problem = parts.Count == 0 ? "Invalid empty client quota entity"

@@ -4,14 +4,14 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Handlers.Admin;
 
-/// <summary>Which quotas a DescribeClientQuotas request asks for.</summary>
+/// <summary>The filter of a DescribeClientQuotas request.</summary>
 internal sealed class QuotaFilter
 {
     private const sbyte Exact = 0;
     private const sbyte ByDefault = 1;
     private const sbyte Any = 2;
 
-    /// <summary>What each type must have: a name or the default, or null for either.</summary>
+    /// <summary>The required value for each entity type: a name, the default, or null to match any.</summary>
     private readonly Dictionary<string, QuotaName?> _parts = new(StringComparer.Ordinal);
     private readonly bool _isStrict;
 
@@ -19,8 +19,8 @@ internal sealed class QuotaFilter
 
     /// <summary>Reads the filter of a request.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="refusal">Why it is no filter, in Kafka's words.</param>
-    /// <returns>The filter; null when it is none.</returns>
+    /// <param name="refusal">The validation error, in Kafka's wording.</param>
+    /// <returns>The filter, or null if it is invalid.</returns>
     internal static QuotaFilter? Read(DescribeClientQuotasRequest request, out (ErrorCode Error, string Text) refusal)
     {
         var filter = new QuotaFilter(request.Strict);
@@ -37,7 +37,7 @@ internal sealed class QuotaFilter
         return isMixed ? null : filter;
     }
 
-    /// <summary>True for an entity that has each part asked for; when the filter is strict, and no other.</summary>
+    /// <summary>True if the entity matches every component. A strict filter also requires that it has no other components.</summary>
     internal bool Matches(QuotaEntity entity)
     {
         if (_isStrict && entity.Parts != _parts.Count) return false;

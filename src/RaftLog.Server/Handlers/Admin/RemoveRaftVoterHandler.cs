@@ -8,8 +8,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>RemoveRaftVoter (key 81), version 0.</summary>
 /// <remarks>
-/// A broker is to vote in the metadata group no longer; answered when the group's configuration is without it. Divergences from Kafka:
-/// the broker stays a broker, and learns the metadata from then on.
+/// Removes a voter from the metadata group, and responds once the group's configuration excludes it. Divergences from Kafka: the node remains a
+/// broker and follows the metadata as a learner.
 /// </remarks>
 internal sealed class RemoveRaftVoterHandler(HandlerServices services) : AdminHandler<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(services)
 {

@@ -8,8 +8,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>UnregisterBroker (key 64), version 0.</summary>
 /// <remarks>
-/// Removes a broker that is gone for good from the list. As in Kafka that moves none of its replicas: whoever decommissions a broker moves
-/// them first, and those left behind count as offline until they are moved. Divergences from Kafka: none.
+/// Unregisters a permanently removed broker. As in Kafka, this does not reassign its replicas. The operator should reassign them first; any that
+/// remain are offline until reassigned. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class UnregisterBrokerHandler(HandlerServices services)
     : AdminHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>(services)

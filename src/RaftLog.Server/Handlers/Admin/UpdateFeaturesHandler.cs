@@ -8,8 +8,8 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>UpdateFeatures (key 57), versions 0-2.</summary>
 /// <remarks>
-/// All updates or none, so that one error stands for the whole, as in Kafka 4; without one, v0 and v1 list the features. v1 upgrade type and
-/// validate-only. Divergences from Kafka: no feature changes what is stored, so a lower level is taken whatever the upgrade type.
+/// Updates are atomic and fail with a single top-level error, as in Kafka 4. On success, v0 and v1 list the features. v1 upgrade type and
+/// validate-only. Divergences from Kafka: no feature changes stored data, so a downgrade is accepted with any upgrade type.
 /// </remarks>
 internal sealed class UpdateFeaturesHandler(HandlerServices services) : AdminHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>(services)
 {
@@ -55,7 +55,7 @@ internal sealed class UpdateFeaturesHandler(HandlerServices services) : AdminHan
 
     private static string? UnknownUpgradeTypeIn(RequestContext context, UpdateFeaturesRequest request)
     {
-        if (context.Version == 0) return null; // has no upgrade type, only a permission to downgrade
+        if (context.Version == 0) return null; // v0 has only an allow-downgrade flag
         var update = request.FeatureUpdates.Find(static update => update.UpgradeType is < UpgradeTypeMin or > UpgradeTypeMax);
         return update is null
             ? null

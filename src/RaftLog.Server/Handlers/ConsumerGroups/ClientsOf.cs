@@ -5,7 +5,7 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
-/// <summary>What group coordinators are told of a request's client.</summary>
+/// <summary>Describes a request's client for group coordinators.</summary>
 internal static class ClientsOf
 {
     /// <summary>The client, with its address in Kafka's form.</summary>

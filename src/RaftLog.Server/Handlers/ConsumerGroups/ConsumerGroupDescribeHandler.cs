@@ -7,8 +7,8 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>ConsumerGroupDescribe (key 69), versions 0-1.</summary>
 /// <remarks>
-/// Groups of the consumer protocol (KIP-848); of others it says that they are none, and clients ask DescribeGroups. v1 tells by which protocol
-/// each member takes part (KIP-1099). Divergences from Kafka: none.
+/// Describes groups that use the consumer protocol (KIP-848). Other groups get an error, and clients fall back to DescribeGroups. v1 each member's
+/// protocol (KIP-1099). Divergences from Kafka: none.
 /// </remarks>
 internal sealed class ConsumerGroupDescribeHandler(HandlerServices services) : RequestHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>
 {
@@ -48,7 +48,7 @@ internal sealed class ConsumerGroupDescribeHandler(HandlerServices services) : R
         context.Respond(new ConsumerGroupDescribeResponse { Groups = [.. rows] });
     }
 
-    /// <summary>As Kafka does: a group with a topic the client may not describe is not described.</summary>
+    /// <summary>As in Kafka, hides a group's members if it uses a topic that the client may not describe.</summary>
     private static void HideTopics(ConsumerGroupDescribeResponse.DescribedGroup row)
     {
         row.ErrorCode = ErrorCode.TopicAuthorizationFailed;

@@ -12,8 +12,8 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>ConsumerGroupHeartbeat (key 68), versions 0-1.</summary>
 /// <remarks>
-/// Joins, stays in and leaves a consumer group (KIP-848). v1 regular expressions, and member ids are the clients' own (KIP-1082). Divergences
-/// from Kafka: see docs/reference/kafka-compatibility.md, Groups.
+/// Handles consumer group joins, heartbeats and leaves (KIP-848). v1 regular expressions and client-generated member ids (KIP-1082). Divergences from
+/// Kafka: see docs/reference/kafka-compatibility.md, Groups.
 /// </remarks>
 internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
     : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(services)

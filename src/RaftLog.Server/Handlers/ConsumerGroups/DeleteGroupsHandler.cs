@@ -5,7 +5,7 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>DeleteGroups (key 42), versions 0-2.</summary>
-/// <remarks>A group with members is NON_EMPTY_GROUP. Divergences from Kafka: none.</remarks>
+/// <remarks>A group with members fails with NON_EMPTY_GROUP. Divergences from Kafka: none.</remarks>
 internal sealed class DeleteGroupsHandler(HandlerServices services) : RequestHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
     /// <inheritdoc/>

@@ -7,8 +7,8 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>DescribeGroups (key 15), versions 0-6.</summary>
 /// <remarks>
-/// v3 authorized operations; v4 static members; v5 flexible; v6 says that a group does not exist where earlier ones call it Dead (KIP-1043).
-/// Divergences from Kafka: none.
+/// v3 authorized operations; v4 static members; v5 flexible; v6 returns an error for an unknown group, which earlier versions report as Dead
+/// (KIP-1043). Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeGroupsHandler(HandlerServices services) : RequestHandler<DescribeGroupsRequest, DescribeGroupsResponse>
 {
@@ -39,7 +39,7 @@ internal sealed class DescribeGroupsHandler(HandlerServices services) : RequestH
     {
         foreach (var row in rows)
         {
-            // Up to v5 a group that does not exist is no error, and may be asked about like any other.
+            // Up to v5, an unknown group is not an error, so its authorized operations are returned too.
             var error = ErrorVersions.KnownTo(ApiKey.DescribeGroups, context.Version, row.ErrorCode);
             context.Note(error);
             if (request.IncludeAuthorizedOperations && error == ErrorCode.None)

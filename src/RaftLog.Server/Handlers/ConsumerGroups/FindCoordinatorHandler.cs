@@ -8,9 +8,9 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>FindCoordinator (key 10), versions 0-6.</summary>
 /// <remarks>
-/// The leader of the key's partition of <c>__consumer_offsets</c> or <c>__transaction_state</c>, which is created when it is first asked for and
-/// waited for. v1 key types; v3 flexible; v4 several keys (KIP-699); v6 share groups, which are not offered and INVALID_REQUEST. Divergences from
-/// Kafka: none.
+/// Returns the leader of the key's partition of <c>__consumer_offsets</c> or <c>__transaction_state</c>. The first request creates the topic and
+/// waits for it. v1 key types; v3 flexible; v4 multiple keys (KIP-699); v6 share groups, which are unsupported and return INVALID_REQUEST.
+/// Divergences from Kafka: none.
 /// </remarks>
 internal sealed class FindCoordinatorHandler(HandlerServices services)
     : AdminHandler<FindCoordinatorRequest, FindCoordinatorResponse>(services)
@@ -20,7 +20,7 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
     private const sbyte TransactionKey = 1;
     private const string NoTransactions = "This cluster does not offer transactions until all of its brokers are upgraded.";
 
-    /// <summary>How long the topic's creation is waited for: a client that is told to come again does so in a tenth of a second.</summary>
+    /// <summary>The maximum wait for the topic's creation. After that the client gets a retriable error and retries in about 100 ms.</summary>
     private static readonly TimeSpan CreationPatience = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc/>
@@ -70,7 +70,7 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
         Port = -1,
     };
 
-    /// <summary>Why a key has no coordinator, whoever may lead; null when it may have one.</summary>
+    /// <summary>Validates and authorizes a key. Returns an error row, or null if the lookup may proceed.</summary>
     private FindCoordinatorResponse.Coordinator? Check(RequestContext context, sbyte keyType, string key) => keyType switch
     {
         GroupKey when !Services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, key) => Failed(key, ErrorCode.GroupAuthorizationFailed),

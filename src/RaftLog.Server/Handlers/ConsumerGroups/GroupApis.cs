@@ -5,8 +5,8 @@ using static RaftLog.Protocol.AclOperation;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
-/// <summary>The rows of the API table that group coordinators serve.</summary>
-/// <remarks>All are concurrent: requests take their place in the coordinator's queue in the order they came.</remarks>
+/// <summary>The API table entries served by group coordinators.</summary>
+/// <remarks>All are concurrent, because the coordinator's queue already preserves arrival order.</remarks>
 internal static class GroupApis
 {
     /// <summary>One row per API of this folder.</summary>

@@ -7,14 +7,12 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
-/// <summary>
-/// A request about several groups, each of which may have a coordinator of its own: asks each, and answers when the last has answered.
-/// </summary>
-/// <typeparam name="TRow">What the response holds for one group.</typeparam>
-/// <param name="groups">Where coordinators are found.</param>
+/// <summary>Fans a multi-group request out to each group's coordinator, and responds when all results have arrived.</summary>
+/// <typeparam name="TRow">The response row for one group.</typeparam>
+/// <param name="groups">Routes calls to the coordinators.</param>
 /// <param name="context">The request.</param>
-/// <param name="count">How many rows the answer has.</param>
-/// <param name="answer">Answers with all rows, in the order asked.</param>
+/// <param name="count">The number of response rows.</param>
+/// <param name="answer">Sends the response, given all rows in request order.</param>
 internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext context, int count, Action<TRow[]> answer) : IPendingWork
     where TRow : class
 {
@@ -22,10 +20,10 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
     private readonly List<Call> _calls = [];
     private int _remaining = count + 1;
 
-    /// <summary>A row that needs nobody to be asked.</summary>
+    /// <summary>Sets a row that needs no coordinator call.</summary>
     internal void Know(int place, TRow row) => Set(place, row);
 
-    /// <summary>Has a group's coordinator make the row.</summary>
+    /// <summary>Adds a call that gets a row from a group's coordinator.</summary>
     internal void Ask(
         int place,
         string groupId,
@@ -33,18 +31,18 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
         Func<ErrorCode, TRow> refuse,
         Func<TRow, TRow>? finish = null) => _calls.Add(new Call(this, place, groupId, null, decide, refuse, finish));
 
-    /// <summary>The same of a shard.</summary>
+    /// <summary>Adds a call that gets a row from a coordinator shard.</summary>
     internal void Ask(int place, CoordinatorShard shard, Func<GroupMachine, GroupCaller, GroupDecision> decide, Func<ErrorCode, TRow> refuse) =>
         _calls.Add(new Call(this, place, null, shard, decide, refuse, null));
 
-    /// <summary>Begins, once every row is known or asked for.</summary>
+    /// <summary>Posts the calls. Every row must already be set or have a call.</summary>
     internal void Start()
     {
         context.Pend(this);
         foreach (var call in _calls)
         {
             if (call.Shard is { } shard) shard.Post(call);
-            else groups.Post(call.GroupId!, call); // the one or the other
+            else groups.Post(call.GroupId!, call); // a call has a shard or a group id
         }
 
         Release();
@@ -53,7 +51,7 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
     /// <inheritdoc/>
     public void Abandon()
     {
-        // Whoever is still asked answers in no time.
+        // Nothing to cancel: outstanding calls complete quickly.
     }
 
     /// <inheritdoc/>
@@ -69,7 +67,7 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
 
     private void Release()
     {
-        if (Interlocked.Decrement(ref _remaining) == 0) answer(_rows!); // every row is there
+        if (Interlocked.Decrement(ref _remaining) == 0) answer(_rows!); // all rows are set
     }
 
     private sealed class Call(

@@ -8,10 +8,10 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
-/// <summary>What the handlers of requests to group coordinators have in common.</summary>
+/// <summary>Base class for handlers of group coordinator requests.</summary>
 /// <remarks>
-/// Their requests take their place in the shard's mailbox before the handler returns, so what a client pipelines behind a join that waits is
-/// served meanwhile; only the answers keep their order.
+/// A request is posted to the shard's mailbox before the handler returns. Requests pipelined after a waiting join are therefore processed
+/// immediately; only their responses wait.
 /// </remarks>
 internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices services) : RequestHandler<TRequest, TResponse>
     where TRequest : class, IKafkaMessage<TRequest>
@@ -20,21 +20,21 @@ internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices servic
     /// <summary>Decides a request about one group.</summary>
     protected delegate GroupDecision Decide(GroupMachine machine, in GroupCaller caller, TRequest request, in Moment now);
 
-    /// <summary>What the handler works with.</summary>
+    /// <summary>The shared handler dependencies.</summary>
     protected HandlerServices Services => services;
 
-    /// <summary>The first error of an answer, for metrics.</summary>
+    /// <summary>Returns the response's first error, for metrics.</summary>
     protected abstract ErrorCode ErrorOf(TResponse response);
 
-    /// <summary>Whether the client may do this to a group.</summary>
+    /// <summary>Authorizes an operation on a group.</summary>
     protected bool AllowsGroup(RequestContext context, AclOperation operation, string groupId) =>
         services.Authorizer.Allows(context, operation, AclResource.Group, groupId);
 
-    /// <summary>Whether the client may do this to a topic.</summary>
+    /// <summary>Authorizes an operation on a topic.</summary>
     protected bool AllowsTopic(RequestContext context, AclOperation operation, string topic, OnRefusal onRefusal = OnRefusal.Fail) =>
         services.Authorizer.Allows(context, operation, AclResource.Topic, topic, onRefusal);
 
-    /// <summary>Refuses the request as a whole.</summary>
+    /// <summary>Rejects the whole request.</summary>
     protected void Deny(RequestContext context, TRequest request, ErrorCode error)
     {
         context.Note(error);
@@ -42,13 +42,13 @@ internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices servic
         else context.CloseConnection();
     }
 
-    /// <summary>Has the group's coordinator decide, and answers what it says.</summary>
+    /// <summary>Submits the request to the group's coordinator and responds with the result.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="groupId">Its group.</param>
-    /// <param name="asked">What to decide about: the request, or the part of it that was not decided here.</param>
-    /// <param name="decide">Decides it.</param>
-    /// <param name="finish">Makes the coordinator's answer (null when it was not needed) the client's.</param>
-    /// <param name="isNeeded">False when nothing is left to decide.</param>
+    /// <param name="groupId">The group id.</param>
+    /// <param name="asked">The request, or the part that the handler has not already rejected.</param>
+    /// <param name="decide">The decision to run on the coordinator.</param>
+    /// <param name="finish">Builds the client's response from the coordinator's result, which is null if the coordinator was skipped.</param>
+    /// <param name="isNeeded">False to skip the coordinator because nothing is left to decide.</param>
     /// <param name="appendsNothing">See <see cref="ShardCall.AppendsNothing"/>.</param>
     protected void Ask(
         RequestContext context,
@@ -67,10 +67,10 @@ internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices servic
             return;
         }
 
-        Answer(context, finish!(null)); // what needs no coordinator is finished here
+        Answer(context, finish!(null)); // finish is required when the coordinator is skipped
     }
 
-    /// <summary>Answers, and notes what metrics count.</summary>
+    /// <summary>Responds, and records the first error for metrics.</summary>
     protected void Answer(RequestContext context, TResponse response)
     {
         context.Note(ErrorOf(response));
@@ -100,14 +100,14 @@ internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices servic
         /// <summary>A member whose connection broke stays a member until its session ends, because it may be reconnecting.</summary>
         public void Abandon()
         {
-            // Nothing is let go of: the machine's answer finds nobody.
+            // Nothing to release: the coordinator's response is discarded.
         }
 
-        /// <summary>The broker stops: the group will be coordinated elsewhere, or here after the start.</summary>
+        /// <summary>The broker is stopping, so the client must find the coordinator again.</summary>
         public void Hurry() => Fail(ErrorCode.NotCoordinator);
     }
 
-    /// <summary>The coordinator refused: what was decided here stands beside that.</summary>
+    /// <summary>Responds with the coordinator's error, merged with the handler's own results.</summary>
     private void Fail(RequestContext context, TRequest asked, Func<TResponse?, TResponse>? finish, ErrorCode error)
     {
         context.Note(error);

@@ -29,7 +29,7 @@ internal sealed class HeartbeatHandler(HandlerServices services) : GroupHandler<
 
     /// <inheritdoc/>
     protected override HeartbeatResponse Refuse(RequestContext context, HeartbeatRequest request, ErrorCode error) =>
-        // A coordinator that is loading knows of no rebalance; the member stays in its generation (as Kafka answers).
+        // As in Kafka, a loading coordinator reports no error: it knows of no rebalance, so the member keeps its generation.
         new() { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.None : error };
 
     /// <inheritdoc/>

@@ -8,9 +8,9 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>JoinGroup (key 11), versions 0-9.</summary>
 /// <remarks>
-/// Answered when the members of the next generation are known. v1 rebalance timeout; v4 MEMBER_ID_REQUIRED (KIP-394); v5 static members
-/// (KIP-345); v6 flexible; v7 protocol type; v8 reason; v9 a leader that need not assign (KIP-814). Divergences from Kafka: a second join of
-/// the same member ends the first with REBALANCE_IN_PROGRESS, where Kafka leaves it without an answer.
+/// Responds when the next generation's members are known. v1 rebalance timeout; v4 MEMBER_ID_REQUIRED (KIP-394); v5 static members (KIP-345); v6
+/// flexible; v7 protocol type; v8 reason; v9 skip assignment (KIP-814). Divergences from Kafka: a member's second join fails its first with
+/// REBALANCE_IN_PROGRESS, whereas Kafka never responds to the first.
 /// </remarks>
 internal sealed class JoinGroupHandler(HandlerServices services) : GroupHandler<JoinGroupRequest, JoinGroupResponse>(services)
 {
@@ -25,7 +25,7 @@ internal sealed class JoinGroupHandler(HandlerServices services) : GroupHandler<
             return;
         }
 
-        // The frame is used again when this returns, and the group keeps what its members say.
+        // Copy the metadata: the group retains it, and the frame's buffer is reused after this returns.
         foreach (var protocol in request.Protocols) protocol.Metadata = protocol.Metadata.ToArray();
         Ask(
             context,

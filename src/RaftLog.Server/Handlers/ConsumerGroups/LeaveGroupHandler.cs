@@ -7,7 +7,7 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>LeaveGroup (key 13), versions 0-5.</summary>
-/// <remarks>v3 several members, each with an outcome of its own; v4 flexible; v5 reason. Divergences from Kafka: none.</remarks>
+/// <remarks>v3 multiple members, with per-member errors; v4 flexible; v5 reason. Divergences from Kafka: none.</remarks>
 internal sealed class LeaveGroupHandler(HandlerServices services) : GroupHandler<LeaveGroupRequest, LeaveGroupResponse>(services)
 {
     /// <inheritdoc/>

@@ -7,8 +7,8 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>ListGroups (key 16), versions 0-5.</summary>
 /// <remarks>
-/// The groups this broker coordinates; clients ask every broker. v3 flexible; v4 filter by state (KIP-518); v5 filter by type (KIP-848).
-/// Names in filters are compared without regard to case. Divergences from Kafka: none.
+/// Lists the groups that this broker coordinates; clients query every broker. v3 flexible; v4 filter by state (KIP-518); v5 filter by type (KIP-848).
+/// Filters are case-insensitive. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class ListGroupsHandler(HandlerServices services) : RequestHandler<ListGroupsRequest, ListGroupsResponse>
 {
@@ -28,7 +28,7 @@ internal sealed class ListGroupsHandler(HandlerServices services) : RequestHandl
 
     private void Answer(RequestContext context, ListGroupsRequest request, object[] rows)
     {
-        // If another broker leads the partition by now, that broker lists its groups. A partition that is loading would list too few.
+        // Ignore NOT_COORDINATOR: the new leader lists those groups. Any other error, such as a loading shard, would make the list incomplete.
         var response = new ListGroupsResponse();
         if (rows.OfType<ErrorCode>().FirstOrDefault(static error => error != ErrorCode.NotCoordinator) is var error and not ErrorCode.None)
         {

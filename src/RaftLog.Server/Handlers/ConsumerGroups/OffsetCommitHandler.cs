@@ -8,8 +8,8 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>OffsetCommit (key 8), versions 2-10.</summary>
 /// <remarks>
-/// v2-4 a retention of its own; v6 leader epochs; v7 static members; v8 flexible; v10 topic ids. The group id may be empty, as for the
-/// clients that once used it. Divergences from Kafka: none.
+/// v2-4 per-request retention time; v6 leader epochs; v7 static members; v8 flexible; v10 topic ids. An empty group id is allowed, for old clients.
+/// Divergences from Kafka: none.
 /// </remarks>
 internal sealed class OffsetCommitHandler(HandlerServices services) : GroupHandler<OffsetCommitRequest, OffsetCommitResponse>(services)
 {

@@ -7,7 +7,7 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>OffsetDelete (key 47), version 0.</summary>
-/// <remarks>Offsets of topics that members read now are refused (KIP-496). Divergences from Kafka: none.</remarks>
+/// <remarks>Offsets of topics that the group subscribes to cannot be deleted (KIP-496). Divergences from Kafka: none.</remarks>
 internal sealed class OffsetDeleteHandler(HandlerServices services) : GroupHandler<OffsetDeleteRequest, OffsetDeleteResponse>(services)
 {
     /// <inheritdoc/>
@@ -41,7 +41,7 @@ internal sealed class OffsetDeleteHandler(HandlerServices services) : GroupHandl
 
     private static OffsetDeleteResponse Merge(OffsetDeleteRequest request, ErrorCode[] outcomes, OffsetDeleteResponse? decided)
     {
-        // An error of the group says it all.
+        // A group-level error replaces the per-partition results.
         if (decided is null || decided.ErrorCode != ErrorCode.None) return decided ?? new OffsetDeleteResponse();
         var rest = decided.Topics.SelectMany(static topic => topic.Partitions).GetEnumerator();
         var response = new OffsetDeleteResponse();

@@ -8,9 +8,9 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>OffsetFetch (key 9), versions 1-10.</summary>
 /// <remarks>
-/// v2 all topics, group errors; v5 leader epochs; v6 flexible; v7 require_stable (KIP-447); v8 several groups; v9 member epochs (KIP-848);
-/// v10 topic ids. Up to v1 a group's error is in every partition, since those clients take an empty answer for "no offset" (KP-66).
-/// Divergences from Kafka: none.
+/// v2 all topics, group errors; v5 leader epochs; v6 flexible; v7 require_stable (KIP-447); v8 multiple groups; v9 member epochs (KIP-848); v10 topic
+/// ids. In v1 a group error is set on every partition, because those clients treat an empty response as "no offset" (KP-66). Divergences from Kafka:
+/// none.
 /// </remarks>
 internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHandler<OffsetFetchRequest, OffsetFetchResponse>
 {
@@ -32,7 +32,7 @@ internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHand
     protected override OffsetFetchResponse Refuse(RequestContext context, OffsetFetchRequest request, ErrorCode error) =>
         ResponseOf(context, request, [.. GroupsOf(context, request).Select(group => Failed(group, error))]);
 
-    /// <summary>Before version 8 there is one group, in fields of its own.</summary>
+    /// <summary>Returns the requested groups. Before v8 there is a single group, in top-level fields.</summary>
     private static List<OffsetFetchRequest.Group> GroupsOf(RequestContext context, OffsetFetchRequest request) =>
         context.Version >= SeveralGroupsFromVersion
             ? request.Groups
@@ -78,7 +78,7 @@ internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHand
         var topics = group.Topics;
         if (group.ErrorCode != ErrorCode.None && context.Version < GroupErrorsFromVersion)
         {
-            topics = [.. GroupsOf(context, request)[0].Topics!.Select(topic => FailedTopic(topic, group.ErrorCode))]; // version 1 has no null
+            topics = [.. GroupsOf(context, request)[0].Topics!.Select(topic => FailedTopic(topic, group.ErrorCode))]; // not nullable in v1
         }
 
         return new OffsetFetchResponse
@@ -130,7 +130,9 @@ internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHand
             row => Finish(context, image, group, refused, row));
     }
 
-    /// <summary>The topics the coordinator is asked about, by name; the others are answered here.</summary>
+    /// <summary>
+    /// Returns the topics to pass to the coordinator, with names resolved. Unknown ids and unauthorized topics go into <c>refused</c>.
+    /// </summary>
     private List<OffsetFetchRequest.TopicsRow> Accepted(
         RequestContext context, MetadataImage image, List<OffsetFetchRequest.TopicsRow> asked, Dictionary<int, OffsetFetchResponse.TopicsRow> refused)
     {
@@ -156,7 +158,9 @@ internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHand
         return accepted;
     }
 
-    /// <summary>Puts the coordinator's topics and those answered here in the order asked, or shows all the client may see.</summary>
+    /// <summary>
+    /// Merges the coordinator's results with the local rejections in request order. For an all-topics request, omits unauthorized topics instead.
+    /// </summary>
     private OffsetFetchResponse.Group Finish(
         RequestContext context,
         MetadataImage image,
@@ -170,7 +174,7 @@ internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHand
             decided.Topics.RemoveAll(topic => !MayDescribe(context, topic.Name, OnRefusal.LeaveOut));
             if (context.Version < TopicIdsFromVersion) return decided;
 
-            // A topic that is gone has no id, and nobody to say its name to.
+            // Omit deleted topics: they have no id, and this version cannot return names.
             foreach (var topic in decided.Topics) topic.TopicId = image.TryGetTopic(topic.Name, out var found) ? found.Id : Guid.Empty;
             decided.Topics.RemoveAll(static topic => topic.TopicId == Guid.Empty);
             return decided;

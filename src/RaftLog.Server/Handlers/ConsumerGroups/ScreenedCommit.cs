@@ -5,7 +5,7 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
-/// <summary>A commit of offsets in two parts: partitions that do not exist or that the client may not read, and the rest for the coordinator.</summary>
+/// <summary>Splits an offset commit: rejects unknown and unauthorized partitions, and keeps the rest for the coordinator.</summary>
 internal sealed class ScreenedCommit
 {
     private readonly OffsetCommitRequest _request;
@@ -28,7 +28,7 @@ internal sealed class ScreenedCommit
             var rows = new OffsetCommitRequest.Topic { Name = found?.Name ?? topic.Name, TopicId = found?.Id ?? topic.TopicId };
             foreach (var partition in topic.Partitions)
             {
-                var outcome = error == ErrorCode.None && (uint)partition.PartitionIndex >= (uint)found!.Partitions.Length // no error, so found
+                var outcome = error == ErrorCode.None && (uint)partition.PartitionIndex >= (uint)found!.Partitions.Length // not null without an error
                     ? ErrorCode.UnknownTopicOrPartition
                     : error;
                 _outcomes.Add(outcome);
@@ -39,13 +39,13 @@ internal sealed class ScreenedCommit
         }
     }
 
-    /// <summary>The part that the coordinator decides about. Its topics have names and ids.</summary>
+    /// <summary>The part of the request for the coordinator, with both topic names and ids filled in.</summary>
     internal OffsetCommitRequest Accepted { get; }
 
-    /// <summary>The same error for every partition of a request.</summary>
+    /// <summary>Builds a response with the same error for every partition.</summary>
     internal static OffsetCommitResponse Refusal(OffsetCommitRequest request, ErrorCode error) => ResponseTo(request, _ => error);
 
-    /// <summary>The outcomes of what was refused here, and those the coordinator gave to the rest, in the order asked.</summary>
+    /// <summary>Merges the local rejections with the coordinator's results, in request order.</summary>
     internal OffsetCommitResponse Merge(OffsetCommitResponse? decided)
     {
         using var rest = (decided?.Topics ?? []).SelectMany(static topic => topic.Partitions).GetEnumerator();

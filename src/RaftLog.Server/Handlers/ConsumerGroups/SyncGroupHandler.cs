@@ -8,8 +8,8 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>SyncGroup (key 14), versions 0-5.</summary>
 /// <remarks>
-/// Answered when the leader's assignment is stored. v3 static members; v4 flexible; v5 protocol type and name are compared (KIP-559).
-/// Divergences from Kafka: a second sync of the same member ends the first with REBALANCE_IN_PROGRESS.
+/// Responds when the leader's assignment is stored. v3 static members; v4 flexible; v5 protocol type and name are verified (KIP-559). Divergences
+/// from Kafka: a member's second sync fails its first with REBALANCE_IN_PROGRESS.
 /// </remarks>
 internal sealed class SyncGroupHandler(HandlerServices services) : GroupHandler<SyncGroupRequest, SyncGroupResponse>(services)
 {
@@ -22,7 +22,7 @@ internal sealed class SyncGroupHandler(HandlerServices services) : GroupHandler<
             return;
         }
 
-        // As with JoinGroup: what is kept must not lie in the frame.
+        // Copy the assignments: the group retains them, and the frame's buffer is reused.
         foreach (var row in request.Assignments) row.Assignment = row.Assignment.ToArray();
         Ask(
             context,
@@ -33,7 +33,7 @@ internal sealed class SyncGroupHandler(HandlerServices services) : GroupHandler<
 
     /// <inheritdoc/>
     protected override SyncGroupResponse Refuse(RequestContext context, SyncGroupRequest request, ErrorCode error) =>
-        // A coordinator that is loading has lost the rebalance: to join again is all that helps, and clients do not expect the error itself here.
+        // A loading coordinator has lost the rebalance state, so the member must rejoin. Clients do not expect COORDINATOR_LOAD_IN_PROGRESS here.
         new() { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.RebalanceInProgress : error };
 
     /// <inheritdoc/>

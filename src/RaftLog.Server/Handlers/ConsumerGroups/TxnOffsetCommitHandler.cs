@@ -11,8 +11,8 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>TxnOffsetCommit (key 28), versions 0-5.</summary>
 /// <remarks>
-/// v2 leader epochs; v3 flexible, and names the consumer, which the group may have fenced (KIP-447); v4 TRANSACTION_ABORTABLE; v5 adds the group's
-/// partition to the transaction, which before is the job of AddOffsetsToTxn (KIP-890). Divergences from Kafka: none.
+/// v2 leader epochs; v3 flexible, and identifies the consumer for fencing (KIP-447); v4 TRANSACTION_ABORTABLE; v5 adds the group's offsets partition
+/// to the transaction, replacing AddOffsetsToTxn (KIP-890). Divergences from Kafka: none.
 /// </remarks>
 internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(services)
 {
@@ -89,7 +89,7 @@ internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHa
     {
         public void Abandon()
         {
-            // The offsets share the fate of their transaction, whether or not the producer hears of them.
+            // The offsets commit or abort with their transaction, whether or not the producer gets this response.
         }
 
         public void Hurry() => Fail(ErrorCode.NotCoordinator);

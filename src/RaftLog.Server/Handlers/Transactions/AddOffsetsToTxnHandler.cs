@@ -9,8 +9,8 @@ namespace RaftLog.Server.Handlers.Transactions;
 
 /// <summary>AddOffsetsToTxn (key 25), versions 0-4.</summary>
 /// <remarks>
-/// The group's partition of <c>__consumer_offsets</c> joins the transaction (KP-51). v2 PRODUCER_FENCED; v3 flexible; v4 TRANSACTION_ABORTABLE.
-/// Divergences from Kafka: the request waits while the transaction before it is completed.
+/// Adds the group's <c>__consumer_offsets</c> partition to the transaction (KP-51). v2 PRODUCER_FENCED; v3 flexible; v4 TRANSACTION_ABORTABLE.
+/// Divergences from Kafka: the request waits for the previous transaction to complete.
 /// </remarks>
 internal sealed class AddOffsetsToTxnHandler(HandlerServices services) : AsyncRequestHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(services.Logger)
 {

@@ -11,9 +11,9 @@ namespace RaftLog.Server.Handlers.Transactions;
 
 /// <summary>AddPartitionsToTxn (key 24), versions 0-5.</summary>
 /// <remarks>
-/// All partitions join or none (KP-48). v2 PRODUCER_FENCED; v3 flexible; v4 several transactions and verify-only, for who may act as a broker; v5
-/// TRANSACTION_ABORTABLE. Divergences from Kafka: the request waits while the transaction before it is completed; a verification fails for all its
-/// partitions when one has not joined.
+/// Adds all partitions or none (KP-48). v2 PRODUCER_FENCED; v3 flexible; v4 multiple transactions and verify-only, requiring ClusterAction; v5
+/// TRANSACTION_ABORTABLE. Divergences from Kafka: the request waits for the previous transaction to complete, and verification fails for all
+/// partitions if any is not in the transaction.
 /// </remarks>
 internal sealed class AddPartitionsToTxnHandler(HandlerServices services) : AdminHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(services)
 {

@@ -9,13 +9,13 @@ namespace RaftLog.Server.Handlers.Transactions;
 
 /// <summary>DescribeTransactions (key 65), version 0.</summary>
 /// <remarks>
-/// KIP-664. Topics that the client may not describe are left out. Divergences from Kafka: while markers are written, all partitions are named, also
-/// those that have theirs; an id that is asked for twice is answered once.
+/// KIP-664. Omits topics that the client may not describe. Divergences from Kafka: while markers are being written, partitions that already have
+/// their marker are still listed; duplicate ids get a single row.
 /// </remarks>
 internal sealed class DescribeTransactionsHandler(HandlerServices services)
     : AsyncRequestHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(services.Logger)
 {
-    /// <summary>How many ids are looked up at once: a long request is not to fill the coordinators' mailboxes.</summary>
+    /// <summary>The maximum number of concurrent lookups, so that a large request cannot fill the coordinators' mailboxes.</summary>
     private const int LookupsMax = 256;
 
     /// <inheritdoc/>

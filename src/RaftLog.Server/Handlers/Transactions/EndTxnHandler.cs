@@ -7,9 +7,9 @@ namespace RaftLog.Server.Handlers.Transactions;
 
 /// <summary>EndTxn (key 26), versions 0-5.</summary>
 /// <remarks>
-/// Answered when the decision is committed; the markers follow (KP-45). v2 PRODUCER_FENCED; v3 flexible; v4 TRANSACTION_ABORTABLE; v5 protocol v2
-/// (KIP-890). Divergences from Kafka: a repeated request succeeds while the markers are still being written; in v5, committing a transaction that has
-/// timed out is TRANSACTION_ABORTABLE, after which the producer can go on.
+/// Responds once the commit or abort decision is committed; markers are written afterwards (KP-45). v2 PRODUCER_FENCED; v3 flexible; v4
+/// TRANSACTION_ABORTABLE; v5 protocol v2 (KIP-890). Divergences from Kafka: a retry succeeds while markers are still being written. In v5, committing
+/// a timed-out transaction returns TRANSACTION_ABORTABLE, so the producer can recover.
 /// </remarks>
 internal sealed class EndTxnHandler(HandlerServices services) : AsyncRequestHandler<EndTxnRequest, EndTxnResponse>(services.Logger)
 {
@@ -22,7 +22,7 @@ internal sealed class EndTxnHandler(HandlerServices services) : AsyncRequestHand
         var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
         var end = new EndTransaction(request.TransactionalId, producer, request.Committed, context.Version >= ProtocolV2FromVersion);
 
-        // By protocol v1 a request is decided at once or never: after a wait for the controller it could meet a later transaction.
+        // Never resubmit a protocol v1 request: after waiting for the controller, it could end a later transaction.
         var (error, next) = await (end.IsProtocolV2 ? Producers.DecideAsync(services, end) : services.Transactions.Coordinator.DecideAsync(end));
         if (error != ErrorCode.None) return Refuse(context, request, error);
         return end.IsProtocolV2 ? new EndTxnResponse { ProducerId = next.Id, ProducerEpoch = next.Epoch } : new EndTxnResponse();

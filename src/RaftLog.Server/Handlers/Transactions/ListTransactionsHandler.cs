@@ -8,8 +8,8 @@ namespace RaftLog.Server.Handlers.Transactions;
 
 /// <summary>ListTransactions (key 66), versions 0-2.</summary>
 /// <remarks>
-/// The ids that this broker coordinates; clients ask every broker (KIP-664). v1 filter by duration (KIP-994); v2 by a pattern of ids (KIP-1152).
-/// Divergences from Kafka: the cost of a pattern is bounded.
+/// Lists the transactional ids that this broker coordinates; clients query every broker (KIP-664). v1 duration filter (KIP-994); v2 id pattern filter
+/// (KIP-1152). Divergences from Kafka: the cost of matching a pattern is bounded.
 /// </remarks>
 internal sealed class ListTransactionsHandler(HandlerServices services) : AsyncRequestHandler<ListTransactionsRequest, ListTransactionsResponse>(services.Logger)
 {
@@ -23,7 +23,7 @@ internal sealed class ListTransactionsHandler(HandlerServices services) : AsyncR
         var nowMs = services.NowMs;
         foreach (var (ids, error) in await services.Transactions.Coordinator.ListAsync())
         {
-            // What another broker leads by now, that one lists. A shard that is loading would leave its ids out.
+            // Ignore NOT_COORDINATOR: the new leader lists those ids. Any other error, such as a loading shard, would make the list incomplete.
             if (error is not (ErrorCode.None or ErrorCode.NotCoordinator)) return Refuse(context, request, error);
             foreach (var (id, stored) in ids ?? [])
             {

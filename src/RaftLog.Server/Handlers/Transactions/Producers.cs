@@ -5,16 +5,19 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Handlers.Transactions;
 
-/// <summary>What the handlers of producers' requests have in common.</summary>
+/// <summary>Logic shared by the handlers of producer requests.</summary>
 internal static class Producers
 {
-    /// <summary>Whether the client may write in transactions of an id; TRANSACTIONAL_ID_AUTHORIZATION_FAILED otherwise.</summary>
+    /// <summary>
+    /// True if transactions are enabled and the client may write with this transactional id. Otherwise callers return
+    /// TRANSACTIONAL_ID_AUTHORIZATION_FAILED.
+    /// </summary>
     internal static bool MayUse(HandlerServices services, RequestContext context, string transactionalId) =>
         services.Transactions.IsOffered && services.Authorizer.Allows(context, AclOperation.Write, AclResource.TransactionalId, transactionalId);
 
     /// <summary>
-    /// A new producer id, or none. Why the controller gave no ids (it moves, its disk is full, it is slow) is nothing a producer can judge: Java's
-    /// before 4.0 give up for good on codes they do not expect here. Kafka answers this one while a broker has no ids, and every client asks again.
+    /// Allocates a producer id. Controller failures (failover, full disk, timeout) become COORDINATOR_LOAD_IN_PROGRESS, which Kafka also returns when
+    /// it has no ids and which every client retries. Java producers before 4.0 treat unexpected codes here as fatal.
     /// </summary>
     internal static async Task<(long ProducerId, ErrorCode Error)> NextIdAsync(IClusterMetadata cluster)
     {
@@ -30,8 +33,8 @@ internal static class Producers
     }
 
     /// <summary>
-    /// Has the coordinator decide on a request that may need a new producer id. Few do, so one is fetched only when the coordinator has put the
-    /// request off: the others do not depend on the controller.
+    /// Submits a request that may need a new producer id to the coordinator. Few requests need an id, so it is allocated only after the coordinator
+    /// defers the request. Other requests therefore do not depend on the controller.
     /// </summary>
     internal static async Task<TransactionAnswer> DecideAsync(HandlerServices services, TransactionRequest request)
     {

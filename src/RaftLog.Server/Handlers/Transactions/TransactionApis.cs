@@ -5,8 +5,8 @@ using static RaftLog.Protocol.AclOperation;
 
 namespace RaftLog.Server.Handlers.Transactions;
 
-/// <summary>The rows of the API table that are about transactions alone.</summary>
-/// <remarks>All are concurrent: a producer waits for the answer to one before it sends the next.</remarks>
+/// <summary>The API table entries for transactions.</summary>
+/// <remarks>All are concurrent, because a producer waits for each response before sending its next request.</remarks>
 internal static class TransactionApis
 {
     /// <summary>One row per API of this folder.</summary>

@@ -11,8 +11,8 @@ namespace RaftLog.Server.Handlers.Transactions;
 
 /// <summary>WriteTxnMarkers (key 27), versions 1-2.</summary>
 /// <remarks>
-/// An operator aborts a transaction in a partition, past its coordinator (KIP-664). v2 transaction version. Divergences from Kafka: coordinators do not
-/// use this API, so a commit is INVALID_REQUEST, and an abort where the producer has nothing open INVALID_TXN_STATE.
+/// Lets an operator abort a transaction in a partition, bypassing the coordinator (KIP-664). v2 transaction version. Divergences from Kafka:
+/// coordinators do not use this API, so a commit returns INVALID_REQUEST, and an abort without an open transaction returns INVALID_TXN_STATE.
 /// </remarks>
 internal sealed class WriteTxnMarkersHandler(HandlerServices services) : AdminHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(services)
 {

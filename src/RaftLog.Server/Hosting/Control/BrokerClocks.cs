@@ -3,17 +3,16 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Hosting.Control;
 
-/// <summary>
-/// How far the wall clocks of the cluster's brokers are apart. Brokers say their time with each heartbeat, and the controller compares. Any thread.
-/// </summary>
+/// <summary>Tracks wall-clock skew between brokers on the controller, using the time in each heartbeat. Thread-safe.</summary>
 /// <param name="time">The clock of this broker.</param>
 /// <param name="patience">
-/// How long a difference has to last before it is said, and how long a broker counts that is not heard: a heartbeat that was held up tells an old time.
+/// The time that skew must persist before it is logged, because a delayed heartbeat carries an old time. Also the age at which a broker's sample
+/// expires.
 /// </param>
-/// <param name="logger">The log.</param>
+/// <param name="logger">The logger.</param>
 internal sealed class BrokerClocks(TimeProvider time, TimeSpan patience, ILogger logger)
 {
-    /// <summary>More than this is said.</summary>
+    /// <summary>The skew above which a warning is logged.</summary>
     internal static readonly TimeSpan DifferenceMax = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
@@ -21,7 +20,7 @@ internal sealed class BrokerClocks(TimeProvider time, TimeSpan patience, ILogger
     private long? _differsSince;
     private bool _isSaid;
 
-    /// <summary>The largest difference between two brokers that were heard of late; zero where no broker is heard, as on all but the controller.</summary>
+    /// <summary>The largest skew between brokers with recent heartbeats. Zero without heartbeats, as on any broker but the controller.</summary>
     internal TimeSpan Difference
     {
         get
@@ -30,7 +29,7 @@ internal sealed class BrokerClocks(TimeProvider time, TimeSpan patience, ILogger
         }
     }
 
-    /// <summary>A broker's clock shows this time.</summary>
+    /// <summary>Records the time that a broker reported.</summary>
     internal void Heard(NodeId broker, DateTimeOffset clock)
     {
         lock (_lock)
@@ -40,7 +39,7 @@ internal sealed class BrokerClocks(TimeProvider time, TimeSpan patience, ILogger
         }
     }
 
-    /// <summary>Once for each time that clocks drift apart.</summary>
+    /// <summary>Logs one warning per episode of excessive skew.</summary>
     private void SayWhenDue()
     {
         if (Extremes() is not { } found || found.First.Ahead - found.Last.Ahead <= DifferenceMax)

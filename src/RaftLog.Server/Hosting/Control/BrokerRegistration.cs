@@ -7,14 +7,14 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Hosting.Control;
 
-/// <summary>Makes this broker known to the controller and keeps telling it that the broker lives.</summary>
-/// <param name="self">Who this broker is.</param>
-/// <param name="calls">The way to the controller.</param>
-/// <param name="applied">Up to where the metadata are applied here, partitions opened.</param>
-/// <param name="peers">Told when nothing the controller knows is missing here; null for a broker that is alone.</param>
-/// <param name="options">Times.</param>
+/// <summary>Registers this broker with the controller and sends its heartbeats.</summary>
+/// <param name="self">This broker's identity.</param>
+/// <param name="calls">The controller RPC client.</param>
+/// <param name="applied">Returns the last metadata index applied locally, including opening its partitions.</param>
+/// <param name="peers">Notified when the local metadata has caught up with the controller; null for a standalone broker.</param>
+/// <param name="options">Heartbeat and session timing.</param>
 /// <param name="time">The clock.</param>
-/// <param name="logger">The log.</param>
+/// <param name="logger">The logger.</param>
 internal sealed class BrokerRegistration(
     PeerIdentity self, ControllerCalls calls, Func<LogIndex> applied, PeerBook? peers, SessionOptions options, TimeProvider time, ILogger logger)
 {
@@ -24,7 +24,7 @@ internal sealed class BrokerRegistration(
     private long _lastResponse = time.GetTimestamp();
     private volatile bool _isLeaving;
 
-    /// <summary>What the controller last said of this broker.</summary>
+    /// <summary>This broker's status in the last heartbeat response.</summary>
     internal BeatAnswer Standing => (BeatAnswer)Volatile.Read(ref _answer);
 
     /// <summary>True when no controller has responded for longer than a failover takes. Never true for a broker without peers.</summary>
@@ -32,11 +32,13 @@ internal sealed class BrokerRegistration(
 
     private TimeSpan TimeSinceResponse => time.GetElapsedTime(Volatile.Read(ref _lastResponse));
 
-    /// <summary>Up to where the controller's metadata were committed when it had registered this broker.</summary>
+    /// <summary>The controller's commit index after it registered this broker.</summary>
     internal LogIndex RegisteredAt { get; private set; }
 
-    /// <summary>Registers; waits for a controller for as long as it takes, and for another process of the same number to be given up.</summary>
-    /// <exception cref="BrokerStartException">The cluster refuses this broker.</exception>
+    /// <summary>
+    /// Registers the broker. Waits indefinitely for a controller, and for a limited time for another process with the same id to expire.
+    /// </summary>
+    /// <exception cref="BrokerStartException">The cluster rejects this broker.</exception>
     internal async Task RegisterAsync(BrokerImage broker, CancellationToken cancellationToken)
     {
         _broker = broker;
@@ -52,14 +54,14 @@ internal sealed class BrokerRegistration(
         }
     }
 
-    /// <summary>Tells the controller from time to time that the broker lives, until <paramref name="cancellationToken"/> ends it.</summary>
+    /// <summary>Sends periodic heartbeats until <paramref name="cancellationToken"/> is cancelled.</summary>
     internal void StartBeating(CancellationToken cancellationToken) => _loop = Task.Run(() => BeatAsync(cancellationToken), CancellationToken.None);
 
-    /// <summary>Completes when the beating has ended.</summary>
+    /// <summary>Completes when the heartbeat loop has stopped.</summary>
     internal Task StoppedAsync() => _loop;
 
-    /// <summary>Says that this broker is about to leave, now and with every beat that follows.</summary>
-    /// <exception cref="MetadataUnavailableException">No controller heard it.</exception>
+    /// <summary>Reports that this broker is shutting down, now and in every later heartbeat.</summary>
+    /// <exception cref="MetadataUnavailableException">No controller responded.</exception>
     internal Task LeaveAsync(CancellationToken cancellationToken)
     {
         _isLeaving = true;
@@ -85,12 +87,12 @@ internal sealed class BrokerRegistration(
                 await BeatOnceAsync(options.BeatInterval * 2, cancellationToken);
                 if (Standing == BeatAnswer.Unknown && !_isLeaving) await RegisterAgainAsync(cancellationToken);
 
-                // Until the broker is in use, report again at once: it may be up to date by now.
+                // While fenced, send heartbeats more often, so that the broker is unfenced as soon as it catches up.
                 await Task.Delay(Standing == BeatAnswer.Active || _isLeaving ? options.BeatInterval : options.RetryInterval, time, cancellationToken);
             }
             catch (MetadataUnavailableException e)
             {
-                // An ordinary failover is shorter than a session.
+                // Do not warn about an ordinary failover, which is shorter than the session timeout.
                 if (TimeSinceResponse >= options.Timeout) Log.NoController(logger, e.Error);
                 await Pause(cancellationToken);
             }
@@ -135,7 +137,7 @@ internal sealed class BrokerRegistration(
         }
         catch (OperationCanceledException)
         {
-            // The loop's condition ends it.
+            // The heartbeat loop checks the token and exits.
         }
     }
 
@@ -145,24 +147,26 @@ internal sealed class BrokerRegistration(
             : $"The cluster refused this broker: {result.Message ?? result.Error.ToString()}");
 }
 
-/// <summary>Times of brokers' sessions with the controller.</summary>
+/// <summary>Timing of broker sessions with the controller.</summary>
 internal sealed record SessionOptions
 {
-    /// <summary>Silence after which the controller fences a broker: several lost beats, and longer than any pause that heals by itself.</summary>
+    /// <summary>
+    /// The time without heartbeats after which the controller fences a broker. Covers several missed heartbeats and transient pauses.
+    /// </summary>
     internal TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(6);
 
     /// <summary>Time without a controller's response after which a broker treats its metadata as stale.</summary>
     internal TimeSpan ControllerTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How often a broker that is in use says that it lives.</summary>
+    /// <summary>The heartbeat interval of an unfenced broker.</summary>
     internal TimeSpan BeatInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How soon something is tried again.</summary>
+    /// <summary>The delay between retries.</summary>
     internal TimeSpan RetryInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long one question to the controller may take, all attempts included.</summary>
+    /// <summary>The timeout for one controller call, including retries.</summary>
     internal TimeSpan AskPatience { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a start waits for the other broker of its number to be given up; longer than <see cref="Timeout"/>.</summary>
+    /// <summary>The time that startup waits for another broker with the same id to expire. Longer than <see cref="Timeout"/>.</summary>
     internal TimeSpan DuplicatePatience { get; init; } = TimeSpan.FromSeconds(12);
 }

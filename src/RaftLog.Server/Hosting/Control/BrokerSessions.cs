@@ -4,14 +4,14 @@ using RaftLog.Primitives;
 namespace RaftLog.Server.Hosting.Control;
 
 /// <summary>
-/// When the controller last heard of each broker. Soft state: it begins anew, with grace for everybody, whenever a broker becomes the
-/// controller. Any thread.
+/// Tracks each broker's last heartbeat on the controller. This is soft state: a new controller starts empty and gives every broker a full grace
+/// period. Thread-safe.
 /// </summary>
-/// <param name="time">The clock; only its monotonic side is used.</param>
-/// <param name="timeout">Silence after which a broker is fenced.</param>
+/// <param name="time">The clock; only monotonic timestamps are used.</param>
+/// <param name="timeout">The time without heartbeats after which a broker is fenced.</param>
 internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
 {
-    /// <summary>A process that was heard this recently counts as alive when another one registers as the same broker.</summary>
+    /// <summary>A process with a heartbeat this recent blocks other registrations of the same broker id.</summary>
     private static readonly TimeSpan LivesStill = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -20,9 +20,9 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
     private long _begun;
     private LogIndex _takenOverAt;
 
-    /// <summary>Forgets everything when <paramref name="term"/> is another one than before.</summary>
+    /// <summary>Resets all sessions if <paramref name="term"/> has changed.</summary>
     /// <param name="term">The term this broker leads the metadata group in.</param>
-    /// <param name="committed">The last committed index; a broker has to have applied that much to be up to date.</param>
+    /// <param name="committed">The commit index that a broker must apply to count as caught up.</param>
     internal void Begin(Term term, LogIndex committed)
     {
         lock (_lock)
@@ -33,7 +33,7 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
         }
     }
 
-    /// <summary>False when another process of the same broker, or one with another data directory, was heard just now.</summary>
+    /// <summary>False if a different process recently sent a heartbeat for this broker id and is not stopping.</summary>
     internal bool MayRegister(NodeId node, Guid incarnation)
     {
         lock (_lock)
@@ -45,13 +45,13 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
         }
     }
 
-    /// <summary>A broker's registration is committed at or before <paramref name="index"/>.</summary>
+    /// <summary>Starts the session of a broker whose registration committed at or before <paramref name="index"/>.</summary>
     internal void Registered(NodeId node, Guid incarnation, LogIndex index)
     {
         lock (_lock) _sessions[node] = new Session(incarnation, time.GetTimestamp(), LogIndex.Zero, index, IsStopping: false);
     }
 
-    /// <summary>A registered broker lives. False when another process has registered as that broker since.</summary>
+    /// <summary>Records a heartbeat. Returns false if another process has since registered as that broker.</summary>
     internal bool Heard(NodeId node, in BrokerBeat beat)
     {
         lock (_lock)
@@ -60,13 +60,13 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
             if (isKnown && session.Incarnation != beat.Incarnation) return false;
             var required = isKnown ? session.Required : _takenOverAt;
 
-            // A beat that was sent again may arrive after the one that says goodbye, and no process takes that back.
+            // IsStopping is sticky: a retried heartbeat may arrive after the shutdown heartbeat, and a shutdown is never cancelled.
             _sessions[node] = new Session(beat.Incarnation, time.GetTimestamp(), beat.Applied, required, beat.IsStopping || session.IsStopping);
             return true;
         }
     }
 
-    /// <summary>Whether the fence of a broker has to change, and to what; null when it is as it should be.</summary>
+    /// <summary>Returns true to fence the broker, false to unfence it, or null for no change.</summary>
     internal bool? DueFence(BrokerImage broker)
     {
         lock (_lock)

@@ -8,13 +8,10 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Hosting.Control;
 
-/// <summary>
-/// Asks the controller, wherever it is: finds it, follows it when it moves, and gives up after a while. Any thread.
-/// </summary>
+/// <summary>The controller RPC client. Locates the controller and retries across failovers until a timeout. Thread-safe.</summary>
 /// <remarks>
-/// A broker that the metadata group has taken in knows the group's leader by itself; one that has not, asks the others. A request whose
-/// connection breaks is sent again, so it may be carried out twice: the controller's decisions allow for that, and callers that cannot are told that
-/// it was sent again.
+/// A member of the metadata group learns the leader from its replica; a non-member queries the other brokers. A request is resent if its connection
+/// breaks, so it may execute twice. The controller's decisions tolerate that, and the result flags the retry for callers that do not.
 /// </remarks>
 internal sealed class ControllerCalls(
     PeerIdentity self, StateMachineReplica group, PeerCallDispatcher dispatcher, IPeerCalls peers, PeerBook? book, TimeProvider time, ILogger logger)
@@ -24,15 +21,15 @@ internal sealed class ControllerCalls(
     private static readonly TimeSpan GlanceInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan FindMax = TimeSpan.FromSeconds(1);
 
-    // The controller that another broker named. What the local replica knows goes first, unless that leads nowhere: a member that was removed hears
-    // of no later leader.
+    // The controller that another broker reported. The local replica's leader takes precedence unless calling it failed, because a removed member
+    // never learns of later leaders.
     private int _hint = NodeId.None.Value;
     private int _unhelpful = NodeId.None.Value;
 
     /// <summary>Runs before a registration is sent to another broker, so that no broker registers with the controller of another metadata history (ADR 0030).</summary>
     internal required Func<NodeId, CancellationToken, Task> BeforeRegistering { get; init; }
 
-    /// <summary>Answers other brokers that look for the controller.</summary>
+    /// <summary>Registers the handlers that let other brokers find the controller.</summary>
     internal void Register(MetadataState metadata)
     {
         dispatcher.Register(PeerCallKind.FindController, (_, _, _) => ValueTask.FromResult(Envelope(metadata, ErrorCode.None, default)));
@@ -52,8 +49,8 @@ internal sealed class ControllerCalls(
         };
     }
 
-    /// <summary>Asks, for at most <paramref name="patience"/>. Does not wait for this broker's metadata to follow.</summary>
-    /// <exception cref="MetadataUnavailableException">No controller in time, or it could not decide.</exception>
+    /// <summary>Calls the controller, with <paramref name="patience"/> as the timeout. Does not wait for the local metadata to catch up.</summary>
+    /// <exception cref="MetadataUnavailableException">No controller responded in time, or the decision failed.</exception>
     internal async Task<ControllerEnvelope> AskAsync(
         PeerCallKind kind, ReadOnlyMemory<byte> request, TimeSpan patience, CancellationToken cancellationToken)
     {
@@ -76,7 +73,7 @@ internal sealed class ControllerCalls(
 
                 Volatile.Write(ref _unhelpful, controller.Value);
 
-                // A deposed controller may have carried the request out, too: its successor commits what it had appended.
+                // Even a deposed controller may have executed the request: its successor can commit the entries it appended.
                 isRepeated = true;
             }
 
@@ -124,8 +121,8 @@ internal sealed class ControllerCalls(
     }
 
     /// <summary>
-    /// A broker that is no seed may lead the metadata, or need this one's vote to do so. It is in the metadata, which this broker may lack: then it can neither
-    /// ask that broker nor answer it, and would lack them for ever.
+    /// Learns broker addresses from a peer. A non-seed broker may lead the metadata group, or need this broker's vote, and its address is only in the
+    /// metadata. Without that address, this broker could never reach it to get the metadata.
     /// </summary>
     private async Task LearnAsync(NodeId other, CancellationToken cancellationToken)
     {
@@ -135,7 +132,7 @@ internal sealed class ControllerCalls(
         }
         catch (Exception e) when (e is PeerCallException or MetadataFormatException)
         {
-            // It is of an earlier release, or gone: another one may know.
+            // The peer is down or runs an earlier release. Another peer may have the list.
         }
     }
 
@@ -159,7 +156,7 @@ internal sealed class ControllerCalls(
                 return null;
             }
 
-            await abandon.CancelAsync(); // Not for the call, which is over, but for the timer of the last glance.
+            await abandon.CancelAsync(); // The call is complete; this cancels the pending polling timer.
             return ControllerEnvelope.Decode(await call);
         }
         catch (Exception e) when (e is PeerCallException or MalformedMessageException)
@@ -169,7 +166,7 @@ internal sealed class ControllerCalls(
         }
     }
 
-    /// <summary>A controller that was paused or cut off never answers; its successor will.</summary>
+    /// <summary>True if there is a new controller. A paused or isolated controller never responds, so the call must go to its successor.</summary>
     private bool HasMoved(NodeId asked) => KnownLeader() is { IsNone: false } leader && leader != asked;
 
     private NodeId KnownLeader() => group.Status.Leader is var leader && leader.Value != Volatile.Read(ref _unhelpful) ? leader : NodeId.None;

@@ -10,17 +10,17 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Server.Hosting.Control;
 
 /// <summary>
-/// What the controller does when brokers ask: registers them, takes their heartbeats and reports, hands out producer ids, and creates internal
-/// topics. Answers on every broker; only the controller's pump decides.
+/// Handles brokers' RPCs to the controller: registration, heartbeats, partition reports, producer id allocation and topic auto-creation. Registered
+/// on every broker, but only the controller's pump makes decisions.
 /// </summary>
 /// <param name="state">The metadata.</param>
-/// <param name="group">Their group.</param>
+/// <param name="group">The metadata Raft group.</param>
 /// <param name="decider">Decides while this broker is the controller.</param>
-/// <param name="sessions">Who was heard when; null for a broker that is alone, which needs nobody to say that it lives.</param>
-/// <param name="clocks">What the brokers' clocks show.</param>
+/// <param name="sessions">The heartbeat sessions; null for a standalone broker, which sends no heartbeats.</param>
+/// <param name="clocks">Tracks clock skew between brokers.</param>
 /// <param name="voters">The brokers the cluster was formed with.</param>
-/// <param name="clusterId">The cluster, for the log.</param>
-/// <param name="logger">The log.</param>
+/// <param name="clusterId">The cluster id, for logging.</param>
+/// <param name="logger">The logger.</param>
 internal sealed class ControllerDesk(
     MetadataState state,
     StateMachineReplica group,
@@ -61,7 +61,7 @@ internal sealed class ControllerDesk(
             await group.ConfirmLeadingAsync() ? ReadOnlyMemory<byte>.Empty : throw new MetadataUnavailableException(ErrorCode.NotController));
     }
 
-    /// <summary>A new topic's id: random and usable.</summary>
+    /// <summary>Generates a random, valid topic id.</summary>
     internal static Guid NewTopicId()
     {
         while (true)
@@ -71,7 +71,9 @@ internal sealed class ControllerDesk(
         }
     }
 
-    /// <summary>How many brokers are meant to vote: coordinators' topics wait for as many to be registered, up to their replicas.</summary>
+    /// <summary>
+    /// The intended number of voters. Creating an internal topic waits for that many registered brokers, up to its replication factor.
+    /// </summary>
     private int SeedsOf(MetadataMachine machine) => Math.Max(1, machine.Image.MetadataVoters.IsEmpty ? voters.Count : machine.Image.MetadataVoters.Count);
 
     private async ValueTask<ReadOnlyMemory<byte>> RegisterBrokerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
@@ -107,7 +109,7 @@ internal sealed class ControllerDesk(
     }
 
     /// <summary>
-    /// A broker is in use once it reports that it is up to date. One that was in use, and comes back with the same directory, stays in use.
+    /// A broker starts fenced until it reports that it has caught up. An unfenced broker that restarts with the same data directory stays unfenced.
     /// </summary>
     private bool StartsFenced(MetadataImage image, BrokerImage broker) =>
         sessions is not null && !(image.TryGetBroker(broker.Id, out var known) && known.NodeUuid == broker.NodeUuid && !known.IsFenced);

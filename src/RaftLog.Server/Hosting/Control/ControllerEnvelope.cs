@@ -5,18 +5,18 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Hosting.Control;
 
 /// <summary>
-/// What every answer of a controller is wrapped with: error int16 · controller int32, as the answering broker knows it · index int64, up to
-/// which the asking broker's metadata have to follow · the answer itself. Big-endian.
+/// The envelope of every controller response. Big-endian: error int16 · controller id int32, as known to the responder · index int64, which the
+/// caller's metadata must reach · response body.
 /// </summary>
-/// <param name="Error">NONE, or why there is no answer.</param>
+/// <param name="Error">NONE, or the reason the call failed.</param>
 /// <param name="Controller">The leader of the metadata group; none when unknown.</param>
-/// <param name="Index">The last committed index of the metadata when the answer was made (inclusive).</param>
-/// <param name="Answer">The answer; empty with an error.</param>
+/// <param name="Index">The metadata commit index (inclusive) at the time of the response.</param>
+/// <param name="Answer">The response body; empty on error.</param>
 internal readonly record struct ControllerEnvelope(ErrorCode Error, NodeId Controller, LogIndex Index, ReadOnlyMemory<byte> Answer)
 {
     private const int HeaderBytes = 2 + 4 + 8;
 
-    /// <summary>For the asking broker alone, and not among the bytes: see <see cref="Cluster.ControllerAnswer"/>.</summary>
+    /// <summary>Set by the caller and not serialized; see <see cref="Cluster.ControllerAnswer"/>.</summary>
     internal bool IsRepeated { get; init; }
 
     internal ReadOnlyMemory<byte> Encode()

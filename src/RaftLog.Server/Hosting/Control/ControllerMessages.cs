@@ -7,7 +7,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Hosting.Control;
 
-/// <summary>A broker registers. Bytes: incarnation 16 · the registration as one metadata record.</summary>
+/// <summary>A broker registration request. Bytes: incarnation 16 · the registration as one metadata record.</summary>
 internal sealed record RegistrationRequest(Guid Incarnation, BrokerImage Broker)
 {
     private const int UuidBytes = 16;
@@ -32,7 +32,7 @@ internal sealed record RegistrationRequest(Guid Incarnation, BrokerImage Broker)
     }
 }
 
-/// <summary>Brokers that are registered. Bytes: a metadata record for each.</summary>
+/// <summary>Encodes the registered brokers. Bytes: one metadata record each.</summary>
 internal static class RegisteredBrokersCodec
 {
     internal static ReadOnlyMemory<byte> Encode(IEnumerable<BrokerImage> brokers)
@@ -42,12 +42,12 @@ internal static class RegisteredBrokersCodec
         return output.WrittenMemory;
     }
 
-    /// <exception cref="MetadataFormatException">The bytes are damaged, or of a release later than this.</exception>
+    /// <exception cref="MetadataFormatException">The data is corrupt or from a later release.</exception>
     internal static IEnumerable<BrokerImage> Decode(ReadOnlyMemory<byte> bytes) =>
         MetadataRecordCodec.Read(bytes).OfType<RegisterBrokerRecord>().Select(static record => record.Broker);
 }
 
-/// <summary>An outcome in Kafka's terms. Bytes: error int16 · message, a nullable compact string.</summary>
+/// <summary>Encodes a Kafka error code and message. Bytes: error int16 · message, a nullable compact string.</summary>
 internal static class ResultCodec
 {
     internal static ReadOnlyMemory<byte> Encode(MetadataResult result)
@@ -68,16 +68,16 @@ internal static class ResultCodec
 }
 
 /// <summary>
-/// A broker lives. Bytes: uuid 16 · incarnation 16 · applied int64 · state int8 · clock int64, ms since the Unix epoch. Earlier releases end before the clock,
-/// and read no further.
+/// A broker heartbeat. Bytes: uuid 16 · incarnation 16 · applied int64 · state int8 · clock int64, ms since the Unix epoch. Earlier releases neither
+/// write nor read the clock.
 /// </summary>
-/// <param name="NodeUuid">Of its data directory.</param>
-/// <param name="Incarnation">Of its process.</param>
-/// <param name="Applied">Up to where it has applied the metadata, partitions opened (inclusive).</param>
-/// <param name="IsStopping">True when it is about to leave.</param>
+/// <param name="NodeUuid">The id of the broker's data directory.</param>
+/// <param name="Incarnation">The id of the broker's process.</param>
+/// <param name="Applied">The last metadata index that the broker has applied, including opening its partitions.</param>
+/// <param name="IsStopping">True when the broker is shutting down.</param>
 internal readonly record struct BrokerBeat(Guid NodeUuid, Guid Incarnation, LogIndex Applied, bool IsStopping)
 {
-    /// <summary>What its wall clock shows; null from a broker of an earlier release.</summary>
+    /// <summary>The broker's wall-clock time; null from earlier releases.</summary>
     internal DateTimeOffset? Clock { get; init; }
 
     internal ReadOnlyMemory<byte> Encode()
@@ -100,21 +100,21 @@ internal readonly record struct BrokerBeat(Guid NodeUuid, Guid Incarnation, LogI
         return reader.Remaining == 0 ? beat : beat with { Clock = ClockOf(reader.ReadInt64()) };
     }
 
-    /// <summary>A clock may show anything, and still say how wrong it is.</summary>
+    /// <summary>Clamps out-of-range times, so that even a wildly wrong clock is reported as skew.</summary>
     private static DateTimeOffset ClockOf(long unixMs) => DateTimeOffset.FromUnixTimeMilliseconds(
         Math.Clamp(unixMs, DateTimeOffset.MinValue.ToUnixTimeMilliseconds(), DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
 }
 
-/// <summary>What the controller thinks of a broker that lives. One byte on the wire; numbers are never reused.</summary>
+/// <summary>A broker's status in a heartbeat response. One byte on the wire; numbers are never reused.</summary>
 internal enum BeatAnswer : byte
 {
-    /// <summary>Registered, and in use.</summary>
+    /// <summary>Registered and unfenced.</summary>
     Active = 0,
 
-    /// <summary>Registered, and not yet, or no longer, in use.</summary>
+    /// <summary>Registered but fenced.</summary>
     Fenced = 1,
 
-    /// <summary>Not registered under this identity: register (again).</summary>
+    /// <summary>Not registered with this identity; the broker must register again.</summary>
     Unknown = 2,
 }
 
@@ -139,7 +139,7 @@ internal static class ProducerIdBlockCodec
     }
 }
 
-/// <summary>Names of topics wanted. Bytes: count, then a compact string each.</summary>
+/// <summary>Encodes the names of topics to create. Bytes: count, then a compact string each.</summary>
 internal static class TopicNamesCodec
 {
     internal static ReadOnlyMemory<byte> Encode(IReadOnlyCollection<string> names)
@@ -161,7 +161,9 @@ internal static class TopicNamesCodec
     }
 }
 
-/// <summary>What became of topics wanted. Bytes: count, then name · id 16 · error int16 · message · partitions int32 · replicas int16 each.</summary>
+/// <summary>
+/// Encodes topic creation results. Bytes: count, then name · id 16 · error int16 · message · partitions int32 · replicas int16 each.
+/// </summary>
 internal static class CreatedTopicsCodec
 {
     internal static ReadOnlyMemory<byte> Encode(IReadOnlyCollection<CreateTopicResult> results)
@@ -204,7 +206,7 @@ internal static class CreatedTopicsCodec
     }
 }
 
-/// <summary>Deleted topics a broker no longer has anything of. Bytes: count, then 16 each.</summary>
+/// <summary>Encodes the ids of deleted topics that a broker has fully removed. Bytes: count, then 16 each.</summary>
 internal static class TopicIdsCodec
 {
     internal static ReadOnlyMemory<byte> Encode(IReadOnlyCollection<Guid> ids)
@@ -226,10 +228,10 @@ internal static class TopicIdsCodec
     }
 }
 
-/// <summary>Counts that strangers' bytes state.</summary>
+/// <summary>Reads and validates element counts from untrusted input.</summary>
 internal static class MessageCount
 {
-    /// <exception cref="MalformedMessageException">There are not enough bytes left for that many.</exception>
+    /// <exception cref="MalformedMessageException">The remaining bytes cannot hold that many elements.</exception>
     internal static int Read(ref KafkaReader reader, int itemBytesMin)
     {
         var stated = reader.ReadUnsignedVarint();

@@ -9,18 +9,17 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.Hosting.Control;
 
 /// <summary>
-/// What the controller does by itself, a few times a second: fences brokers that are silent, gives new seeds their votes and partitions the
-/// witnesses that they lack, and keeps the metadata group's members in line with who is registered. Idle on every other broker. Fencing never moves
-/// leadership.
+/// The controller's periodic tasks, run a few times per second: fences brokers that miss heartbeats, makes new seeds voters, assigns missing
+/// witnesses, and aligns the metadata group's membership with the registered brokers. Idle on other brokers. Fencing never changes leadership.
 /// </summary>
 /// <param name="self">This broker.</param>
-/// <param name="seeds">The numbers in its <c>cluster.seeds</c>.</param>
+/// <param name="seeds">The broker ids in <c>cluster.seeds</c>.</param>
 /// <param name="state">The metadata.</param>
-/// <param name="group">Their group.</param>
+/// <param name="group">The metadata Raft group.</param>
 /// <param name="decider">Decides while this broker is the controller.</param>
-/// <param name="sessions">Who was heard when.</param>
+/// <param name="sessions">The heartbeat sessions.</param>
 /// <param name="time">The clock.</param>
-/// <param name="logger">The log.</param>
+/// <param name="logger">The logger.</param>
 internal sealed class ControllerWatch(
     NodeId self,
     ImmutableSortedSet<int> seeds,
@@ -33,13 +32,13 @@ internal sealed class ControllerWatch(
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long a broker that is not the controller looks away at most; the first entry of its own term ends that at once.</summary>
+    /// <summary>The longest sleep on a non-controller. If the broker is elected, the first entry of its term wakes it immediately.</summary>
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(2);
 
     private Task _loop = Task.CompletedTask;
     private MetadataImage? _withWitnesses;
 
-    /// <summary>Watches until <paramref name="cancellationToken"/> ends it.</summary>
+    /// <summary>Runs the loop until <paramref name="cancellationToken"/> is cancelled.</summary>
     internal void Start(CancellationToken cancellationToken) => _loop = Task.Run(() => RunAsync(cancellationToken), CancellationToken.None);
 
     /// <summary>Completes when the loop has ended.</summary>
@@ -63,13 +62,13 @@ internal sealed class ControllerWatch(
         await SeatSeedsAsync(image, cancellationToken);
         await KeepWitnessesAsync(image, cancellationToken);
 
-        // Proposed only once the last change is committed: the group would refuse it before.
+        // The group rejects a membership change until the previous change is committed.
         var members = await group.DescribeMembersAsync();
         if (MetadataMembership.NextChange(group.Status.Configuration, image, members, self) is not { } change) return;
         if (await group.ChangeConfigurationAsync(change) == ProposeResult.Accepted) Log.MembersChange(logger, Describe(change));
     }
 
-    /// <summary>Brokers that <c>cluster.seeds</c> names are to vote on the metadata, once they are up to date.</summary>
+    /// <summary>Makes the brokers in <c>cluster.seeds</c> metadata voters once they have caught up.</summary>
     private async Task SeatSeedsAsync(MetadataImage image, CancellationToken cancellationToken)
     {
         var seats = MetadataMachine.FindSeats(image, seeds);
@@ -78,7 +77,7 @@ internal sealed class ControllerWatch(
         Log.SeedsSeated(logger, string.Join(", ", seats));
     }
 
-    /// <summary>Partitions without the witness that they need get one, some at each look (ADR 0012).</summary>
+    /// <summary>Assigns missing witnesses, to a limited number of partitions per round (ADR 0012).</summary>
     private async Task KeepWitnessesAsync(MetadataImage image, CancellationToken cancellationToken)
     {
         if (ReferenceEquals(image, _withWitnesses)) return;
@@ -110,17 +109,17 @@ internal sealed class ControllerWatch(
                 }
                 catch (MetadataUnavailableException)
                 {
-                    // Another broker is the controller now, and does the same.
+                    // Another broker is now the controller and takes over these tasks.
                 }
             }
         }
         catch (OperationCanceledException)
         {
-            // The broker stops.
+            // The broker is stopping.
         }
     }
 
-    /// <summary>Most brokers are not the controller: they wake when the metadata change, or they would wake for nothing all day.</summary>
+    /// <summary>Waits for the next round. Non-controllers sleep longer and wake on metadata changes, to avoid needless wake-ups.</summary>
     private async Task PauseAsync(Task advanced, CancellationToken cancellationToken)
     {
         if (group.Status.CanServe)

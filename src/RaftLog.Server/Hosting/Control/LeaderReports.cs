@@ -10,12 +10,12 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.Hosting.Control;
 
 /// <summary>
-/// Carries what the partitions led here have to tell, and which deletions are done, to the controller: gathered for a moment, sent again until the
-/// controller has committed them, so that a new controller need not be told again. Reports that the metadata already contain are not sent.
+/// Sends local leaders' partition reports and completed topic deletions to the controller. They are batched briefly and retried until committed, so a
+/// new controller does not need them resent. Reports already in the metadata are skipped.
 /// </summary>
 internal sealed class LeaderReports : IDisposable
 {
-    /// <summary>Reports in one call: with 3 replicas about 1 MiB.</summary>
+    /// <summary>The maximum number of reports per call; about 1 MiB with 3 replicas.</summary>
     private const int RowsMax = 5_000;
 
     private static readonly TimeSpan GatherInterval = TimeSpan.FromMilliseconds(50);
@@ -33,24 +33,24 @@ internal sealed class LeaderReports : IDisposable
     private ImmutableHashSet<Guid> _deleted = [];
     private Task _loop = Task.CompletedTask;
 
-    /// <param name="host">Whose reports to carry; null for a broker that is alone: nobody asks who else might lead.</param>
-    /// <param name="metadata">What is known already.</param>
-    /// <param name="calls">The way to the controller.</param>
+    /// <param name="host">The source of the reports; null for a standalone broker, which is the only possible leader.</param>
+    /// <param name="metadata">The metadata, used to skip known reports.</param>
+    /// <param name="calls">The controller RPC client.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="logger">The log.</param>
+    /// <param name="logger">The logger.</param>
     internal LeaderReports(ReplicationHost? host, MetadataState metadata, ControllerCalls calls, TimeProvider time, ILogger logger)
     {
         (_host, _metadata, _calls, _time, _logger) = (host, metadata, calls, time, logger);
         if (host is not null) host.ReportsPending += Wake;
     }
 
-    /// <summary>Sends until <paramref name="cancellationToken"/> ends it.</summary>
+    /// <summary>Sends reports until <paramref name="cancellationToken"/> is cancelled.</summary>
     internal void Start(CancellationToken cancellationToken) => _loop = Task.Run(() => RunAsync(cancellationToken), CancellationToken.None);
 
     /// <summary>Completes when the loop has ended.</summary>
     internal Task StoppedAsync() => _loop;
 
-    /// <summary>This broker has nothing left of these deleted topics.</summary>
+    /// <summary>Queues confirmation that this broker has fully removed these deleted topics.</summary>
     internal void Deleted(IEnumerable<Guid> topicIds)
     {
         lock (_lock) _deleted = _deleted.Union(topicIds);
@@ -64,8 +64,10 @@ internal sealed class LeaderReports : IDisposable
         _work.Dispose();
     }
 
-    /// <summary>True when the metadata show this report or a newer one. What they say is not compared: this broker follows them with a delay, and
-    /// a set of replicas that shrinks and grows again says the same as before.</summary>
+    /// <summary>
+    /// True if the metadata contains this report or a newer one. Compares report numbers, not contents: local metadata lags, and an ISR that shrinks
+    /// and then expands would look unchanged.
+    /// </summary>
     internal static bool IsKnown(MetadataImage image, PartitionReport report)
     {
         if (!image.TryGetTopic(report.Group.TopicId, out var topic) || report.Group.Partition >= topic.Partitions.Length) return false;
@@ -81,7 +83,7 @@ internal sealed class LeaderReports : IDisposable
         }
         catch (Exception e) when (e is SemaphoreFullException or ObjectDisposedException)
         {
-            // It is awake already, or will not wake any more.
+            // The loop is already signalled or has stopped.
         }
     }
 
@@ -100,11 +102,11 @@ internal sealed class LeaderReports : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // The broker stops.
+            // The broker is stopping.
         }
     }
 
-    /// <summary>Sends what is pending; false when something has to be sent again.</summary>
+    /// <summary>Sends the pending reports and deletions. Returns false if a retry is needed.</summary>
     private async Task<bool> SendAsync(CancellationToken cancellationToken)
     {
         var taken = new List<PartitionReport>();
@@ -140,13 +142,13 @@ internal sealed class LeaderReports : IDisposable
             if (result.Error == ErrorCode.BrokerIdNotRegistered) return false;
             if (!result.Succeeded && batch.Length > 1)
             {
-                // One bad row spoils its batch: the halves tell which.
+                // One bad row fails the whole batch, so bisect to find it.
                 batches.Push(batch[..(batch.Length / 2)]);
                 batches.Push(batch[(batch.Length / 2)..]);
                 continue;
             }
 
-            // A single row is refused when another leader was faster; its successor reports for itself.
+            // A single row is rejected when another leader has already reported. Drop it; the new leader sends its own reports.
             if (!result.Succeeded) Log.ReportRefused(_logger, batch[0].Group, result.Message ?? result.Error.ToString());
             foreach (var report in batch) _pending.Remove(report.Group);
         }

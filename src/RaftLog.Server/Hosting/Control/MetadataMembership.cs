@@ -5,15 +5,15 @@ using RaftLog.Raft;
 namespace RaftLog.Server.Hosting.Control;
 
 /// <summary>
-/// Decides which change of members the metadata group's leader makes next, until every registered broker has the log and the intended ones vote. One
-/// step at a time; pure.
+/// Chooses the metadata group's next membership change, one step at a time, until every registered broker is a member and the intended brokers are
+/// voters. Pure.
 /// </summary>
 internal static class MetadataMembership
 {
-    /// <summary>The next change; null when all is as it should be, or has to wait.</summary>
+    /// <summary>Returns the next change, or null if none is needed or currently possible.</summary>
     /// <param name="current">The group's configuration.</param>
-    /// <param name="image">The committed metadata: who is registered, and who is to vote.</param>
-    /// <param name="members">What the leader knows of the members.</param>
+    /// <param name="image">The committed metadata, with the registered brokers and intended voters.</param>
+    /// <param name="members">The leader's view of each member's progress.</param>
     /// <param name="self">The leader.</param>
     internal static RaftConfigurationChange? NextChange(
         RaftConfiguration current, MetadataImage image, IReadOnlyList<PeerProgress> members, NodeId self)
@@ -25,7 +25,7 @@ internal static class MetadataMembership
             Promote(current, image, members), .. Demote(current, image, self),
         ];
 
-        // A change that would cost the quorum waits, and must not hold up the later ones: they may bring the voters that it waits for.
+        // Skip changes that would lose the quorum. They must not block later changes, which may add the voters they need.
         return Array.Find(due, change => change?.KeepsQuorum(current, IsAvailable) == true);
 
         // A dead voter looks healthy for up to an election timeout. A voter that has the whole log was alive after the change was requested.
@@ -33,14 +33,14 @@ internal static class MetadataMembership
     }
 
     /// <summary>
-    /// A broker that is registered with another data directory than the one that is a member: the old one will not come back. It goes first, by
-    /// a change of its own, so that no acknowledgement passes from the old to the new.
+    /// Removes members whose broker has registered with a new data directory. The old member is removed first, in a separate change, so that the new
+    /// member inherits none of its acknowledgements.
     /// </summary>
     private static IEnumerable<RaftConfigurationChange> RemoveReplaced(RaftConfiguration current, MetadataImage image, NodeId self) => current.AllMembers()
         .Where(member => member.Node != self && image.TryGetBroker(member.Node, out var broker) && broker.NodeUuid != member.ReplicaUuid)
         .Select(Without);
 
-    /// <summary>A broker that was unregistered; a voter that never registered may still be on its way.</summary>
+    /// <summary>Removes unregistered brokers. Intended voters are kept, because they may not have registered yet.</summary>
     private static IEnumerable<RaftConfigurationChange> RemoveUnregistered(RaftConfiguration current, MetadataImage image, NodeId self) => current.AllMembers()
         .Where(member => member.Node != self && !image.TryGetBroker(member.Node, out _) && !image.MetadataVoters.Contains(member.Node.Value))
         .Select(Without);
@@ -52,8 +52,8 @@ internal static class MetadataMembership
     }
 
     /// <summary>
-    /// Only learners that keep up become voters: one that does not would take a vote away from the majority. They do so together, and in a
-    /// number that leaves the voters odd as long as others are awaited: two voters stop when either is lost, one only when it is lost itself.
+    /// Promotes in-sync learners in one change; a lagging voter would make the majority harder to reach. Keeps the voter count odd while more voters
+    /// are expected, because two voters are less available than one: losing either stops the group.
     /// </summary>
     private static RaftConfigurationChange? Promote(RaftConfiguration current, MetadataImage image, IReadOnlyList<PeerProgress> members)
     {
@@ -65,7 +65,7 @@ internal static class MetadataMembership
         bool IsWanted(Member member) => image.MetadataVoters.Contains(member.Node.Value);
     }
 
-    /// <summary>A voter that should not vote becomes a learner, once an intended voter votes.</summary>
+    /// <summary>Demotes unwanted voters to learners, once an intended voter other than the leader is voting.</summary>
     private static IEnumerable<RaftConfigurationChange> Demote(RaftConfiguration current, MetadataImage image, NodeId self) =>
         current.Voters.Any(voter => image.MetadataVoters.Contains(voter.Node.Value) && voter.Node != self)
             ? current.Voters.Where(voter => !image.MetadataVoters.Contains(voter.Node.Value)).Select(static voter => Without(voter) with { AddLearners = [voter] })

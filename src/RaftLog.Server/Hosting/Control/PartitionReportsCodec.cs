@@ -7,8 +7,8 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Hosting.Control;
 
 /// <summary>
-/// What leaders report. Bytes: count, then of each: topic id 16 · partition int32 · term int32 · configuration index int64 · number int64 · in-sync nodes,
-/// a count and int32 each · voters and learners, a count and (node int32, uuid 16) each. Big-endian, counts in Kafka's compact form.
+/// Encodes leaders' partition reports. Bytes: count, then per report: topic id 16 · partition int32 · term int32 · configuration index int64 · number
+/// int64 · ISR, a count and int32 each · voters and learners, a count and (node int32, uuid 16) each. Big-endian, counts in Kafka's compact form.
 /// </summary>
 internal static class PartitionReportsCodec
 {
@@ -34,7 +34,7 @@ internal static class PartitionReportsCodec
         return output.WrittenMemory;
     }
 
-    /// <exception cref="MalformedMessageException">The bytes are no reports.</exception>
+    /// <exception cref="MalformedMessageException">The input is malformed.</exception>
     internal static ImmutableArray<PartitionReportRow> Decode(ReadOnlyMemory<byte> bytes)
     {
         const int RowBytesMin = 16 + 4 + 4 + 8 + 8 + 3;

@@ -8,8 +8,8 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Server.Hosting.Control;
 
 /// <summary>
-/// Who the other brokers are and where: the seeds of the configuration, then whoever is registered, then whom others know. Tells the network and the
-/// groups when that changes.
+/// The other brokers and their addresses. In order of precedence, the sources are the configured seeds, the registered brokers, and brokers learned
+/// from peers. Pushes changes to the network and the Raft groups.
 /// </summary>
 internal sealed class PeerBook
 {
@@ -36,13 +36,13 @@ internal sealed class PeerBook
     /// <summary>The other brokers; any thread.</summary>
     internal IEnumerable<NodeId> Others => Volatile.Read(ref _peers).Keys;
 
-    /// <summary>Before anything is known but the configuration: calls can be made.</summary>
+    /// <summary>Passes the configured seeds to the network, so that RPCs work before any metadata is available.</summary>
     internal void Begin() => _network.SetPeers(_seeds);
 
-    /// <summary>From here on the others' silence counts, and groups may sleep.</summary>
+    /// <summary>Enables failure detection for the peers, which allows Raft groups to quiesce.</summary>
     internal void Enter() => _host.SetPeers([.. Others]);
 
-    /// <summary>Takes in what is registered; any thread.</summary>
+    /// <summary>Updates the peers from the registered brokers. Thread-safe.</summary>
     internal void Follow(MetadataImage image)
     {
         lock (_gate)
@@ -54,7 +54,8 @@ internal sealed class PeerBook
     }
 
     /// <summary>
-    /// Takes in what another broker knows to be registered. It counts until the metadata here have that broker, or are as new as the controller's. Any thread.
+    /// Adds brokers learned from a peer. Each entry lasts until the local metadata contains that broker or catches up with the controller.
+    /// Thread-safe.
     /// </summary>
     internal void Hear(IEnumerable<BrokerImage> brokers)
     {
@@ -70,7 +71,7 @@ internal sealed class PeerBook
     }
 
     /// <summary>
-    /// The metadata here are as new as the controller's, so whoever was heard of and is not in them has left. Any thread.
+    /// Drops the brokers learned from peers. Called once the local metadata is current, so any broker missing from it has left. Thread-safe.
     /// </summary>
     internal void ForgetHeard()
     {
@@ -87,7 +88,7 @@ internal sealed class PeerBook
         var peers = _seeds.ToBuilder();
         foreach (var broker in _image.Brokers.Values)
         {
-            // The configuration is what people correct an address with, so it has the last word.
+            // Configured addresses take precedence, because operators use them to correct an address.
             if (broker.Id != _self && broker.Peer is { } endpoint) peers.TryAdd(broker.Id, endpoint);
         }
 

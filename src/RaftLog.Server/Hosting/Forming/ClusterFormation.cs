@@ -10,8 +10,8 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Server.Hosting.Forming;
 
 /// <summary>
-/// Brings a broker to where it knows its cluster: looks at the seeds, does what <see cref="FormingRules"/> say, and looks again. Also answers
-/// those who look at this broker, for as long as it runs.
+/// Bootstraps or discovers the cluster by polling the seeds and applying <see cref="FormingRules"/>. Also responds to other brokers' polls for the
+/// broker's lifetime.
 /// </summary>
 internal sealed class ClusterFormation
 {
@@ -34,11 +34,11 @@ internal sealed class ClusterFormation
         _self = new SeedDescription(directory.NodeId, directory.NodeUuid, Kept(directory));
     }
 
-    /// <summary>Answers other brokers that look at this one.</summary>
+    /// <summary>Registers the DescribeSeed handler.</summary>
     internal void Register(PeerCallDispatcher dispatcher) =>
         dispatcher.Register(PeerCallKind.DescribeSeed, (_, _, _) => ValueTask.FromResult(Volatile.Read(ref _self).Encode()));
 
-    /// <summary>A broker that is alone is its own cluster; blocks for a write when that is new.</summary>
+    /// <summary>Forms the single-node cluster of a standalone broker. Blocks on a disk write the first time.</summary>
     internal Formation FormAlone()
     {
         if (_self.Formation is { IsComplete: true } kept) return kept;
@@ -49,10 +49,10 @@ internal sealed class ClusterFormation
     }
 
     /// <summary>
-    /// Completes when the cluster is known and kept on this broker's disk. Waits for seeds for as long as it takes; blocks for its two writes, and
-    /// goes on wherever an answer or the clock completes its waits, so the simulator runs it on its one thread.
+    /// Completes once the cluster's formation is known and persisted locally. Waits indefinitely for the seeds, and blocks on up to two disk writes.
+    /// Continuations run inline on the thread that completes each wait, so the simulator can run this single-threaded.
     /// </summary>
-    /// <exception cref="BrokerStartException">The seeds contradict each other, or this broker.</exception>
+    /// <exception cref="BrokerStartException">The seeds conflict with each other or with this broker.</exception>
     internal async Task<Formation> RunAsync(CancellationToken cancellationToken)
     {
         var seeds = _options.Seeds.Select(s => new NodeId(s.Id)).ToImmutableArray();
@@ -82,7 +82,7 @@ internal sealed class ClusterFormation
         }
     }
 
-    /// <summary>A directory that was bound before formations were kept belongs to a broker that is alone.</summary>
+    /// <summary>Returns the persisted formation. An older directory with a cluster id but no formation belongs to a standalone broker.</summary>
     private static Formation? Kept(DataDirectory directory) => directory.Formation
         ?? (directory.ClusterId is { } id ? new Formation(id, [new FormationVoter(directory.NodeId, directory.NodeUuid)], IsComplete: true) : null);
 
@@ -124,7 +124,7 @@ internal sealed class ClusterFormation
         }
     }
 
-    /// <summary>Says what is missing; the log leaves out what it has said already (<see cref="Observability.RepeatedLines"/>).</summary>
+    /// <summary>Logs the reason for waiting. <see cref="Observability.RepeatedLines"/> suppresses repeats.</summary>
     private void Tell(string missing, List<string> failures) =>
         Log.WaitingForSeeds(_logger, missing, failures.Count == 0 ? "" : $" [{string.Join(", ", failures)}]");
 

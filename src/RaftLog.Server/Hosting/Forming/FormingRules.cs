@@ -5,30 +5,30 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Hosting.Forming;
 
 /// <summary>
-/// How seeds come to agree on one cluster (ADR 0008), by looking at each other and never by telling: pure, one broker's decision from what
-/// it keeps and what the others say.
+/// The pull-only protocol by which seeds agree on one cluster (ADR 0008). Pure: computes one broker's next step from its persisted formation and the
+/// other seeds' responses.
 /// </summary>
 /// <remarks>
 /// <para>
-/// The lowest seed, once all seeds are reached and empty, keeps a cluster id and everybody's node uuid. The others keep what they see there,
-/// if they are in it under the very uuid they have. Who sees that every voter keeps it, completes it. Nobody votes on an incomplete
-/// formation, and anybody who keeps one, complete or not, keeps other clusters from being formed with it. Hence:
+/// Once all seeds are reachable and empty, the lowest seed persists a formation: a cluster id and every seed's node uuid. Each other seed copies
+/// the formation if it lists that seed's current uuid. A seed marks the formation complete when it sees that every voter has persisted it. No seed
+/// votes under an incomplete formation, and a seed with any formation cannot help form another cluster. Therefore:
 /// </para>
 /// <list type="number">
-/// <item>A complete formation was on the disk of every one of its voters. So as long as one of them is not wiped, it is found again:
-/// two wiped seeds of three never form another cluster.</item>
-/// <item>A wiped seed has another uuid: it is in no earlier formation, adopts none as a voter, and joins as a stranger.</item>
-/// <item>A crash between any two steps leaves what was kept; the next look continues from there.</item>
+/// <item>A complete formation was on every voter's disk, so it is rediscovered as long as one voter is not wiped.
+/// Two wiped seeds out of three never form a second cluster.</item>
+/// <item>A wiped seed has a new uuid. It is not a voter in any earlier formation, and joins as a new broker.</item>
+/// <item>After a crash between any two steps, the next poll resumes from the persisted state.</item>
 /// </list>
 /// <para>
-/// Looking instead of telling means that no late message can make a broker keep anything: what it keeps, it has just read.
+/// A broker persists only state that it has just pulled, so a delayed message cannot make it persist anything.
 /// </para>
 /// </remarks>
 internal sealed class FormingRules(NodeId self, Guid selfUuid, ImmutableArray<NodeId> seeds, string? wantedId, Func<string> newId)
 {
-    /// <summary>Decides.</summary>
-    /// <param name="own">What this broker keeps; null for nothing.</param>
-    /// <param name="others">What other seeds say, by number; those that were not reached are missing.</param>
+    /// <summary>Returns the next step.</summary>
+    /// <param name="own">This broker's persisted formation, or null.</param>
+    /// <param name="others">The other seeds' responses by broker id. Unreachable seeds are absent.</param>
     internal FormingStep Decide(Formation? own, IReadOnlyDictionary<NodeId, SeedDescription> others)
     {
         if (own is { IsComplete: true }) return new FormingStep.Done(own);
@@ -38,7 +38,7 @@ internal sealed class FormingRules(NodeId self, Guid selfUuid, ImmutableArray<No
             if (Conflict(own, known[0], other) is { } reason) return new FormingStep.Refuse(reason);
         }
 
-        // A formed cluster has the last word: this broker joins it, as the voter it was meant to be or as a stranger.
+        // A complete formation wins: this broker joins it, as an original voter or as a new broker.
         if (known.Count > 0 && known[0].Formation is { IsComplete: true } complete) return Join(own, complete);
         if (!seeds.Contains(self)) return new FormingStep.Wait($"no seed has formed a cluster yet; {Reached(others)}");
         if (own is not null) return Complete(own, others);
@@ -70,7 +70,7 @@ internal sealed class FormingRules(NodeId self, Guid selfUuid, ImmutableArray<No
 
     private FormingStep Join(Formation? own, Formation complete)
     {
-        // Every voter kept the formation before it was complete; one that does not is a copy from before.
+        // Every voter persisted the formation before it was completed, so a voter's directory without it is an old copy.
         return own is null && complete.IsVoter(self, selfUuid)
             ? new FormingStep.Refuse(
                 $"this broker helped to form cluster {complete.ClusterId}, and its data directory does not know of it: it is an old copy, which must not vote."
@@ -87,7 +87,7 @@ internal sealed class FormingRules(NodeId self, Guid selfUuid, ImmutableArray<No
             if (!others.TryGetValue(voter.Node, out var other)) missing.Add($"{voter.Node}");
             else if (other.NodeUuid == voter.NodeUuid && other.Formation is null) missing.Add($"{voter.Node} (has not kept it yet)");
 
-            // A seed that was wiped meanwhile can never keep the formation, and never votes. Do not wait for it.
+            // A seed that has since been wiped can never persist the formation or vote, so do not wait for it.
         }
 
         return missing.Count == 0

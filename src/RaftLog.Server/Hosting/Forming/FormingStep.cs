@@ -2,24 +2,24 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Hosting.Forming;
 
-/// <summary>What a broker without a cluster does next.</summary>
+/// <summary>The next bootstrap action for a broker without a cluster.</summary>
 internal abstract record FormingStep
 {
     private FormingStep()
     {
     }
 
-    /// <summary>Look again in a moment: something is missing.</summary>
-    /// <param name="Missing">What, in words for the log.</param>
+    /// <summary>Poll again shortly, because a precondition is not met.</summary>
+    /// <param name="Missing">The reason for waiting, for logging.</param>
     internal sealed record Wait(string Missing) : FormingStep;
 
-    /// <summary>Put this on the disk, then look again.</summary>
+    /// <summary>Persist this formation, then poll again.</summary>
     internal sealed record Keep(Formation Formation) : FormingStep;
 
-    /// <summary>The cluster is formed, and this broker keeps how: it may act on it.</summary>
+    /// <summary>The formation is complete and persisted, so the broker may use it.</summary>
     internal sealed record Done(Formation Formation) : FormingStep;
 
-    /// <summary>The seeds cannot agree without a person's decision.</summary>
-    /// <param name="Reason">What is wrong and what to do, in words.</param>
+    /// <summary>The seeds conflict, and an operator must intervene.</summary>
+    /// <param name="Reason">A description of the problem and its fix.</param>
     internal sealed record Refuse(string Reason) : FormingStep;
 }

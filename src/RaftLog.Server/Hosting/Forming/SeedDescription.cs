@@ -6,10 +6,10 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Hosting.Forming;
 
-/// <summary>What a broker says of itself to those who look for a cluster, or want to form one.</summary>
-/// <param name="Node">Its number.</param>
+/// <summary>A broker's response to DescribeSeed, used to discover or bootstrap a cluster.</summary>
+/// <param name="Node">The broker id.</param>
 /// <param name="NodeUuid">The identity of its data directory.</param>
-/// <param name="Formation">How the cluster was, or is being, formed that it belongs to; null for a broker that is empty.</param>
+/// <param name="Formation">The broker's persisted formation, complete or not; null for an empty broker.</param>
 internal sealed record SeedDescription(NodeId Node, Guid NodeUuid, Formation? Formation)
 {
     private const int VotersMax = 1024;
@@ -41,7 +41,7 @@ internal sealed record SeedDescription(NodeId Node, Guid NodeUuid, Formation? Fo
         return output.WrittenMemory;
     }
 
-    /// <exception cref="MalformedMessageException">The bytes are no description.</exception>
+    /// <exception cref="MalformedMessageException">The input is malformed.</exception>
     internal static SeedDescription Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new KafkaReader(bytes);

@@ -12,7 +12,7 @@ internal enum MetadataCopyState
     /// <summary>The log is readable, and a controller had not finished refilling it.</summary>
     Refilling,
 
-    /// <summary>The broker has heard of a recovery from another directory.</summary>
+    /// <summary>The broker has learned that the metadata was recovered from another directory.</summary>
     Superseded,
 
     /// <summary>The recovery command began on this directory and did not finish.</summary>
@@ -28,7 +28,7 @@ internal enum MetadataCopyState
     Corrupt,
 }
 
-/// <summary>The cluster metadata in one data directory, as an operator compares it before a recovery.</summary>
+/// <summary>A summary of the cluster metadata in one data directory. Operators compare these before a recovery.</summary>
 internal sealed record MetadataCopy
 {
     internal required string Location { get; init; }
@@ -47,7 +47,7 @@ internal sealed record MetadataCopy
 
     internal LogIndex LastIndex { get; init; }
 
-    /// <summary>When the last entry was appended; null when that is unknown.</summary>
+    /// <summary>The append time of the last entry; null if unknown.</summary>
     internal DateTimeOffset? LastChange { get; init; }
 
     /// <summary>The voters of the log's latest configuration.</summary>
@@ -59,7 +59,9 @@ internal sealed record MetadataCopy
     /// <summary>True when a recovery can continue from this copy.</summary>
     internal bool IsUsable => State is not (MetadataCopyState.Empty or MetadataCopyState.Corrupt);
 
-    /// <summary>Orders copies best first. The highest last term, then index, has every committed entry that any of the copies has (Raft §5.4.1).</summary>
+    /// <summary>
+    /// Orders copies best first. The copy with the highest last term, then index, contains every committed entry found in any copy (Raft §5.4.1).
+    /// </summary>
     internal static IEnumerable<MetadataCopy> BestFirst(IEnumerable<MetadataCopy> copies) => copies
         .OrderByDescending(static copy => copy.IsUsable).ThenByDescending(static copy => copy.LastTerm.Value).ThenByDescending(static copy => copy.LastIndex.Value)
         .ThenBy(static copy => copy.Node.Value);

@@ -11,13 +11,13 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Hosting.Recovery;
 
-/// <summary>Makes a stopped broker the only voter of a metadata group that has lost its majority (ADR 0030). Members block.</summary>
+/// <summary>Makes a stopped broker the only voter of a metadata group that has lost its majority (ADR 0030). All methods block.</summary>
 internal static class MetadataRecovery
 {
-    /// <summary>Producer ids that are skipped at least, if the clock is wrong: a million blocks.</summary>
+    /// <summary>The minimum number of producer ids to skip, in case the clock is wrong: a million blocks.</summary>
     private const long ProducerIdStep = 1_000_000L * MetadataMachine.ProducerIdBlockSize;
 
-    /// <summary>Feature updates that the lost entries may hold.</summary>
+    /// <summary>An upper bound on the number of feature updates in the lost entries.</summary>
     private const long FeaturesEpochStep = 1_000_000;
 
     /// <summary>Reads a data directory's metadata. It changes nothing and takes no lock.</summary>
@@ -89,8 +89,8 @@ internal static class MetadataRecovery
     }
 
     /// <summary>
-    /// Each broker takes a different number of steps. If the operator recovers two directories by mistake, their terms are far apart too, so the two logs
-    /// never mix and the lower term follows the higher one.
+    /// Chooses the recovery term, with a different jump for each broker. If the operator recovers two directories by mistake, their terms are far
+    /// apart, so the logs never mix and the higher term wins.
     /// </summary>
     private static Term NextTerm(MetadataCopy copy, Term journaled, Term heard)
     {
@@ -102,8 +102,8 @@ internal static class MetadataRecovery
     }
 
     /// <summary>
-    /// Moves counters past all values that the lost entries can have used. Producer ids continue at the time in microseconds, so that two recoveries from the
-    /// same backup do not share ids either.
+    /// Advances counters past any value that the lost entries could have used. Producer ids restart at the current time in microseconds, so that two
+    /// recoveries from the same backup do not share ids either.
     /// </summary>
     private static ReadOnlySpan<byte> SkipCounters(MetadataImage image, DateTimeOffset now)
     {

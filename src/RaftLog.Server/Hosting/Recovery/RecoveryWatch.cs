@@ -15,7 +15,7 @@ namespace RaftLog.Server.Hosting.Recovery;
 /// </summary>
 internal sealed class RecoveryWatch : IAsyncDisposable
 {
-    /// <summary>How long a comparison waits for a peer. An unreachable peer must not keep this broker from starting.</summary>
+    /// <summary>The timeout for a peer's response. An unreachable peer must not block startup.</summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly BrokerNode _node;
@@ -30,7 +30,7 @@ internal sealed class RecoveryWatch : IAsyncDisposable
     private Task _polling = Task.CompletedTask;
 
     /// <param name="node">The broker.</param>
-    /// <param name="storage">Its data directory.</param>
+    /// <param name="storage">The broker's data directory.</param>
     /// <param name="interval">The pause between two comparisons.</param>
     internal RecoveryWatch(BrokerNode node, BrokerStorage storage, TimeSpan interval)
     {
@@ -121,7 +121,7 @@ internal sealed class RecoveryWatch : IAsyncDisposable
         await _stopping.CancelAsync();
         await _polling;
 
-        // Waits for a write of the marker that a peer's request began.
+        // Taking the lock waits for any marker write started by a peer's request.
         lock (_gate) _open = null;
         _stopping.Dispose();
     }
@@ -141,7 +141,7 @@ internal sealed class RecoveryWatch : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The broker stops.
+            // The broker is stopping.
         }
     }
 
@@ -169,7 +169,7 @@ internal sealed class RecoveryWatch : IAsyncDisposable
         }
     }
 
-    /// <summary>Blocks.</summary>
+    /// <summary>Processes a peer's term, and closes the local replica if it is superseded. Blocks.</summary>
     private void Learn(NodeId peer, MetadataHistory theirs)
     {
         lock (_gate)
@@ -198,7 +198,7 @@ internal sealed class RecoveryWatch : IAsyncDisposable
         }
         catch (DiskException)
         {
-            // The replica is closed all the same, and the next start asks the peers again.
+            // The replica is closed anyway, and the next start queries the peers again.
         }
     }
 
@@ -209,11 +209,11 @@ internal sealed class RecoveryWatch : IAsyncDisposable
         _superseded.TrySetResult();
     }
 
-    /// <summary>Blocks.</summary>
+    /// <summary>Moves the superseded metadata log to quarantine. Blocks.</summary>
     private void Quarantine(Term term)
     {
-        // The metadata goes back in time, as in a restored directory: no partition opens before the broker has caught up, and a replica that the lost
-        // entries had deleted comes back as a suspect.
+        // Treat this as a rollback of the directory: no partition opens before the broker has caught up, and a replica that the lost entries had
+        // deleted returns as a suspect replica.
         _storage.Age.Grow(wentBack: true);
         _node.Host.Doubt.IsForgetful = true;
         _node.Host.Survivors.QuarantineStateGroup(RaftGroupId.ClusterMetadata, ClusterMember.MetadataDirectory, term);

@@ -25,7 +25,7 @@ internal static partial class UnknownReplicas
     /// <param name="host">This broker's replicas.</param>
     /// <param name="image">Metadata that is no older than this broker's registration.</param>
     /// <param name="tryIt">Runs a step for one partition, and logs a failure.</param>
-    /// <param name="logger">The log.</param>
+    /// <param name="logger">The logger.</param>
     internal static void Sweep(ReplicationHost host, MetadataImage image, Action<TopicImage, int, Action> tryIt, ILogger logger)
     {
         var unknown = host.ListReplicas().Where(group => group != RaftGroupId.ClusterMetadata && !image.TryGetPartition(group, out _)).ToList();
@@ -33,7 +33,7 @@ internal static partial class UnknownReplicas
         {
             if (!image.TryGetTopic(group.TopicId, out var topic)) continue;
 
-            // If the operator adds this partition again, it gets the same folder and other voters, which would overwrite the old log.
+            // If the operator adds this partition again, it gets the same folder but different voters, which would overwrite the old log.
             tryIt(topic, group.Partition, () =>
             {
                 if (host.Survivors.QuarantineUnknown(group, new TopicPartition(topic.Name, group.Partition))) RecoveryLog.UnknownPartition(logger, topic.Name, group.Partition);

@@ -2,10 +2,10 @@ using RaftLog.Server.Connections;
 
 namespace RaftLog.Server.Hosting.Tls;
 
-/// <summary>Holds a certificate that was believed in a handshake against what the files say later.</summary>
-/// <param name="identity">Follows the files.</param>
-/// <param name="authorities">Those that have believed it.</param>
-/// <param name="path">The certificate, and those up to its authority; encoded, because a chain's own end with the handshake.</param>
+/// <summary>Revalidates a certificate accepted in a handshake whenever the trust files change.</summary>
+/// <param name="identity">Provides the current contents of the files.</param>
+/// <param name="authorities">The CAs that validated the certificate.</param>
+/// <param name="path">The certificate chain up to its CA, as raw bytes because the chain's objects are disposed after the handshake.</param>
 internal sealed class BelievedCertificate(TlsIdentity identity, TrustedAuthorities authorities, byte[][] path) : IBelievedCertificate
 {
     private volatile TrustedAuthorities _believedBy = authorities;

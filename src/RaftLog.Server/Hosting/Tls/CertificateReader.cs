@@ -3,14 +3,14 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.Server.Hosting.Tls;
 
-/// <summary>Reads certificates and their keys from files, and says what is wrong with one: .NET has the same message for many faults.</summary>
+/// <summary>Reads certificates and keys from files, with specific error messages. .NET uses the same message for many different faults.</summary>
 internal static class CertificateReader
 {
     private const string NoCertificate = "it holds no certificate in PEM form; openssl x509 -in FILE -out NEWFILE makes one from others";
     private const string JavaKeystore =
         "it is a keystore of Java's own kind; keytool -importkeystore -srckeystore FILE -destkeystore NEWFILE -deststoretype PKCS12 makes a PKCS#12 file of it";
 
-    private const byte AsnSequence = 0x30; // how everything binary begins here
+    private const byte AsnSequence = 0x30; // the first byte of a DER file
     private const int WrongPassword = unchecked((int)0x80070056); // ERROR_INVALID_PASSWORD
 
     private static readonly Dictionary<string, string> UnsupportedAlgorithms = new(StringComparer.Ordinal)
@@ -33,7 +33,7 @@ internal static class CertificateReader
         return bytes is [AsnSequence, ..] && X509Certificate2.GetCertContentType(bytes) == X509ContentType.Pkcs12;
     }
 
-    /// <summary>All certificates of a PEM file; at least one.</summary>
+    /// <summary>Reads all certificates in a PEM file. Throws if there are none.</summary>
     internal static X509Certificate2Collection ReadPem(string path)
     {
         var certificates = new X509Certificate2Collection();
@@ -41,7 +41,7 @@ internal static class CertificateReader
         return certificates.Count > 0 ? certificates : throw new CryptographicException(NoCertificate);
     }
 
-    /// <summary>The first certificate of one PEM file with the key in another, or in the same.</summary>
+    /// <summary>Reads a PEM file's first certificate with its private key, which may be in the same file.</summary>
     internal static X509Certificate2 ReadPemWithKey(string certificate, string key, string? password)
     {
         var text = File.ReadAllText(key);
@@ -60,7 +60,7 @@ internal static class CertificateReader
             : "it holds no private key in PEM form");
     }
 
-    /// <summary>The certificate of a PKCS#12 file that has a key, and the other ones in it.</summary>
+    /// <summary>Reads a PKCS#12 file. Returns the certificate that has a private key, and the remaining certificates.</summary>
     internal static (X509Certificate2 Own, X509Certificate2Collection Others) ReadPkcs12(string path, string? password)
     {
         try

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.Server.Hosting.Tls;
 
-/// <summary>Looks at a broker's own certificate as the others will, so that its operator learns here what they would refuse.</summary>
+/// <summary>Validates the broker's own certificate as peers and clients will, so that the operator sees any problem on this broker.</summary>
 internal static class OwnCertificate
 {
     private const string Missing =
@@ -15,12 +15,12 @@ internal static class OwnCertificate
     private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");
     private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
 
-    /// <summary>Follows a certificate to its authority.</summary>
+    /// <summary>Validates a certificate's chain up to its CA.</summary>
     /// <param name="own">The certificate.</param>
-    /// <param name="intermediates">What comes after it in its file.</param>
-    /// <param name="authorities">Whom the other brokers believe.</param>
+    /// <param name="intermediates">The certificates that follow it in its file.</param>
+    /// <param name="authorities">The CAs that the other brokers trust.</param>
     /// <param name="now">The time at which it must be valid.</param>
-    /// <returns>Why it would be refused and what to do, or else the certificate on the way that expires first.</returns>
+    /// <returns>The problem and its fix (null if valid), and the certificate in the chain that expires first.</returns>
     internal static (string? Problem, X509Certificate2 FirstToExpire) Check(
         X509Certificate2 own, X509Certificate2Collection intermediates, TrustedAuthorities authorities, DateTimeOffset now)
     {
@@ -35,9 +35,9 @@ internal static class OwnCertificate
         return (problem, path.DefaultIfEmpty(own).MinBy(static c => c.NotAfter)!); // never empty
     }
 
-    /// <summary>Why every client would refuse a certificate, and what to do; null when some may believe it.</summary>
+    /// <summary>Describes a defect that would make every client reject the certificate, and its fix. Returns null if there is none.</summary>
     /// <param name="own">The certificate.</param>
-    /// <param name="now">The time at which it must be valid; null when its dates do not count.</param>
+    /// <param name="now">The time at which it must be valid; null to skip the date check.</param>
     internal static string? ProblemForClients(X509Certificate2 own, DateTimeOffset? now)
     {
         if (now is { } time && OutOfDate([own], time) is { } problem) return problem;
@@ -47,7 +47,7 @@ internal static class OwnCertificate
             : "its extended key usage does not allow server authentication; issue it with extendedKeyUsage = serverAuth";
     }
 
-    /// <summary>The mistakes that people make, each with its way out.</summary>
+    /// <summary>Diagnoses common mistakes and suggests a fix for each.</summary>
     private static string? Known(X509Certificate2[] path, X509Chain chain, DateTimeOffset now)
     {
         if (OutOfDate(path, now) is { } problem) return problem;

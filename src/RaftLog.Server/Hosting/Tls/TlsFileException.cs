@@ -1,14 +1,14 @@
 namespace RaftLog.Server.Hosting.Tls;
 
-/// <summary>A file of a certificate cannot be used.</summary>
-/// <param name="key">The key of the configuration that names the file.</param>
-/// <param name="problem">The file, what is wrong with it and what to do; to be read after the key.</param>
-/// <param name="cause">What reading it ended with.</param>
+/// <summary>A TLS file is unusable.</summary>
+/// <param name="key">The configuration key that names the file.</param>
+/// <param name="problem">The path, the problem and the fix. Follows the key in the message.</param>
+/// <param name="cause">The exception from reading the file.</param>
 internal sealed class TlsFileException(string key, string problem, Exception? cause = null) : Exception($"{key}: {problem}", cause)
 {
-    /// <summary>The key of the configuration that names the file.</summary>
+    /// <summary>The configuration key that names the file.</summary>
     internal string Key => key;
 
-    /// <summary>To be read after the key.</summary>
+    /// <summary>The message without the key prefix.</summary>
     internal string Problem => problem;
 }

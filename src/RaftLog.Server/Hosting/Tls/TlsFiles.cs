@@ -5,11 +5,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.Server.Hosting.Tls;
 
-/// <summary>The files that make a <see cref="TlsIdentity"/>. Whatever is wrong with one is told with its key and its path.</summary>
+/// <summary>The files of a <see cref="TlsIdentity"/>. Errors name the file's configuration key and path.</summary>
 /// <param name="section">The section of the configuration that names them.</param>
-/// <param name="certificate">This broker's certificate, followed by intermediate ones, PEM; or PKCS#12, with the key.</param>
-/// <param name="key">Its private key, PEM; null when it is in the same file.</param>
-/// <param name="ca">The authorities that are believed, PEM; null for none.</param>
+/// <param name="certificate">
+/// A PEM file with this broker's certificate followed by its intermediates, or a PKCS#12 file that includes the key.
+/// </param>
+/// <param name="key">The PEM private key; null if it is in the certificate file.</param>
+/// <param name="ca">A PEM file of trusted CAs; null for none.</param>
 internal sealed class TlsFiles(string section, string certificate, string? key, string? ca)
 {
     /// <summary>The section of the configuration that names the files.</summary>
@@ -18,16 +20,19 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     /// <summary>A file with the password of the key; null for none.</summary>
     internal string? PasswordFile { get; init; }
 
-    /// <summary>A file with certificates that are not believed any more; null for none.</summary>
+    /// <summary>A file of revoked certificates; null for none.</summary>
     internal string? Withdrawn { get; init; }
 
-    /// <summary>True for the certificate of clients, who believe whom they like; false for that of other brokers, who believe the authorities here.</summary>
+    /// <summary>
+    /// True for a certificate presented to clients, whose trust stores are unknown. False for one presented to brokers, which trust the configured
+    /// CAs.
+    /// </summary>
     internal bool IsForClients { get; init; }
 
-    /// <summary>Who sees the certificate, for messages.</summary>
+    /// <summary>The certificate's audience, for log messages.</summary>
     internal string Others => IsForClients ? "clients" : "other brokers";
 
-    /// <summary>Of what is in the files at this moment.</summary>
+    /// <summary>Hashes the files' current contents.</summary>
     /// <exception cref="TlsFileException">A file cannot be read.</exception>
     internal byte[] Digest()
     {
@@ -41,15 +46,15 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
         return digest.GetHashAndReset();
     }
 
-    /// <summary>Reads the files, and sees to it that others will believe what is in them.</summary>
-    /// <exception cref="TlsFileException">A file cannot be read, or does not hold what it should.</exception>
+    /// <summary>Reads and validates the files.</summary>
+    /// <exception cref="TlsFileException">A file is unreadable or invalid.</exception>
     internal TlsCredentials Read(DateTimeOffset now) => Read(now, areDatesChecked: true);
 
     /// <summary>
-    /// As <see cref="Read(DateTimeOffset)"/>, but takes a certificate for clients whatever its dates are: other listeners, the replicas and the votes of
-    /// this broker do without it.
+    /// Like <see cref="Read(DateTimeOffset)"/>, but ignores the validity dates of a client-facing certificate. The broker's other listeners, replicas
+    /// and votes do not depend on it.
     /// </summary>
-    /// <exception cref="TlsFileException">A file cannot be read, or does not hold what it should.</exception>
+    /// <exception cref="TlsFileException">A file is unreadable or invalid.</exception>
     internal TlsCredentials ReadAtStart(DateTimeOffset now) => Read(now, areDatesChecked: !IsForClients);
 
     private TlsCredentials Read(DateTimeOffset now, bool areDatesChecked)
@@ -61,7 +66,7 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
             ? (OwnCertificate.ProblemForClients(own, areDatesChecked ? now : null), own)
             : OwnCertificate.Check(own, chain, authorities, now);
         if (problem is not null) throw Unusable("certificate", certificate, problem);
-        if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null); // its TLS takes no key from memory
+        if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null); // Schannel rejects ephemeral keys
         var trust = IsForClients ? authorities?.ToAdvertise() : null;
         return new TlsCredentials(SslStreamCertificateContext.Create(own, chain, offline: true, trust), authorities, firstToExpire);
     }

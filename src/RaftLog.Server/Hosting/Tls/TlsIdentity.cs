@@ -3,16 +3,16 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Server.Hosting.Tls;
 
 /// <summary>
-/// What this broker shows on a kind of connection to prove who it is, and whom it believes there. It follows its files, and tells in time that a
-/// certificate expires. Any thread.
+/// The broker's certificate and trusted CAs for one kind of connection. Reloads changed files and warns before a certificate expires. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The files are read at an interval, and by <see cref="Current"/>, for connections that are rare: times say nothing where a file is a link to one that
-/// was exchanged, as in Kubernetes. What cannot be used then, half of a renewal for one, leaves the certificates in force that were.
+/// The files are read periodically, and by <see cref="Current"/> for infrequent connections. Contents are compared, because modification times are
+/// unreliable when a symlink's target is swapped, as in Kubernetes. If the new files are unusable, for example halfway through a renewal, the
+/// previous certificates stay in use.
 /// </remarks>
 internal sealed class TlsIdentity : IDisposable
 {
-    /// <summary>How long before the end a renewal is asked for.</summary>
+    /// <summary>The time before expiry at which warnings start.</summary>
     internal static readonly TimeSpan WarningTime = TimeSpan.FromDays(30);
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromDays(1);
@@ -29,11 +29,11 @@ internal sealed class TlsIdentity : IDisposable
     private DateTimeOffset _warnedAt = DateTimeOffset.MinValue;
 
     /// <summary>Reads the files.</summary>
-    /// <param name="files">Where the certificates are.</param>
-    /// <param name="showExpiry">Takes the files' section and when the first certificate expires, at the start and after each renewal.</param>
-    /// <param name="time">The clock that certificates are held against.</param>
-    /// <param name="logger">Is told of renewals, and of certificates that expire.</param>
-    /// <exception cref="BrokerStartException">A file cannot be read, or does not hold what others will believe.</exception>
+    /// <param name="files">The certificate files.</param>
+    /// <param name="showExpiry">Receives the section name and the earliest expiry, at startup and after each renewal.</param>
+    /// <param name="time">The clock for certificate validity checks.</param>
+    /// <param name="logger">Logs certificate renewals and expiry.</param>
+    /// <exception cref="BrokerStartException">A file is unreadable, or peers would not accept its contents.</exception>
     internal TlsIdentity(TlsFiles files, Action<string, DateTimeOffset> showExpiry, TimeProvider time, ILogger logger)
     {
         (_files, _showExpiry, _time, _logger) = (files, showExpiry, time, logger);
@@ -54,13 +54,13 @@ internal sealed class TlsIdentity : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _timer?.Dispose();
 
-    /// <summary>Looks at the certificates again and again from now on, whether or not somebody connects.</summary>
-    internal void Watch(TimeSpan interval) => _timer ??= _time.CreateTimer(static self => ((TlsIdentity)self!).Check(), this, interval, interval); // made with itself
+    /// <summary>Starts checking the files periodically, even without new connections.</summary>
+    internal void Watch(TimeSpan interval) => _timer ??= _time.CreateTimer(static self => ((TlsIdentity)self!).Check(), this, interval, interval); // the state is this
 
-    /// <summary>What the files held when they were last looked at and of use. Reads nothing.</summary>
+    /// <summary>The last successfully loaded credentials. Does no I/O.</summary>
     internal TlsCredentials Latest => Volatile.Read(ref _credentials);
 
-    /// <summary>What the files hold, or held when they were last of use.</summary>
+    /// <summary>Reloads the files if they changed. Returns the last valid credentials.</summary>
     internal TlsCredentials Current()
     {
         lock (_gate)
@@ -98,7 +98,7 @@ internal sealed class TlsIdentity : IDisposable
         }
         catch (Exception e)
         {
-            // On a timer's thread it would end the process.
+            // An unhandled exception on a timer thread would crash the process.
             Log.EscapedException(_logger, "looking at certificates", e);
         }
     }

@@ -3,22 +3,22 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.Server.Hosting.Tls;
 
-/// <summary>Whose certificates are believed. Any thread.</summary>
+/// <summary>The trusted certificate authorities. Thread-safe.</summary>
 /// <remarks>
-/// An authority may be an intermediate one: then it is believed, and the root above it is not. To .NET its certificates lead nowhere, so the policy
-/// lets unknown authorities pass, and <see cref="ProblemWith"/> decides. No chain may be taken for good without asking it.
+/// A trusted CA may be an intermediate whose root is not trusted. .NET treats such a chain as incomplete, so the policy allows unknown CAs and
+/// <see cref="ProblemWith"/> makes the trust decision. Never accept a chain without calling that method.
 /// </remarks>
-/// <param name="file">Where they are, for messages.</param>
-/// <param name="certificates">The authorities.</param>
-/// <param name="withdrawn">What they have issued and is not believed; null for nothing.</param>
+/// <param name="file">The CA file's path, for messages.</param>
+/// <param name="certificates">The CA certificates.</param>
+/// <param name="withdrawn">The revoked certificates; null for none.</param>
 internal sealed class TrustedAuthorities(string file, X509Certificate2Collection certificates, WithdrawnCertificates? withdrawn)
 {
     private const int NameCharsMax = 200;
     private const X509ChainStatusFlags LeadsNowhere = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
 
     /// <summary>
-    /// How a chain is built. The machine's own authorities have no say. Nobody is asked about revocation, and nothing is fetched from an address in a
-    /// certificate: a stranger would choose whom this broker talks to and how long it waits, and a cluster must not need the internet.
+    /// Returns the chain policy, which ignores the system trust store. Online revocation checks and certificate downloads are disabled: they would
+    /// let an unauthenticated client choose which hosts the broker contacts and how long it waits, and a cluster must work without internet access.
     /// </summary>
     internal X509ChainPolicy Policy()
     {
@@ -33,18 +33,22 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
         return policy;
     }
 
-    /// <summary>The CA names for the handshake, by which a client with several certificates picks one. Windows can only advertise a system store.</summary>
+    /// <summary>
+    /// The CA names sent in the handshake, which let a client with several certificates choose one. Windows can advertise only a system store.
+    /// </summary>
     internal SslCertificateTrust? ToAdvertise() =>
         OperatingSystem.IsWindows() ? null : SslCertificateTrust.CreateForX509Collection(certificates, sendTrustInHandshake: true);
 
-    /// <summary>The certificates of a chain from its first one up to the authority that is believed; empty when there is none.</summary>
+    /// <summary>Returns the chain from its leaf up to the first trusted CA; empty if it contains none.</summary>
     internal X509Certificate2[] Anchored(X509Chain chain)
     {
         var path = chain.ChainElements.Select(static element => element.Certificate).ToArray();
         return path[..(Array.FindIndex(path, IsAuthority) + 1)];
     }
 
-    /// <summary>Why the other side of a handshake is not believed; null when it is. Host names are not compared.</summary>
+    /// <summary>
+    /// Validates the remote certificate in a handshake, without verifying host names. Returns the problem, or null if it is trusted.
+    /// </summary>
     internal string? ProblemWithOther(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is null || chain is null) return "it shows none";
@@ -52,9 +56,9 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
         return ProblemWith(chain, isSound) is { } why ? $"{Shortened(certificate.Subject)} is not believed: {why}" : null;
     }
 
-    /// <summary>Why a chain is not believed; null when it is.</summary>
+    /// <summary>Returns the reason that a chain is not trusted, or null if it is.</summary>
     /// <param name="chain">Built by <see cref="Policy"/>.</param>
-    /// <param name="isSound">What building it returned.</param>
+    /// <param name="isSound">The result of building the chain.</param>
     internal string? ProblemWith(X509Chain chain, bool isSound)
     {
         var path = Anchored(chain);
@@ -65,8 +69,11 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
         return string.Join(", ", reasons.Distinct());
     }
 
-    /// <summary>Why a connection that other authorities have let in is to end; null when it may stay. One that has only grown old stays, as with Kafka.</summary>
-    /// <param name="path">What <see cref="Anchored"/> gave then, encoded.</param>
+    /// <summary>
+    /// Revalidates an open connection after the trust files change. Returns the reason to close it, or null. As in Kafka, expiry alone does not close
+    /// a connection.
+    /// </summary>
+    /// <param name="path">The encoded result of <see cref="Anchored"/> from the handshake.</param>
     internal string? ProblemWithOpen(byte[][] path)
     {
         var shown = Array.ConvertAll(path, X509CertificateLoader.LoadCertificate);
@@ -76,10 +83,10 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
         return ProblemWith(chain, chain.Build(shown[0])) is { } why ? $"{shown[0].Subject} is not believed: {why}" : null;
     }
 
-    /// <summary>An unauthenticated client chooses the names in its certificate, at any length.</summary>
+    /// <summary>Truncates a name, because an unauthenticated client can put arbitrarily long names in its certificate.</summary>
     private static string? Shortened(string? name) => name is { Length: > NameCharsMax } ? name[..NameCharsMax] + "..." : name;
 
-    /// <summary>To .NET two certificates are equal that have the same issuer and serial number, which anybody can write into one.</summary>
+    /// <summary>Compares raw bytes. .NET's certificate equality uses only the issuer and serial number, which an attacker can copy.</summary>
     private bool IsAuthority(X509Certificate2 certificate) =>
         certificates.Any(authority => authority.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span));
 }

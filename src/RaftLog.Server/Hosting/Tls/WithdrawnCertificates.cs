@@ -4,13 +4,10 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.Server.Hosting.Tls;
 
-/// <summary>
-/// Certificates that are not believed although an authority has issued them, from a PEM file with the certificates themselves or with revocation lists.
-/// Any thread.
-/// </summary>
+/// <summary>The revoked certificates, read from a PEM file of certificates or CRLs. Thread-safe.</summary>
 /// <remarks>
-/// They are known by issuer and serial number, not by their bytes: whoever has a certificate signed by ECDSA can make a second valid signature of it.
-/// Signatures and dates of lists are not looked at. The file is the operator's word, and can only shut clients out.
+/// Certificates are matched by issuer and serial number, not by bytes, because ECDSA signatures are malleable. CRL signatures and dates are not
+/// checked: the file comes from the operator and can only deny access.
 /// </remarks>
 internal sealed class WithdrawnCertificates
 {
@@ -22,11 +19,13 @@ internal sealed class WithdrawnCertificates
 
     private WithdrawnCertificates(string file) => File = file;
 
-    /// <summary>Where they are, for messages.</summary>
+    /// <summary>The file's path, for messages.</summary>
     internal string File { get; }
 
-    /// <summary>Reads the file, which may be empty but for comments. All of it has to be understood: what is passed over would still be believed.</summary>
-    /// <exception cref="CryptographicException">It is not.</exception>
+    /// <summary>
+    /// Reads the file, which may be empty or contain only comments. Every block must parse, because a skipped entry would remain trusted.
+    /// </summary>
+    /// <exception cref="CryptographicException">The file has corrupt or unsupported content.</exception>
     internal static WithdrawnCertificates Read(string file)
     {
         var (withdrawn, text, blocks) = (new WithdrawnCertificates(file), System.IO.File.ReadAllText(file), 0);
@@ -37,7 +36,7 @@ internal sealed class WithdrawnCertificates
         return blocks > 0 || isEmpty ? withdrawn : throw new CryptographicException(NothingUsable);
     }
 
-    /// <summary>True for one of them.</summary>
+    /// <summary>True if the certificate is revoked.</summary>
     internal bool Contains(X509Certificate2 certificate) => _named.Contains(NameOf(certificate.IssuerName, certificate.SerialNumberBytes.Span));
 
     private static (string, string) NameOf(X500DistinguishedName issuer, ReadOnlySpan<byte> serial) => (issuer.Name, Convert.ToHexString(serial));
@@ -62,7 +61,10 @@ internal sealed class WithdrawnCertificates
         }
     }
 
-    /// <summary>RFC 5280 §5.1, TBSCertList: version?, algorithm, issuer, thisUpdate, nextUpdate?, entries?, extensions?. .NET reads none of it out.</summary>
+    /// <summary>
+    /// Parses TBSCertList (RFC 5280 §5.1): version?, algorithm, issuer, thisUpdate, nextUpdate?, entries?, extensions?. .NET does not expose these
+    /// fields.
+    /// </summary>
     private void AddList(AsnReader list)
     {
         if (list.PeekTag() == Asn1Tag.Integer) list.ReadEncodedValue();

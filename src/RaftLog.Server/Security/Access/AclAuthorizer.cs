@@ -8,11 +8,11 @@ using RaftLog.Server.Requests;
 namespace RaftLog.Server.Security.Access;
 
 /// <summary>
-/// Decides by the rules in the metadata. Nobody may anything before there are some, except for the super users: also while this broker has
-/// not read the metadata yet.
+/// Authorizes requests with the ACLs in the metadata. By default, only super users are allowed while there are no ACLs, including before the metadata
+/// is loaded.
 /// </summary>
-/// <param name="current">The rules in force: the same object for as long as none changes.</param>
-/// <param name="superUsers">The principals who may do everything, whatever the rules say.</param>
+/// <param name="current">Returns the current ACLs. Must return the same instance until they change.</param>
+/// <param name="superUsers">The principals that bypass the ACLs.</param>
 internal sealed class AclAuthorizer(Func<ImmutableSortedSet<AccessRule>> current, IEnumerable<string> superUsers) : IAuthorizer
 {
     private readonly FrozenSet<string> _superUsers = superUsers.ToFrozenSet(StringComparer.Ordinal);
@@ -32,10 +32,11 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<AccessRule>> current
     public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource) =>
         Ask(context.Client, new(operation, resource, null), isKept: true);
 
-    /// <param name="client">Who asks.</param>
-    /// <param name="question">What.</param>
+    /// <param name="client">The client.</param>
+    /// <param name="question">The operation and resource.</param>
     /// <param name="isKept">
-    /// False for what the client did not ask for by name: thousands of connections that list thousands of topics would fill the memory with answers.
+    /// False to skip caching for resources that the client did not name. Thousands of connections listing thousands of topics would otherwise exhaust
+    /// memory.
     /// </param>
     private bool Ask(ClientIdentity client, in KnownAnswers.Question question, bool isKept)
     {

@@ -5,12 +5,12 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Security.Access;
 
-/// <summary>What one client may do, as far as it was asked, for as long as the rules stay as they are. Any thread.</summary>
-/// <param name="rules">The rules that gave the answers.</param>
-/// <param name="principal">Who the client was.</param>
+/// <summary>Caches one client's authorization results until the ACLs change. Thread-safe.</summary>
+/// <param name="rules">The ACLs that produced the results.</param>
+/// <param name="principal">The principal that the results apply to.</param>
 internal sealed class KnownAnswers(ImmutableSortedSet<AccessRule> rules, string principal)
 {
-    /// <summary>A client can ask about names without end, and there can be thousands of clients.</summary>
+    /// <summary>Bounds the cache: there can be thousands of clients, and each can send unlimited names.</summary>
     private const int AnswersMax = 500;
 
     private const int CharsMax = 16 * 1024;
@@ -20,13 +20,13 @@ internal sealed class KnownAnswers(ImmutableSortedSet<AccessRule> rules, string 
     private int _count;
     private int _chars;
 
-    /// <summary>False once other rules are in force, or the client has logged in.</summary>
+    /// <summary>False once the ACLs or the client's principal have changed.</summary>
     internal bool AreOf(ImmutableSortedSet<AccessRule> current, string client) =>
         ReferenceEquals(rules, current) && (ReferenceEquals(principal, client) || principal == client);
 
     internal bool TryGet(in Question question, out bool isAllowed)
     {
-        // A fetch asks once for each partition, and most partitions follow another one of their topic.
+        // Try the previous result first: a fetch authorizes each partition, and consecutive partitions usually share a topic.
         var answer = Volatile.Read(ref _last);
         if (answer is null || !answer.Question.IsSame(question))
         {
@@ -52,13 +52,13 @@ internal sealed class KnownAnswers(ImmutableSortedSet<AccessRule> rules, string 
         Interlocked.Add(ref _chars, chars);
     }
 
-    /// <summary>What is asked.</summary>
+    /// <summary>The cache key.</summary>
     /// <param name="Operation">The operation.</param>
     /// <param name="Resource">The kind of resource.</param>
-    /// <param name="Name">Its name; null for whether there is any.</param>
+    /// <param name="Name">The resource name; null means "at least one resource of this type".</param>
     internal readonly record struct Question(AclOperation Operation, AclResource Resource, string? Name)
     {
-        /// <summary>True for the same name in the same place in memory, which is quicker to see than an equal one.</summary>
+        /// <summary>A fast equality check that compares the names by reference.</summary>
         internal bool IsSame(in Question other) => ReferenceEquals(Name, other.Name) && Operation == other.Operation && Resource == other.Resource;
 
         public bool Equals(Question other) => Operation == other.Operation && Resource == other.Resource && Name == other.Name;

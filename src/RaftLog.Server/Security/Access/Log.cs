@@ -4,7 +4,7 @@ using RaftLog.Server.Connections;
 
 namespace RaftLog.Server.Security.Access;
 
-/// <summary>Log lines about permissions; event ids 5200-5299.</summary>
+/// <summary>Log messages about authorization; event ids 5200-5299.</summary>
 internal static partial class Log
 {
     [LoggerMessage(5200, LogLevel.Warning, "{Principal} has no permission for {Operation} on {Resource}{Name}, which security.authorizer: acl would refuse. Client: {Client}.")]

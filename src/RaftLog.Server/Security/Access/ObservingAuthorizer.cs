@@ -5,11 +5,13 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security.Access;
 
-/// <summary>Allows everything, and tells what another authorizer would refuse: so that rules can be completed before they are in force.</summary>
-/// <param name="rules">The other one.</param>
-/// <param name="refused">Told each operation and resource that would have been refused, for metrics.</param>
-/// <param name="time">Says when to tell a client's again.</param>
-/// <param name="logger">Told the same, with the client.</param>
+/// <summary>
+/// A dry-run authorizer. Allows everything and reports the operations that would be denied, so that ACLs can be completed before they are enforced.
+/// </summary>
+/// <param name="rules">The authorizer to evaluate.</param>
+/// <param name="refused">Receives each would-be denial, for metrics.</param>
+/// <param name="time">The clock for rate-limiting the log lines.</param>
+/// <param name="logger">Logs would-be denials with their client.</param>
 internal sealed class ObservingAuthorizer(IAuthorizer rules, Action<AclOperation, AclResource> refused, TimeProvider time, ILogger logger) : IAuthorizer
 {
     /// <inheritdoc/>

@@ -6,20 +6,20 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Security.Access;
 
 /// <summary>
-/// What the rules say to one client about one operation on one kind of resource. A rule that denies outweighs all that allow; without one that allows, the
-/// answer is no. Takes a few searches in the sorted rules, however many there are.
+/// Evaluates the ACLs for one client, operation and resource type. Deny overrides Allow, and the default is to deny. Uses a few binary searches
+/// instead of scanning the ACLs.
 /// </summary>
-/// <param name="rules">The rules, in <see cref="AccessRule.Order"/>.</param>
+/// <param name="rules">The ACLs, sorted by <see cref="AccessRule.Order"/>.</param>
 /// <param name="principal">The client's principal.</param>
-/// <param name="address">Where it comes from.</param>
-/// <param name="operation">What it wants to do.</param>
-/// <param name="resource">To what kind of resource.</param>
+/// <param name="address">The client's address.</param>
+/// <param name="operation">The requested operation.</param>
+/// <param name="resource">The resource type.</param>
 internal readonly struct RuleSearch(
     ImmutableSortedSet<AccessRule> rules, string principal, IPAddress address, AclOperation operation, AclResource resource)
 {
     private readonly IPAddress _address = Plain(address);
 
-    /// <summary>Whether it may do this to the resource of that name.</summary>
+    /// <summary>True if the operation is allowed on the named resource.</summary>
     internal bool Allows(string name)
     {
         var isAllowed = false;
@@ -27,8 +27,7 @@ internal readonly struct RuleSearch(
     }
 
     /// <summary>
-    /// Whether there can be a name for which <see cref="Allows"/> is true. A prefix that is allowed has such names below it, unless a rule denies the
-    /// prefix as a whole.
+    /// True if <see cref="Allows"/> holds for at least one possible name. An allowed prefix qualifies unless an ACL denies the whole prefix.
     /// </summary>
     internal bool AllowsSome() => AllowsSome(principal) || AllowsSome(AccessRule.Everybody);
 
@@ -49,7 +48,7 @@ internal readonly struct RuleSearch(
         return false;
     }
 
-    /// <summary>True when a rule denies the name, or with <paramref name="isExact"/> false all names that begin with it.</summary>
+    /// <summary>True if an ACL denies the name. If <paramref name="isExact"/> is false, the ACL must deny every name with that prefix.</summary>
     private bool Denies(string name, bool isExact, ref bool isAllowed) =>
         Denies(principal, name, isExact, ref isAllowed) || Denies(AccessRule.Everybody, name, isExact, ref isAllowed);
 
@@ -58,7 +57,7 @@ internal readonly struct RuleSearch(
         || DeniesAt(who, AclPattern.Literal, AccessRule.AnyName, ref isAllowed)
         || DeniesByPrefix(who, name, ref isAllowed);
 
-    /// <summary>Looks at the rules of exactly this pattern.</summary>
+    /// <summary>Evaluates the ACLs with exactly this pattern and name.</summary>
     private bool DeniesAt(string who, AclPattern pattern, string name, ref bool isAllowed)
     {
         for (var i = FirstFrom(who, pattern, name); i < rules.Count && rules[i].Name == name && IsAbout(rules[i], who, pattern); i++)
@@ -72,8 +71,8 @@ internal readonly struct RuleSearch(
     }
 
     /// <summary>
-    /// Looks at the rules for each prefix of the name, from the longest on. The prefixes of a name lie before it, and what lies between them tells how much
-    /// of the name can still be one.
+    /// Evaluates the ACLs for each prefix of the name, longest first. Prefixes sort before the name, so the nearest preceding ACL bounds the length
+    /// of the next possible match.
     /// </summary>
     private bool DeniesByPrefix(string who, string name, ref bool isAllowed)
     {
@@ -95,7 +94,7 @@ internal readonly struct RuleSearch(
         return false;
     }
 
-    /// <summary>The place of the first rule for the name, or of what follows where it would be.</summary>
+    /// <summary>Returns the index of the first ACL for the name, or its insertion point.</summary>
     private int FirstFrom(string who, AclPattern pattern, string name)
     {
         var place = rules.IndexOf(new AccessRule(who, resource, pattern, name, "", AclOperation.Unknown, AclPermission.Unknown));
@@ -109,7 +108,7 @@ internal readonly struct RuleSearch(
         (rule.Operation == AclOperation.All || rule.Operation == operation || (rule.Permission == AclPermission.Allow && Implies(rule.Operation)))
         && (rule.Host == AccessRule.AnyHost || (IPAddress.TryParse(rule.Host, out var host) && Plain(host).Equals(_address)));
 
-    /// <summary>Who may change something may look at it. Who may not change it may look nevertheless.</summary>
+    /// <summary>Applies Kafka's implied operations, such as Write implying Describe. Only Allow ACLs imply other operations.</summary>
     private bool Implies(AclOperation allowed) => operation switch
     {
         AclOperation.Describe => allowed is AclOperation.Read or AclOperation.Write or AclOperation.Delete or AclOperation.Alter,
@@ -117,7 +116,7 @@ internal readonly struct RuleSearch(
         _ => false,
     };
 
-    /// <summary>The address itself: an IPv4 address is the same in IPv6's spelling, and a link-local one whichever interface it came by.</summary>
+    /// <summary>Normalizes an address: unmaps IPv4-mapped IPv6 addresses and drops the scope id of link-local addresses.</summary>
     private static IPAddress Plain(IPAddress address) =>
         address.IsIPv4MappedToIPv6 ? address.MapToIPv4()
         : address.IsIPv6LinkLocal ? new IPAddress(address.GetAddressBytes())

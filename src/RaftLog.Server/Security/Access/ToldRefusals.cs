@@ -3,24 +3,26 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Security.Access;
 
 /// <summary>
-/// What was told of one client of late. Before there are rules, every request of every client lacks a permission: what was told must cost next to nothing, and
-/// who asks about a thousand names has told enough with the first. Any thread.
+/// Rate-limits the logging of one client's authorization denials. Without ACLs every request is denied, so repeats must be cheap, and only the first
+/// few resource names are logged. Thread-safe.
 /// </summary>
 internal sealed class ToldRefusals(TimeProvider time)
 {
     private const int RefusalsMax = 20;
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    /// <summary>By API, so that a listing of many resources does not hide a denied change. A name's hash stands for it, which may be long.</summary>
+    /// <summary>
+    /// Keyed by API, so that a listing of many resources does not hide a denied change. Names can be long, so only their hashes are stored.
+    /// </summary>
     private readonly Dictionary<ApiKey, HashSet<(AclOperation Operation, AclResource Resource, int Name)>> _told = [];
     private long _since = time.GetTimestamp();
 
-    /// <summary>Returns true if the denial is to be logged: each at most once a minute.</summary>
+    /// <summary>Returns true if the denial should be logged. Each distinct denial is logged at most once a minute.</summary>
     /// <param name="api">The API of the request.</param>
     /// <param name="operation">The denied operation.</param>
     /// <param name="resource">The resource type.</param>
     /// <param name="name">The resource's name.</param>
-    /// <param name="isOverLimit">True if it was not logged in this minute, and too many others were.</param>
+    /// <param name="isOverLimit">True if the denial is new but suppressed because this minute's limit was reached.</param>
     internal bool IsNews(ApiKey api, AclOperation operation, AclResource resource, string name, out bool isOverLimit)
     {
         lock (_told)

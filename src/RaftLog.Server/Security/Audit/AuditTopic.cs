@@ -9,12 +9,12 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.Security.Audit;
 
 /// <summary>
-/// Writes events to a topic as JSON, in the background. When the topic cannot be written they wait, as many as there is room for; the others are counted
-/// and only in the log. An event can be there twice, after an attempt whose end is not known.
+/// Writes audit events to a topic as JSON, in the background. While the topic is unavailable, events wait in a bounded queue; overflow is counted and
+/// appears only in the log. Retries can duplicate an event.
 /// </summary>
 internal sealed class AuditTopic : IAsyncDisposable
 {
-    /// <summary>Events that wait: some 10 MB at their longest.</summary>
+    /// <summary>The queue's capacity: about 10 MB at the maximum event size.</summary>
     internal const int EventsMax = 4096;
 
     private const int BatchMax = 100;
@@ -22,7 +22,7 @@ internal sealed class AuditTopic : IAsyncDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AttemptMax = TimeSpan.FromSeconds(30);
 
-    /// <summary>What is left when the broker stops has this long.</summary>
+    /// <summary>The time allowed for writing queued events at shutdown.</summary>
     private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(2);
 
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -39,20 +39,20 @@ internal sealed class AuditTopic : IAsyncDisposable
     private string? _problem;
 
     /// <param name="name">The topic.</param>
-    /// <param name="cluster">Creates it if need be.</param>
-    /// <param name="records">The way to its leaders.</param>
-    /// <param name="dropped">Told of each event that is dropped, for metrics.</param>
+    /// <param name="cluster">Creates the topic if needed.</param>
+    /// <param name="records">Produces the records.</param>
+    /// <param name="dropped">Called for each dropped event, for metrics.</param>
     /// <param name="time">The broker's clock.</param>
-    /// <param name="logger">Is told what keeps events from being written.</param>
+    /// <param name="logger">Logs write failures.</param>
     internal AuditTopic(string name, IClusterMetadata cluster, OwnRecords records, Action dropped, TimeProvider time, ILogger logger)
     {
         (_name, _cluster, _records, _dropped, _time, _logger) = (name, cluster, records, dropped, time, logger);
         _writing = Task.Run(WriteAllAsync);
     }
 
-    /// <summary>Has an event written. Never waits.</summary>
+    /// <summary>Queues an event. Never blocks.</summary>
     /// <param name="told">The event.</param>
-    /// <param name="isChange">False for what strangers can cause at will: it leaves half of the room to the others.</param>
+    /// <param name="isChange">False for events that any client can trigger at will. They may fill only half of the queue.</param>
     internal void Add(AuditEvent told, bool isChange = true)
     {
         var now = _time.GetUtcNow();
@@ -62,7 +62,7 @@ internal sealed class AuditTopic : IAsyncDisposable
         Log.AuditDropped(_logger, _name, EventsMax);
     }
 
-    /// <summary>Writes what is left, if that is soon done.</summary>
+    /// <summary>Writes the queued events, with a short timeout.</summary>
     public async ValueTask DisposeAsync()
     {
         _waiting.Writer.TryComplete();
@@ -106,7 +106,7 @@ internal sealed class AuditTopic : IAsyncDisposable
         }
         catch (OperationCanceledException) when (_end.IsCancellationRequested)
         {
-            // The broker stops. The log has what is not in the topic.
+            // The broker is stopping. The unwritten events are still in the log.
             for (var left = batch.Count + _waiting.Reader.Count; left > 0; left--) _dropped();
         }
     }
@@ -120,7 +120,7 @@ internal sealed class AuditTopic : IAsyncDisposable
         {
             problem = await FindProblemAsync(attempt.Token) ?? await _records.AppendAsync(_name, batch, attempt.Token);
         }
-#pragma warning disable CA1031 // The one seam of this loop: whatever it is, the events wait for the next attempt.
+#pragma warning disable CA1031 // Exception boundary: after any failure, the events wait for the next attempt.
         catch (Exception e) when (!_end.IsCancellationRequested)
 #pragma warning restore CA1031
         {
@@ -132,7 +132,7 @@ internal sealed class AuditTopic : IAsyncDisposable
         return problem is null;
     }
 
-    /// <summary>Creates the topic if there is none; says why it is of no use.</summary>
+    /// <summary>Creates the topic if it is missing. Returns the reason that it is unusable, or null.</summary>
     private async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
         if (!_cluster.Image.TryGetTopic(_name, out var topic))
@@ -141,7 +141,7 @@ internal sealed class AuditTopic : IAsyncDisposable
             return results.TryGetValue(_name, out var result) && result.Error != Protocol.ErrorCode.None ? $"there is no such topic, and it cannot be created: {result.Message ?? result.Error.ToString()}" : null;
         }
 
-        // Records without keys have no place in a topic that keeps the last one of each key.
+        // A compacted topic does not accept records without keys.
         return _cluster.Configs.TopicSettings(_cluster.Image, topic).CleanupPolicy.HasFlag(CleanupPolicy.Compact) ? "it is compacted, and events have no keys" : null;
     }
 }

@@ -9,35 +9,37 @@ using RaftLog.Server.Security.Access;
 namespace RaftLog.Server.Security.Audit;
 
 /// <summary>
-/// Keeps who logged in, who was refused, and who changed the cluster: in the log, in a category of its own. A request is noted by the broker that the
-/// client is connected to, once, whichever broker carries it out. Any thread; never waits.
+/// The audit log: records authentications, denials and cluster changes in a dedicated log category. Each request is audited once, by the broker that
+/// the client is connected to, even if it is forwarded. Thread-safe; never blocks.
 /// </summary>
-/// <param name="loggers">Makes the category.</param>
+/// <param name="loggers">Creates the audit logger.</param>
 /// <param name="time">The broker's clock.</param>
 internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
 {
     /// <summary>The category in the log.</summary>
     internal const string Category = "RaftLog.Audit";
 
-    /// <summary>Changes of one request that came to nothing and are told. Those that were made are all told: among many, nobody is to hide one.</summary>
+    /// <summary>
+    /// The maximum number of failed changes audited per request. Successful changes are always audited, so that a large request cannot hide one.
+    /// </summary>
     private const int ErrorsMax = 20;
 
     private const string Login = "Login";
 
     /// <summary>
-    /// Clients that connect again and again, as scrapers do, are told of once in this time; and those that commit offsets without being members, as consumers
-    /// do that choose their partitions themselves.
+    /// The deduplication interval for repeated authentications, such as by scrapers, and for offset commits by non-members, such as consumers with
+    /// manual assignment.
     /// </summary>
     private static readonly TimeSpan LoginInterval = TimeSpan.FromHours(1);
 
-    /// <summary>The same for clients that ask again and again for what they may not have.</summary>
+    /// <summary>The deduplication interval for repeated denials and authentication failures.</summary>
     private static readonly TimeSpan RefusalInterval = TimeSpan.FromMinutes(1);
 
     private readonly RecentEvents _recent = new(time);
     private readonly ILogger _logger = loggers.CreateLogger(Category);
     private OmittedDenials? _omitted;
 
-    /// <summary>Gets the events, too; null for no topic.</summary>
+    /// <summary>The topic that also receives the events; null if none is configured.</summary>
     internal AuditTopic? Topic { get; init; }
 
     private OmittedDenials Omitted => LazyInitializer.EnsureInitialized(ref _omitted, () => new(time, (denial, count) =>
@@ -46,19 +48,19 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
     /// <summary>Writes the pending counts, before the broker stops.</summary>
     internal void Flush() => _omitted?.Flush();
 
-    /// <summary>A client has proved who it is.</summary>
+    /// <summary>Audits a successful authentication.</summary>
     internal void LoggedIn(ClientIdentity client, string mechanism)
     {
         if (IsNews(client, client.Id, client.Principal, mechanism, "", LoginInterval)) Tell(client, client.Id, client.Principal, Login, "", mechanism, ErrorCode.None, isChange: false);
     }
 
-    /// <summary>A client has not.</summary>
+    /// <summary>Audits a failed authentication.</summary>
     /// <param name="client">The client.</param>
-    /// <param name="user">Whom it posed as; null unless there is such a user, since people mistake one field for the other.</param>
-    /// <param name="reason">Why, without anything that it sent.</param>
+    /// <param name="user">The attempted user name. Null unless that user exists, because people sometimes enter a password as the user name.</param>
+    /// <param name="reason">The reason, which must contain no client-supplied data.</param>
     internal void LoginFailed(ClientIdentity client, string? user, string reason)
     {
-        // A stranger has an address, and nothing else that it did not make up.
+        // Deduplicate without the client id, which an unauthenticated client can vary freely.
         var principal = user is null ? ClientIdentity.Anonymous : ClientIdentity.UserPrefix + user;
         if (IsNews(client, "", principal, reason, "", RefusalInterval)) Tell(client, client.Id, principal, Login, "", reason, ErrorCode.SaslAuthenticationFailed, isChange: false);
     }
@@ -66,7 +68,7 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
     /// <summary>A TLS handshake failed because the client's certificate was missing or not accepted.</summary>
     internal void CertificateRejected(ClientIdentity client) => LoginFailed(client, user: null, "its certificate is missing or not accepted");
 
-    /// <summary>The authorizer has refused something.</summary>
+    /// <summary>Audits an authorization denial.</summary>
     internal void Refused(RequestContext context, AclOperation operation, AclResource resource, string name)
     {
         var client = context.Client;
@@ -82,14 +84,14 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
             Tell(client, context.ClientId, client.Principal, context.Api.ToString(), what, lacking, ErrorOf(resource), isChange: false);
     }
 
-    /// <summary>A topic exists because a client asked for it.</summary>
+    /// <summary>Audits the auto-creation of a topic.</summary>
     internal void Created(RequestContext context, string topic) =>
         Tell(context, $"topic {topic}", "created", ErrorCode.None);
 
-    /// <summary>Somebody has made a change through the admin API, or tried to. Each is told: a person is behind it.</summary>
+    /// <summary>Audits an attempted change through the admin API. These are operator actions, so they are never deduplicated.</summary>
     internal void Changed(RequestContext context, string resource, string change, ErrorCode outcome) => Tell(context, resource, change, outcome);
 
-    /// <summary>Notes a request once it is answered, if it is one that changes the cluster.</summary>
+    /// <summary>If the request changes the cluster, audits it when it completes.</summary>
     internal void Watch(RequestContext context, IWireMessage request)
     {
         if (AuditedChanges.Has(request)) context.Answered = response => Answered(context, request, response);
@@ -101,7 +103,7 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
         {
             TellAll(context, request, response);
         }
-#pragma warning disable CA1031 // The seam of what is only told: the client has its answer, whatever becomes of the note.
+#pragma warning disable CA1031 // An audit failure must not affect the client's response.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -141,10 +143,10 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
         Topic?.Add(told, isChange);
     }
 
-    /// <summary>A change goes on when its client stops waiting, and the client chooses how long that is.</summary>
+    /// <summary>True if the change may have taken effect. A timed-out change can still complete, and the client controls the timeout.</summary>
     private static bool MayBeMade(ErrorCode error) => error is ErrorCode.None or ErrorCode.RequestTimedOut;
 
-    /// <summary>The authorizer has noted what was missing.</summary>
+    /// <summary>True for authorization errors, which the authorizer has already audited.</summary>
     private static bool IsRefusal(ErrorCode error) => error is ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed
         or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed;
 

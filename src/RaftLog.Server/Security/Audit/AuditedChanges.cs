@@ -6,15 +6,15 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Security.Audit;
 
 /// <summary>
-/// What requests change in a cluster, in few words, and how each change ended. Values that a client sends are named only where they cannot be secret:
-/// of configs the names, of credentials the mechanism.
+/// Summarizes a request's cluster changes and their outcomes for the audit log. Omits values that could be secret: configs appear by name only, and
+/// credentials by mechanism only.
 /// </summary>
 internal static class AuditedChanges
 {
-    /// <summary>Of what is told of a change.</summary>
+    /// <summary>The maximum length of a change's description.</summary>
     internal const int TextCharsMax = 500;
 
-    /// <summary>True for a request that is to be noted.</summary>
+    /// <summary>True if the request must be audited.</summary>
     internal static bool Has(IWireMessage request) => request switch
     {
         CreateTopicsRequest r => !r.ValidateOnly,
@@ -23,14 +23,14 @@ internal static class AuditedChanges
         IncrementalAlterConfigsRequest r => !r.ValidateOnly,
         AlterClientQuotasRequest r => !r.ValidateOnly,
         UpdateFeaturesRequest r => !r.ValidateOnly,
-        OffsetCommitRequest r => r.GenerationIdOrMemberEpoch < 0, // who is no member sets them from outside
+        OffsetCommitRequest r => r.GenerationIdOrMemberEpoch < 0, // a commit by a non-member, such as an offset reset
         DeleteTopicsRequest or DeleteRecordsRequest or AlterPartitionReassignmentsRequest or ElectLeadersRequest or AlterReplicaLogDirsRequest => true,
         AlterUserScramCredentialsRequest or CreateAclsRequest or DeleteAclsRequest or WriteTxnMarkersRequest => true,
         DeleteGroupsRequest or OffsetDeleteRequest or UnregisterBrokerRequest or AddRaftVoterRequest or RemoveRaftVoterRequest => true,
         _ => false,
     };
 
-    /// <summary>The changes that a request asked for, with their errors; put together one by one.</summary>
+    /// <summary>Lazily enumerates the requested changes with their error codes.</summary>
     internal static IEnumerable<Row> Of(IWireMessage request, IWireMessage response) => (request, response) switch
     {
         (CreateTopicsRequest r, CreateTopicsResponse a) => Created(r, a),
@@ -132,7 +132,7 @@ internal static class AuditedChanges
 
     private static string Partition(string topic, int index) => $"partition {topic}-{index}";
 
-    /// <summary>Kafka's numbers of what has configs.</summary>
+    /// <summary>Describes a config resource, given Kafka's resource type code.</summary>
     private static string Config(sbyte type, string name) => type switch
     {
         2 => Topic(name),
@@ -158,7 +158,7 @@ internal static class AuditedChanges
     private static string Rule(string principal, string host, sbyte operation, sbyte permission, sbyte pattern) =>
         $"{(permission == 2 ? "deny" : "allow")} {principal} from {host} {(operation == 2 ? "All" : (AclOperation)operation)}{(pattern == 4 ? " (prefix)" : "")}";
 
-    /// <summary>Only as much as is written: a request can hold megabytes of names.</summary>
+    /// <summary>Joins names up to the length limit, because a request can contain megabytes of them.</summary>
     private static string Joined(IEnumerable<string> parts)
     {
         var text = new StringBuilder();
@@ -175,8 +175,8 @@ internal static class AuditedChanges
     private static ErrorCode FirstOf(IEnumerable<ErrorCode> errors) => errors.FirstOrDefault(static e => e != ErrorCode.None);
 
     /// <summary>One change.</summary>
-    /// <param name="Resource">Of what.</param>
-    /// <param name="Change">What about it.</param>
-    /// <param name="Error">How it ended.</param>
+    /// <param name="Resource">The affected resource.</param>
+    /// <param name="Change">A description of the change.</param>
+    /// <param name="Error">The outcome.</param>
     internal readonly record struct Row(string Resource, string Change, ErrorCode Error);
 }

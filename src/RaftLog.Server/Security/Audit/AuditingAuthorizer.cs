@@ -3,7 +3,7 @@ using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security.Audit;
 
-/// <summary>Has what another authorizer refuses noted.</summary>
+/// <summary>Wraps an authorizer and audits its denials.</summary>
 internal sealed class AuditingAuthorizer(IAuthorizer rules, AuditTrail audit) : IAuthorizer
 {
     /// <inheritdoc/>

@@ -4,7 +4,7 @@ using RaftLog.Server.Connections;
 
 namespace RaftLog.Server.Security.Audit;
 
-/// <summary>Counts the denials that got no audit event of their own, and reports the counts a minute after the first. Any thread.</summary>
+/// <summary>Counts denials that were not audited individually, and reports the counts one minute after the first denial. Thread-safe.</summary>
 /// <param name="time">The broker's clock.</param>
 /// <param name="report">Receives the first denial of each principal, address and API, and their number.</param>
 internal sealed class OmittedDenials(TimeProvider time, Action<OmittedDenials.Denial, long> report)

@@ -7,26 +7,26 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Server.Security.Logins;
 
 /// <summary>
-/// What names are shown that no user has: credentials as most users have them, the same on every broker and each time. Who could tell them from users
-/// would know which users there are. Immutable.
+/// Fake credentials for unknown user names, to prevent user enumeration. They resemble the most common real credentials, and are the same on every
+/// broker and every attempt. Immutable.
 /// </summary>
 /// <param name="SaltKey">
-/// What salts are made from. It is the uuid of the first broker's data directory: all brokers know it, clients are not told, and it stays for as long as
-/// that broker does. Nothing that comes from a password will do: anybody could then try passwords against a salt.
+/// The key for deriving salts: the uuid of the first broker's data directory. All brokers know it, unauthenticated clients do not, and it is stable
+/// while that broker exists. It must not be derived from a password, or the salts would allow offline password guessing.
 /// </param>
-/// <param name="Sha256Iterations">The usual iterations of SCRAM-SHA-256.</param>
-/// <param name="Sha512Iterations">Those of SCRAM-SHA-512.</param>
-/// <param name="PasswordMechanism">Which credential a password itself is checked against, as a rule.</param>
+/// <param name="Sha256Iterations">The most common SCRAM-SHA-256 iteration count.</param>
+/// <param name="Sha512Iterations">The most common SCRAM-SHA-512 iteration count.</param>
+/// <param name="PasswordMechanism">The credential that most users' PLAIN passwords are checked against.</param>
 internal sealed record Decoys(Guid SaltKey, int Sha256Iterations, int Sha512Iterations, ScramMechanism PasswordMechanism)
 {
     private const int SaltBits = 130;
     private const int SaltBytesMax = 4096;
     private const string SaltDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
 
-    /// <summary>The length of the usual salt if that is binary, as RaftLog's and librdkafka's are; 0 if it is text, as Kafka's are.</summary>
+    /// <summary>The most common salt length if salts are binary (RaftLog, librdkafka); 0 if they are text (Kafka).</summary>
     internal int BinarySaltBytes { get; init; }
 
-    /// <summary>The decoys that go with the users of a cluster.</summary>
+    /// <summary>Creates decoys that resemble the cluster's users.</summary>
     internal static Decoys Of(MetadataImage image)
     {
         var users = image.Users.Values.ToArray();
@@ -44,7 +44,7 @@ internal sealed record Decoys(Guid SaltKey, int Sha256Iterations, int Sha512Iter
 
     internal int IterationsOf(ScramMechanism mechanism) => mechanism == ScramMechanism.Sha512 ? Sha512Iterations : Sha256Iterations;
 
-    /// <summary>A credential that no password fits.</summary>
+    /// <summary>Returns a credential that no password matches.</summary>
     internal ScramCredential CredentialOf(string name, ScramMechanism mechanism)
     {
         var salt = SaltOf(name, mechanism);
@@ -52,7 +52,7 @@ internal sealed record Decoys(Guid SaltKey, int Sha256Iterations, int Sha512Iter
         return new ScramCredential(IterationsOf(mechanism), salt, key, key);
     }
 
-    /// <summary>A salt of the usual form. That of Kafka's tools is a number of 130 bits in base 36.</summary>
+    /// <summary>Derives a salt in the most common format. Kafka's tools use a 130-bit number in base 36.</summary>
     internal ImmutableArray<byte> SaltOf(string name, ScramMechanism mechanism)
     {
         var hash = HMACSHA256.HashData(SaltKey.ToByteArray(), Encoding.UTF8.GetBytes($"{(int)mechanism} {name}"));
@@ -65,7 +65,7 @@ internal sealed record Decoys(Guid SaltKey, int Sha256Iterations, int Sha512Iter
 
     private static bool IsText(ImmutableArray<byte> salt) => salt.All(static b => SaltDigits.Contains((char)b, StringComparison.Ordinal));
 
-    /// <summary>The iterations that most of the credentials have; of several the highest.</summary>
+    /// <summary>Returns the most common iteration count, preferring the highest in a tie.</summary>
     private static int MostUsual(IEnumerable<ScramCredential?> credentials) =>
         credentials.OfType<ScramCredential>().GroupBy(static c => c.Iterations).MaxBy(static same => (same.Count(), same.Key))?.Key ?? ScramCredential.IterationsMin;
 }

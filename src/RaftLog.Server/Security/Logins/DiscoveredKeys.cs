@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace RaftLog.Server.Security.Logins;
 
-/// <summary>Finds an issuer's keys by OpenID Connect Discovery 1.0. Each read asks again, because the issuer may move its keys.</summary>
+/// <summary>Finds an issuer's keys through OpenID Connect Discovery 1.0. Every read repeats the discovery, because the JWKS URL may change.</summary>
 /// <param name="issuer">A <see cref="KeyUrl.IsSafe">safe</see> address.</param>
 internal sealed class DiscoveredKeys(string issuer) : IKeySource
 {

@@ -3,31 +3,32 @@ using System.Net;
 namespace RaftLog.Server.Security.Logins;
 
 /// <summary>
-/// Slows down addresses whose logins fail. Who mistypes a password does not notice; who guesses them waits with each. Right and wrong passwords wait
-/// alike, not for long, and side by side: a client that is set up wrongly tries for ever, and others may have its address. Thread-safe.
+/// Delays authentication from addresses with repeated failures. A few typos cost nothing, but password guessing is slowed. The delay applies to valid
+/// and invalid passwords alike. Delays are short and run concurrently, because a misconfigured client retries forever and may share its address with
+/// other clients. Thread-safe.
 /// </summary>
 internal sealed class FailedLogins(TimeProvider time)
 {
-    /// <summary>So many failures cost nothing.</summary>
+    /// <summary>The number of failures allowed before delays start.</summary>
     internal const int FreeFailures = 10;
 
-    /// <summary>Addresses that are remembered.</summary>
+    /// <summary>The maximum number of tracked addresses.</summary>
     private const int AddressesMax = 10_000;
 
-    /// <summary>IPv6 gives a whole network of this prefix to one customer.</summary>
+    /// <summary>IPv6 addresses are grouped by /64, because one customer gets a whole prefix.</summary>
     private const int NetworkBytes = 8;
 
     internal static readonly TimeSpan DelayMax = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A quiet address is forgotten after this.</summary>
+    /// <summary>The time without failures after which an address is forgotten.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, (int Count, long LastTimestamp)> _failures = [];
 
-    /// <summary>How long the next login from an address has to wait.</summary>
+    /// <summary>Returns the delay for the next authentication from an address.</summary>
     internal TimeSpan DelayOf(IPAddress address)
     {
         lock (_lock)
@@ -38,7 +39,7 @@ internal sealed class FailedLogins(TimeProvider time)
         }
     }
 
-    /// <summary>A login from an address has failed.</summary>
+    /// <summary>Records a failed authentication from an address.</summary>
     internal void Note(IPAddress address)
     {
         var network = NetworkOf(address);
@@ -50,7 +51,7 @@ internal sealed class FailedLogins(TimeProvider time)
         }
     }
 
-    /// <summary>Makes room: quiet addresses go, or all of them when there are none.</summary>
+    /// <summary>Evicts the expired addresses, or all addresses if none has expired.</summary>
     private void Forget()
     {
         foreach (var (network, known) in _failures)
@@ -63,7 +64,7 @@ internal sealed class FailedLogins(TimeProvider time)
 
     private bool IsOver((int Count, long LastTimestamp) known) => time.GetElapsedTime(known.LastTimestamp) > Memory;
 
-    /// <summary>What counts as one address.</summary>
+    /// <summary>Returns the tracking key: the IPv4 address or the IPv6 /64 prefix.</summary>
     internal static IPAddress NetworkOf(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6) return address.MapToIPv4();

@@ -1,23 +1,25 @@
 namespace RaftLog.Server.Security.Logins;
 
-/// <summary>Where the keys of an issuer are.</summary>
+/// <summary>The source of a token issuer's signing keys.</summary>
 internal interface IKeySource
 {
-    /// <summary>For messages.</summary>
+    /// <summary>The source's name, for log messages.</summary>
     string Name { get; }
 
-    /// <summary>After this they are read again.</summary>
+    /// <summary>The interval between periodic refreshes.</summary>
     TimeSpan Interval { get; }
 
-    /// <summary>They are not read again before this, whatever tokens come.</summary>
+    /// <summary>The minimum time between refreshes, even if tokens with unknown keys arrive.</summary>
     TimeSpan Pause { get; }
 
     /// <summary>Reads the JWK set.</summary>
-    /// <exception cref="Exception">Of any type: it cannot be read.</exception>
+    /// <exception cref="Exception">The read failed. Any exception type is possible.</exception>
     Task<string> ReadAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>A file. Its times say nothing where it is a link to one that was exchanged, as in Kubernetes, so it is read each time.</summary>
+/// <summary>
+/// A JWKS file. It is read on every refresh, because modification times are unreliable when a symlink's target is swapped, as in Kubernetes.
+/// </summary>
 internal sealed class KeyFile(string path) : IKeySource
 {
     /// <inheritdoc/>
@@ -33,12 +35,12 @@ internal sealed class KeyFile(string path) : IKeySource
     public async Task<string> ReadAsync(CancellationToken cancellationToken) => (await File.ReadAllTextAsync(path, cancellationToken)).Trim();
 }
 
-/// <summary>An address that the issuer publishes its keys at.</summary>
+/// <summary>The issuer's JWKS URL.</summary>
 internal sealed class KeyUrl(Uri url) : IKeySource
 {
     private const int BytesMax = 1 << 20;
 
-    /// <summary>A login waits for keys at most this long.</summary>
+    /// <summary>The HTTP timeout, which bounds an authentication's wait for keys.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc/>
@@ -50,7 +52,7 @@ internal sealed class KeyUrl(Uri url) : IKeySource
     /// <inheritdoc/>
     public TimeSpan Pause => TimeSpan.FromSeconds(15);
 
-    /// <summary>True for an address whose response cannot be changed on the network, and that holds no password.</summary>
+    /// <summary>True for an HTTPS or loopback URL, whose response cannot be tampered with in transit, that has no embedded credentials.</summary>
     internal static bool IsSafe(string url) =>
         Uri.TryCreate(url, UriKind.Absolute, out var address) && address.UserInfo.Length == 0
         && (address.Scheme == Uri.UriSchemeHttps || (address.Scheme == Uri.UriSchemeHttp && address.IsLoopback));
@@ -58,7 +60,7 @@ internal sealed class KeyUrl(Uri url) : IKeySource
     /// <inheritdoc/>
     public async Task<string> ReadAsync(CancellationToken cancellationToken)
     {
-        // A redirection may lead to an address that is not protected. What is on this machine is not behind a proxy.
+        // Do not follow redirects, which could lead to an insecure URL. Bypass the proxy for loopback.
         using var client = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, UseProxy = !url.IsLoopback })
         {
             Timeout = Timeout,

@@ -5,8 +5,8 @@ using Microsoft.IdentityModel.Tokens;
 namespace RaftLog.Server.Security.Logins;
 
 /// <summary>
-/// The public keys of who issues tokens. They are read again at an interval, and when a token comes that none of them has signed: issuers change their
-/// keys when they like. What cannot be read leaves those in force that were. Any thread.
+/// A token issuer's public keys. Issuers can rotate keys at any time, so they are refreshed periodically and when a token matches no known key. A
+/// failed refresh keeps the previous keys. Thread-safe.
 /// </summary>
 internal sealed class IssuerKeys : IDisposable
 {
@@ -22,23 +22,23 @@ internal sealed class IssuerKeys : IDisposable
     private long? _readTimestamp;
     private ITimer? _timer;
 
-    /// <param name="source">Where the keys are.</param>
-    /// <param name="time">Says when to read them again.</param>
-    /// <param name="logger">Is told of new keys, and when they cannot be read.</param>
+    /// <param name="source">The key source.</param>
+    /// <param name="time">The clock for refreshes.</param>
+    /// <param name="logger">Logs key changes and read failures.</param>
     internal IssuerKeys(IKeySource source, TimeProvider time, ILogger logger) => (_source, _time, _logger) = (source, time, logger);
 
-    /// <summary>Those that were read last; empty before that.</summary>
+    /// <summary>The most recently loaded keys; empty until the first load.</summary>
     internal IReadOnlyList<SecurityKey> Known => Volatile.Read(ref _keys);
 
-    /// <summary>Reads the keys at an interval from now on, and at once if there are none. Returns before they are there.</summary>
+    /// <summary>Starts periodic refreshes, and an immediate refresh if there are no keys. Does not wait for it.</summary>
     internal void Follow()
     {
-        _timer ??= _time.CreateTimer(static self => _ = ((IssuerKeys)self!).RenewAsync(), this, _source.Interval, _source.Interval); // made with itself
+        _timer ??= _time.CreateTimer(static self => _ = ((IssuerKeys)self!).RenewAsync(), this, _source.Interval, _source.Interval); // the state is this
         if (Known.Count == 0) _ = RenewAsync();
     }
 
-    /// <summary>Reads the keys again, unless that was just done: whoever sends tokens must not make this broker a burden to their issuer.</summary>
-    /// <returns>Completes when they are read, or cannot be.</returns>
+    /// <summary>Refreshes the keys. Rate-limited, so that clients cannot make the broker flood the issuer.</summary>
+    /// <returns>A task that completes when the refresh has succeeded or failed.</returns>
     internal Task RenewAsync()
     {
         lock (_lock)
@@ -67,7 +67,7 @@ internal sealed class IssuerKeys : IDisposable
         }
         catch (Exception e)
         {
-            // Whatever it is, tokens are held against the known keys, and the next attempt comes.
+            // On any failure, keep the known keys and retry at the next refresh.
             if (_end.IsCancellationRequested || _problem == e.Message) return;
             if (Known.Count == 0) Log.KeysMissing(_logger, _source.Name, e.Message);
             else if (_problem is null) Log.KeysNotRenewed(_logger, _source.Name, e.Message);
@@ -75,10 +75,10 @@ internal sealed class IssuerKeys : IDisposable
         }
     }
 
-    /// <summary>Believes the keys of a JWK set from now on, and no others.</summary>
+    /// <summary>Replaces the trusted keys with those in a JWK set.</summary>
     /// <param name="text">The set.</param>
-    /// <param name="mayBeEmpty">True to accept a set without usable keys, by which the issuer revokes all.</param>
-    /// <exception cref="ArgumentException">It is none, or has no public key for signatures.</exception>
+    /// <param name="mayBeEmpty">True to accept a set without usable keys, which revokes all keys.</param>
+    /// <exception cref="ArgumentException">The text is not a JWK set, or has no public signing key.</exception>
     internal void Take(string text, bool mayBeEmpty = false)
     {
         var keys = Parse(text);
@@ -92,13 +92,13 @@ internal sealed class IssuerKeys : IDisposable
     {
         try
         {
-            // Any JSON object would pass for an empty set, also an error message.
+            // Require a "keys" array. The library would parse any JSON object, even an error response, as an empty set.
             using var json = JsonDocument.Parse(text);
             _ = json.RootElement.GetProperty("keys").GetArrayLength();
             var set = new JsonWebKeySet(text);
             foreach (var key in set.Keys.Where(static key => !IsForSignatures(key)).ToList()) set.Keys.Remove(key);
 
-            // A key that both sides know is none to believe: whoever can check a token could make one.
+            // Never trust symmetric keys: any party that can verify a token could also forge one.
             return [.. set.GetSigningKeys().Where(static key => key is not SymmetricSecurityKey)];
         }
         catch (Exception e) when (e is not OutOfMemoryException)

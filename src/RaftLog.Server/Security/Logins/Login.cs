@@ -4,16 +4,17 @@ using RaftLog.Server.Connections;
 namespace RaftLog.Server.Security.Logins;
 
 /// <summary>
-/// The login of one connection, and its repetitions.
+/// The SASL state machine of one connection, including re-authentication.
 /// <code>
 /// Handshake --SaslHandshake--> Tokens --last token--> Done --SaslHandshake--> Tokens ...
 /// </code>
-/// What does not belong in a state ends the connection. Requests come one at a time: nothing is read behind a token before it is answered.
+/// A request that is invalid during authentication closes the connection. Calls are serialized: no request is read until the previous token has its
+/// response.
 /// </summary>
-/// <param name="services">What all logins share.</param>
-/// <param name="rules">Those of the listener.</param>
-/// <param name="client">Whose principal the user becomes.</param>
-/// <param name="clientGone">Ends with the connection.</param>
+/// <param name="services">The shared authentication services.</param>
+/// <param name="rules">The listener's SASL settings.</param>
+/// <param name="client">The client, whose principal is set on success.</param>
+/// <param name="clientGone">Cancelled when the connection closes.</param>
 internal sealed class Login(LoginServices services, LoginRules rules, ClientIdentity client, CancellationToken clientGone)
 {
     private readonly long _startedTimestamp = services.Time.GetTimestamp();
@@ -39,22 +40,22 @@ internal sealed class Login(LoginServices services, LoginRules rules, ClientIden
     /// <summary>Called after each successful authentication, before its response.</summary>
     internal Action? Succeeded { get; init; }
 
-    /// <summary>True once the client has proved who it is. Any thread.</summary>
+    /// <summary>True once the client has authenticated. Thread-safe.</summary>
     internal bool IsLoggedIn => _isLoggedIn;
 
-    /// <summary>True when the next frame is a token and no request: a client that begins with version 0 of SaslHandshake wants it so.</summary>
+    /// <summary>True when the next frame is a raw token instead of a request, as after SaslHandshake v0.</summary>
     internal bool ExpectsRawToken => _state == State.RawTokens;
 
-    /// <summary>True while a first login has been refused in a token and not by an error, and the client has not said that it has heard.</summary>
+    /// <summary>True when the initial authentication was rejected with an error token, and the client has not yet acknowledged it.</summary>
     internal bool IsRefusalUnheard => _hasFailed && _state == State.Tokens && !_isLoggedIn;
 
-    /// <summary>What the listener offers.</summary>
+    /// <summary>The listener's enabled mechanisms.</summary>
     internal IReadOnlyList<string> Mechanisms => rules.Mechanisms;
 
-    /// <summary>For how long the client has been coming without a login. Any thread.</summary>
+    /// <summary>The time that the connection has been unauthenticated; zero after authentication. Thread-safe.</summary>
     internal TimeSpan Pending => _isLoggedIn ? TimeSpan.Zero : services.Time.GetElapsedTime(_startedTimestamp);
 
-    /// <summary>What is wrong with a request at this point; null when it may be served.</summary>
+    /// <summary>Returns null if the API is allowed in the current state, otherwise the violation.</summary>
     internal Refusal? Judge(ApiKey api)
     {
         if (_state == State.Failed) return Refusal.AfterFailedLogin(api);
@@ -63,10 +64,10 @@ internal sealed class Login(LoginServices services, LoginRules rules, ClientIden
         return _lifetime is { } lifetime && services.Time.GetElapsedTime(_loggedInTimestamp) > lifetime ? Refusal.SessionOver(api) : null;
     }
 
-    /// <summary>The client chooses a mechanism.</summary>
-    /// <param name="mechanism">Its name.</param>
-    /// <param name="version">The version of SaslHandshake, which says how tokens follow.</param>
-    /// <returns>The error, and whether the connection ends with it.</returns>
+    /// <summary>Handles the client's choice of mechanism.</summary>
+    /// <param name="mechanism">The mechanism's name.</param>
+    /// <param name="version">The SaslHandshake version, which determines how tokens are framed.</param>
+    /// <returns>The error, and whether to close the connection after the response.</returns>
     internal (ErrorCode Error, bool Ends) Choose(string mechanism, short version)
     {
         if (_state == State.Done && _lifetime is null) return (ErrorCode.IllegalSaslState, false);
@@ -82,9 +83,9 @@ internal sealed class Login(LoginServices services, LoginRules rules, ClientIden
         return default;
     }
 
-    /// <summary>Answers a token.</summary>
+    /// <summary>Processes a client token.</summary>
     /// <param name="token">Owned by the call.</param>
-    /// <exception cref="OperationCanceledException">The client has left, so that there is nobody to answer.</exception>
+    /// <exception cref="OperationCanceledException">The client disconnected.</exception>
     internal async Task<LoginAnswer> AnswerAsync(byte[] token)
     {
         if (_state == State.Done) return new(ErrorCode.IllegalSaslState, "SaslAuthenticate request received after successful authentication", [], false);
@@ -154,20 +155,20 @@ internal sealed class Login(LoginServices services, LoginRules rules, ClientIden
         services.Audit?.LoginFailed(client, failure.User, failure.Reason);
     }
 
-    /// <summary>A repeated login that cannot succeed; Kafka says so in answer to the first token.</summary>
+    /// <summary>A re-authentication that must fail. As in Kafka, the failure is returned for the first token.</summary>
     private sealed class Refused(LoginFailure failure) : ISaslExchange
     {
         public ValueTask<SaslStep> NextAsync(ReadOnlyMemory<byte> token) => ValueTask.FromResult(new SaslStep([], Failure: failure));
     }
 }
 
-/// <summary>The answer to a token.</summary>
-/// <param name="Error">The error; none when the login goes on or has succeeded.</param>
-/// <param name="Message">The error in words.</param>
+/// <summary>The response to a SASL token.</summary>
+/// <param name="Error">The error; none if authentication continues or has succeeded.</param>
+/// <param name="Message">The error message.</param>
 /// <param name="Token">The broker's token.</param>
-/// <param name="Ends">Whether the connection ends with this answer.</param>
+/// <param name="Ends">True to close the connection after this response.</param>
 internal sealed record LoginAnswer(ErrorCode Error, string? Message, byte[] Token, bool Ends)
 {
-    /// <summary>After how many milliseconds the client has to log in again; 0 for never.</summary>
+    /// <summary>The milliseconds until the client must re-authenticate; 0 for never.</summary>
     internal long SessionLifetimeMs { get; init; }
 }

@@ -3,7 +3,7 @@ using RaftLog.Server.Security.Audit;
 
 namespace RaftLog.Server.Security.Logins;
 
-/// <summary>What all logins of one broker share.</summary>
+/// <summary>The authentication services shared by a broker's connections.</summary>
 internal sealed class LoginServices(UserDirectory users, TimeProvider time, ILogger logger)
 {
     internal UserDirectory Users => users;
@@ -12,7 +12,7 @@ internal sealed class LoginServices(UserDirectory users, TimeProvider time, ILog
 
     internal ILogger Logger => logger;
 
-    /// <summary>Notes who logs in; null for nobody.</summary>
+    /// <summary>The audit log; null if disabled.</summary>
     internal AuditTrail? Audit { get; init; }
 
     internal FailedLogins Failures { get; } = new(time);

@@ -3,12 +3,12 @@ using System.Net;
 namespace RaftLog.Server.Security.Logins;
 
 /// <summary>
-/// Whose password is checked next. A check takes a processor for milliseconds, so there are only a few at once, and the others go on serving. Each
-/// address has only so many in the common line, and the rest wait behind those: a flood from one address delays others by a few checks. Clients that
-/// repeat their login have a line of their own. Thread-safe.
+/// Schedules password checks. Each takes milliseconds of CPU time, so concurrency is limited to leave CPUs for other requests. Each address gets only
+/// a few slots in the shared queue, so a flood from one address delays other clients by only a few checks. Re-authentications have a separate queue.
+/// Thread-safe.
 /// </summary>
-/// <param name="atOnce">How many passwords of new clients are checked at once, and how many checks of an address are in the common line.</param>
-#pragma warning disable CA1001 // Semaphores have nothing to free as long as nobody asks them for a handle.
+/// <param name="atOnce">The number of concurrent checks for new clients, and also each address's number of slots in the shared queue.</param>
+#pragma warning disable CA1001 // SemaphoreSlim needs no disposal unless its wait handle is used.
 internal sealed class PasswordChecks(int atOnce)
 #pragma warning restore CA1001
 {
@@ -17,12 +17,12 @@ internal sealed class PasswordChecks(int atOnce)
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, (SemaphoreSlim Line, int Clients)> _addresses = [];
 
-    /// <summary>Has a password checked when it is its turn, away from the thread that reads the connection.</summary>
-    /// <param name="address">Where the client is.</param>
-    /// <param name="isRepeated">Whether it is logged in, and repeats that.</param>
+    /// <summary>Queues a password check and runs it on the thread pool.</summary>
+    /// <param name="address">The client's address.</param>
+    /// <param name="isRepeated">True for a re-authentication.</param>
     /// <param name="check">The check.</param>
-    /// <param name="clientGone">Ends the wait, since nobody is there to be told.</param>
-    /// <exception cref="OperationCanceledException">The client left before its turn.</exception>
+    /// <param name="clientGone">Cancels the wait when the client disconnects.</param>
+    /// <exception cref="OperationCanceledException">The client disconnected before the check started.</exception>
     internal async Task<T> CheckAsync<T>(IPAddress address, bool isRepeated, Func<T> check, CancellationToken clientGone)
     {
         if (isRepeated) return await InTurnAsync(_repeated, () => Task.Run(check, clientGone), clientGone);

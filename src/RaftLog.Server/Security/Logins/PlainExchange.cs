@@ -4,11 +4,11 @@ using System.Text;
 namespace RaftLog.Server.Security.Logins;
 
 /// <summary>
-/// PLAIN (RFC 4616): one token of who to act as, user and password, with a zero byte between them. The password is checked against one SCRAM
-/// credential of the user.
+/// PLAIN (RFC 4616): one token with the authorization id, user name and password, separated by NUL bytes. The password is checked against one of the
+/// user's SCRAM credentials.
 /// </summary>
-/// <param name="users">Who can log in.</param>
-/// <param name="inTurnAsync">Has the password checked when it is its turn.</param>
+/// <param name="users">The user credentials.</param>
+/// <param name="inTurnAsync">Schedules the password check.</param>
 internal sealed class PlainExchange(UserDirectory users, Func<Func<SaslStep>, Task<SaslStep>> inTurnAsync) : ISaslExchange
 {
     private const byte Nul = 0;

@@ -3,7 +3,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Security.Logins;
 
-/// <summary>The SASL mechanisms that a listener can offer, by the names that clients know.</summary>
+/// <summary>The supported SASL mechanisms, by their standard names.</summary>
 internal static class SaslMechanisms
 {
     internal const string Plain = "PLAIN";
@@ -11,7 +11,7 @@ internal static class SaslMechanisms
     internal const string ScramSha512 = "SCRAM-SHA-512";
     internal const string OAuthBearer = "OAUTHBEARER";
 
-    /// <summary>The name of a mechanism in the configuration.</summary>
+    /// <summary>Returns the standard name of a configured mechanism.</summary>
     internal static string NameOf(ListenerSaslMechanism mechanism) => mechanism switch
     {
         ListenerSaslMechanism.Plain => Plain,
@@ -22,10 +22,10 @@ internal static class SaslMechanisms
     };
 
     /// <summary>Begins an exchange of a mechanism that a listener offers.</summary>
-    /// <param name="mechanism">Its name.</param>
-    /// <param name="users">Who can log in.</param>
-    /// <param name="tokens">Which tokens count; null for a listener that takes none.</param>
-    /// <param name="inTurnAsync">Does what takes a processor for long, when it is its turn.</param>
+    /// <param name="mechanism">The mechanism's name.</param>
+    /// <param name="users">The user credentials.</param>
+    /// <param name="tokens">The OAuth token validator; null for a listener without OAUTHBEARER.</param>
+    /// <param name="inTurnAsync">Schedules CPU-intensive checks.</param>
     internal static ISaslExchange Begin(string mechanism, UserDirectory users, TokenRules? tokens, Func<Func<SaslStep>, Task<SaslStep>> inTurnAsync) => mechanism switch
     {
         Plain => new PlainExchange(users, inTurnAsync),

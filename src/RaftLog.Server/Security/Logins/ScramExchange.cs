@@ -13,16 +13,16 @@ namespace RaftLog.Server.Security.Logins;
 /// client   c=biws,r=NONCE+MORE,p=proof
 /// broker   v=signature
 /// </code>
-/// Whatever is wrong is found out only with the proof, and in the same way for all users.
+/// An unknown user and a wrong password fail identically, at the proof step.
 /// </summary>
-/// <param name="users">Who can log in.</param>
-/// <param name="mechanism">Which hash.</param>
-/// <param name="ownNonce">What the broker adds to the nonce; random unless a test knows the whole exchange.</param>
+/// <param name="users">The user credentials.</param>
+/// <param name="mechanism">Selects the hash function.</param>
+/// <param name="ownNonce">A fixed server nonce for tests; null for a random nonce.</param>
 internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanism, string? ownNonce = null) : ISaslExchange
 {
     private const int NonceBytes = 24;
 
-    /// <summary>Room for the longest name that a user can have, and for a nonce. What comes is kept several times until the login ends.</summary>
+    /// <summary>Fits the longest user name plus a nonce. Kept small because several copies of the token are held until authentication ends.</summary>
     private const int TokenBytesMax = 4096;
 
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -71,13 +71,13 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
         var parts = unproved.Split(',');
         if (parts.Length < 2 || !IsSameBinding(first, parts[0]) || !IsSameNonce(first, parts[1])) return Malformed;
 
-        // Found again: since the challenge, the user may have been removed or given another password, and then the proof is none.
+        // Look up the credential again: the proof must fail if the user was deleted or the password changed since the challenge.
         var (credential, isReal) = users.FindForProof(first.User, mechanism, challenged);
         var proof = new byte[credential.StoredKey.Length];
         var encoded = message.AsSpan(proofAt + 3);
         if (!Base64.IsValid(encoded, out var length) || length != proof.Length || !Convert.TryFromBase64Chars(encoded, proof, out _)) return Malformed;
 
-        // The client's key is what the proof hides; its hash is what the broker knows.
+        // Recover ClientKey from the proof, and compare its hash with StoredKey.
         var exchange = Encoding.UTF8.GetBytes($"{first.Bare},{_serverFirst},{unproved}");
         var signature = ScramKeys.Hmac(mechanism, credential.StoredKey.AsSpan(), exchange);
         for (var i = 0; i < proof.Length; i++) proof[i] ^= signature[i];
@@ -89,10 +89,15 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
             : SaslStep.Fail("wrong user or password", user: isReal ? first.User : null);
     }
 
-    /// <summary>Some clients send the usual value whatever their first message began with. There is no binding that could be lost by it.</summary>
+    /// <summary>
+    /// Always accepts <c>c=biws</c>, which some clients send regardless of their GS2 header. This is safe because channel binding is not used.
+    /// </summary>
     private static bool IsSameBinding(ScramFirstMessage first, string part) =>
         part == "c=biws" || part == "c=" + Convert.ToBase64String(Encoding.UTF8.GetBytes(first.Header));
 
-    /// <summary>librdkafka before 2.6.1 repeats its own nonce before the whole. Nothing else may pass: the nonce is what makes an exchange unique.</summary>
+    /// <summary>
+    /// Also accepts the client nonce repeated before the combined nonce, as sent by librdkafka before 2.6.1. No other variation is allowed, because
+    /// the nonce prevents replay.
+    /// </summary>
     private bool IsSameNonce(ScramFirstMessage first, string part) => part == "r=" + _nonce || part == "r=" + first.Nonce + _nonce;
 }

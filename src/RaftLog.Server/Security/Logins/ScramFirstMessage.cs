@@ -2,18 +2,18 @@ using System.Text;
 
 namespace RaftLog.Server.Security.Logins;
 
-/// <summary>The client's first SCRAM message: <c>n,a=who to act as,n=user,r=nonce</c>.</summary>
-/// <param name="Header">What comes before the part that is signed, with its comma.</param>
-/// <param name="Bare">The part that is signed.</param>
-/// <param name="ActsAs">Who to act as; empty when that is the user.</param>
+/// <summary>The SCRAM client-first message: <c>n,a=authzid,n=user,r=nonce</c>.</summary>
+/// <param name="Header">The GS2 header, including its trailing comma.</param>
+/// <param name="Bare">The rest of the message, which is signed.</param>
+/// <param name="ActsAs">The authorization id; empty if omitted.</param>
 /// <param name="User">The user's name.</param>
 /// <param name="Nonce">The client's nonce.</param>
 internal sealed record ScramFirstMessage(string Header, string Bare, string ActsAs, string User, string Nonce)
 {
-    /// <summary>Reads a message; null when it is none, or asks for channel binding.</summary>
+    /// <summary>Parses a message. Returns null if it is malformed or requests channel binding.</summary>
     internal static ScramFirstMessage? Read(string message)
     {
-        // Extensions may follow the nonce; they are signed and mean nothing here.
+        // Extensions may follow the nonce. They are signed but otherwise ignored.
         var parts = message.Split(',');
         if (parts.Length < 4 || parts[0] is not ("n" or "y")) return null;
         if (parts[1].Length > 0 && !parts[1].StartsWith("a=", StringComparison.Ordinal)) return null;
@@ -25,7 +25,7 @@ internal sealed record ScramFirstMessage(string Header, string Bare, string Acts
         return new ScramFirstMessage(header, message[header.Length..], actsAs, user, nonce);
     }
 
-    /// <summary>A name as it is meant: a comma is written <c>=2C</c>, and an equals sign <c>=3D</c>. Null for any other sequence.</summary>
+    /// <summary>Decodes <c>=2C</c> (comma) and <c>=3D</c> (equals sign) in a name. Returns null for any other escape.</summary>
     private static string? Unescape(ReadOnlySpan<char> escaped)
     {
         var name = new StringBuilder(escaped.Length);

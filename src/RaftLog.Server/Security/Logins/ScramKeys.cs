@@ -4,10 +4,10 @@ using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Server.Security.Logins;
 
-/// <summary>The keys of SCRAM (RFC 5802 §3), as a credential holds them.</summary>
+/// <summary>Derives the keys of a SCRAM credential (RFC 5802 §3).</summary>
 internal static class ScramKeys
 {
-    /// <summary>The credential of a password. Takes a millisecond or more.</summary>
+    /// <summary>Derives a credential from a password. Takes a millisecond or more.</summary>
     internal static ScramCredential OfPassword(ScramMechanism mechanism, ReadOnlySpan<byte> password, ImmutableArray<byte> salt, int iterations)
     {
         Span<byte> salted = stackalloc byte[ScramCredential.HashBytesOf(mechanism)];
@@ -17,7 +17,7 @@ internal static class ScramKeys
         return credential;
     }
 
-    /// <summary>The credential of a password that was salted elsewhere, as in AlterUserScramCredentials.</summary>
+    /// <summary>Derives a credential from an already salted password, as sent in AlterUserScramCredentials.</summary>
     internal static ScramCredential OfSaltedPassword(ScramMechanism mechanism, ReadOnlySpan<byte> salted, ImmutableArray<byte> salt, int iterations)
     {
         var clientKey = Hmac(mechanism, salted, "Client Key"u8);

@@ -5,10 +5,12 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Security.Logins;
 
-/// <summary>The token of <c>admin.tokenFile</c>, with which programs read the admin endpoint. The file is followed. Any thread.</summary>
+/// <summary>
+/// The bearer token in <c>admin.tokenFile</c>, which grants read access to the admin endpoint. Changes to the file are picked up. Thread-safe.
+/// </summary>
 internal sealed class ScraperToken
 {
-    /// <summary>The file is looked at again at most this often.</summary>
+    /// <summary>The minimum time between reads of the file.</summary>
     internal static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
     private const string Key = "admin.tokenFile";
@@ -23,9 +25,9 @@ internal sealed class ScraperToken
     private string? _problem;
 
     /// <param name="path">The file.</param>
-    /// <param name="time">Says when to look at it again.</param>
-    /// <param name="logger">Is told when it cannot be read any more.</param>
-    /// <exception cref="BrokerStartException">It cannot be read, or holds no token.</exception>
+    /// <param name="time">The clock for reloads.</param>
+    /// <param name="logger">Logs reload failures.</param>
+    /// <exception cref="BrokerStartException">The file is unreadable or holds no valid token.</exception>
     internal ScraperToken(string path, TimeProvider time, ILogger logger)
     {
         (_path, _time, _logger) = (path, time, logger);
@@ -33,7 +35,7 @@ internal sealed class ScraperToken
         _readTimestamp = time.GetTimestamp();
     }
 
-    /// <summary>Whether somebody has the token. Takes the same time whatever they have.</summary>
+    /// <summary>Compares a presented token with the current token, in constant time.</summary>
     internal bool Is(string given) => CryptographicOperations.FixedTimeEquals(HashOf(given), Current());
 
     private byte[] Current()

@@ -3,7 +3,8 @@ using System.Text;
 namespace RaftLog.Server.Security.Logins;
 
 /// <summary>
-/// OAUTHBEARER (RFC 7628): one message with a token. To one that is not accepted the client hears why, answers with a byte, and fails then:
+/// OAUTHBEARER (RFC 7628): a single message carrying a token. For an invalid token the broker sends an error, the client acknowledges it with
+/// one byte, and authentication then fails:
 /// <code>
 /// client   n,,^Aauth=Bearer TOKEN^Aname=extension^A^A
 /// broker   {"status":"invalid_token"}
@@ -16,7 +17,9 @@ internal sealed class TokenExchange(TokenRules rules) : ISaslExchange
     private const string Scheme = "auth=Bearer ";
     private const string InvalidToken = """{"status":"invalid_token"}""";
 
-    /// <summary>More than any issuer makes. Who logs in again may send larger requests than a stranger.</summary>
+    /// <summary>
+    /// Larger than any real token. Needed because re-authentication is not subject to the request size limit for unauthenticated clients.
+    /// </summary>
     private const int TokenBytesMax = 64 * 1024;
 
     private string? _problem;
@@ -36,6 +39,6 @@ internal sealed class TokenExchange(TokenRules rules) : ISaslExchange
         return new SaslStep(Encoding.UTF8.GetBytes(InvalidToken), Failure: new LoginFailure(_problem));
     }
 
-    /// <summary>A name as it is written in the header of a message (RFC 5801 §4).</summary>
+    /// <summary>Escapes a name for the GS2 header (RFC 5801 §4).</summary>
     private static string Escaped(string name) => name.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal);
 }

@@ -6,12 +6,12 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Security.Logins;
 
-/// <summary>Which OAuth tokens a listener accepts. Any thread.</summary>
+/// <summary>Validates a listener's OAuth tokens. Thread-safe.</summary>
 internal sealed class TokenRules : IDisposable
 {
     private const string AlgorithmProblem = "its token is signed by an algorithm that does not count";
 
-    /// <summary>Only signatures that need the issuer's private key: with others, whoever can check a token could make one.</summary>
+    /// <summary>Asymmetric algorithms only: with a symmetric key, any party that can verify a token could also forge one.</summary>
     internal static readonly string[] Algorithms =
     [
         SecurityAlgorithms.RsaSha256, SecurityAlgorithms.RsaSha384, SecurityAlgorithms.RsaSha512,
@@ -27,16 +27,18 @@ internal sealed class TokenRules : IDisposable
 
     private TokenRules(ListenerOAuthOptions options, IssuerKeys keys) => (_options, _keys) = (options, keys);
 
-    /// <summary>Reads the issuer's keys, and follows them until it is disposed. Those at an address may come later: until then no token counts.</summary>
-    /// <param name="options">Checked options.</param>
-    /// <param name="section">Their place in the configuration.</param>
-    /// <param name="time">Says when to read the keys again.</param>
-    /// <param name="logger">Is told of new keys, and when they cannot be read.</param>
+    /// <summary>
+    /// Loads the issuer's keys and refreshes them until disposal. Keys from a URL load in the background; no token is accepted until they arrive.
+    /// </summary>
+    /// <param name="options">The validated options.</param>
+    /// <param name="section">The options' configuration section.</param>
+    /// <param name="time">The clock for key refreshes.</param>
+    /// <param name="logger">Logs key changes and read failures.</param>
     /// <exception cref="BrokerStartException">The file with the keys cannot be used.</exception>
     internal static TokenRules Open(ListenerOAuthOptions options, string section, TimeProvider time, ILogger logger)
     {
         if (options.KeysUrl is { } url) return Of(options, new KeyUrl(new Uri(url)), null, time, logger);
-        if (options.KeysFile is not { } file) return Of(options, new DiscoveredKeys(options.Issuer!), null, time, logger); // required, as was checked
+        if (options.KeysFile is not { } file) return Of(options, new DiscoveredKeys(options.Issuer!), null, time, logger); // validated at startup
         try
         {
             return Of(options, new KeyFile(file), SecretFile.Read($"{section}.keysFile", file), time, logger);
@@ -47,7 +49,7 @@ internal sealed class TokenRules : IDisposable
         }
     }
 
-    /// <summary>As <see cref="Open"/>, with keys from anywhere.</summary>
+    /// <summary>Like <see cref="Open"/>, but with any key source.</summary>
     /// <exception cref="ArgumentException">There are no keys in <paramref name="first"/>.</exception>
     internal static TokenRules Of(ListenerOAuthOptions options, IKeySource source, string? first, TimeProvider time, ILogger logger)
     {
@@ -60,7 +62,7 @@ internal sealed class TokenRules : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _keys.Dispose();
 
-    /// <summary>Says whose token it is and for how long it is good, or what is wrong with it.</summary>
+    /// <summary>Validates a token. Returns its user and remaining lifetime, or the reason for rejecting it.</summary>
     internal async Task<(string? User, TimeSpan Lifetime, string Problem)> JudgeAsync(string token)
     {
         var known = _keys.Known;

@@ -5,17 +5,17 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Server.Security.Logins;
 
 /// <summary>
-/// Who can log in: the users in the metadata, and the administrator of the configuration until the metadata have a user of that name. Everybody else
-/// gets a decoy, so that a login of theirs takes the same steps and the same time. Any thread.
+/// Looks up the credentials of users in the metadata, and of the configured administrator unless the metadata has a user with that name. Unknown
+/// users get a decoy, so that their authentication takes the same steps and time. Thread-safe.
 /// </summary>
-/// <param name="metadata">The metadata as they are; asked for each login.</param>
-/// <param name="administrator">The name and password of the configuration; null without one.</param>
+/// <param name="metadata">Returns the current metadata; called for each lookup.</param>
+/// <param name="administrator">The configured administrator's name and password; null if there is none.</param>
 internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, string Password)? administrator = null)
 {
     private readonly Lock _lock = new();
     private Known? _known;
 
-    /// <summary>What a login is checked against, and whether it can succeed.</summary>
+    /// <summary>Returns the credential to check, and whether it is real or a decoy.</summary>
     internal (ScramCredential Credential, bool IsReal) Find(string name, ScramMechanism mechanism) => Current().Find(name, mechanism);
 
     /// <summary>The credential for verifying a SCRAM proof that the client computed from the salt and iterations of <paramref name="challenged"/>.</summary>
@@ -32,8 +32,8 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
     }
 
     /// <summary>
-    /// What a password itself is checked against. It is never more than one credential: if the other one counted as well, a password that was replaced
-    /// in one of them would stay valid.
+    /// Returns the single credential to check a PLAIN password against. If both SCRAM credentials were accepted, a password replaced in only one
+    /// would stay valid.
     /// </summary>
     internal (ScramMechanism Mechanism, ScramCredential Credential, bool IsReal) FindForPassword(string name)
     {
@@ -52,7 +52,7 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
         {
             if (_known is { } known && ReferenceEquals(known.Users, image.Users) && ReferenceEquals(known.Brokers, image.Brokers)) return known;
 
-            // The administrator's credentials look like the decoys, and take milliseconds to make.
+            // The administrator's credentials use the decoys' parameters and take milliseconds to derive, so reuse them if possible.
             var decoys = Decoys.Of(image);
             var first = _known is not null && _known.Decoys == decoys ? _known.Administrator : Administrator(decoys);
             return _known = new Known(image.Users, image.Brokers, decoys, first);
@@ -68,7 +68,7 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
             mechanism, Encoding.UTF8.GetBytes(password), decoys.SaltOf(name, mechanism), decoys.IterationsOf(mechanism));
     }
 
-    /// <summary>What follows from the metadata, for as long as the users and brokers in them are the same.</summary>
+    /// <summary>State derived from the metadata, cached until its users or brokers change.</summary>
     private sealed record Known(
         ImmutableSortedDictionary<string, UserImage> Users, ImmutableSortedDictionary<int, BrokerImage> Brokers, Decoys Decoys, UserImage? Administrator)
     {
