@@ -1,18 +1,18 @@
 namespace RaftLog.Protocol;
 
-/// <summary>What somebody may do, numbered as in Kafka's protocol; the number is also the bit in authorized-operations fields.</summary>
+/// <summary>An ACL operation, numbered as in Kafka's protocol. The number is also the bit position in authorized-operations fields.</summary>
 public enum AclOperation : sbyte
 {
-    /// <summary>Not an operation.</summary>
+    /// <summary>An unrecognized operation.</summary>
     Unknown = 0,
 
-    /// <summary>In filters: whatever the operation.</summary>
+    /// <summary>In a filter, matches any operation.</summary>
     Any = 1,
 
-    /// <summary>In rules: every operation.</summary>
+    /// <summary>In an ACL, covers every operation.</summary>
     All = 2,
 
-    /// <summary>Read records, or be in a group.</summary>
+    /// <summary>Read records, or join a consumer group.</summary>
     Read = 3,
 
     /// <summary>Write records.</summary>
@@ -27,13 +27,13 @@ public enum AclOperation : sbyte
     /// <summary>Change the cluster or a topic's partitions.</summary>
     Alter = 7,
 
-    /// <summary>See that it exists, and how it is.</summary>
+    /// <summary>View a resource's existence and state.</summary>
     Describe = 8,
 
-    /// <summary>What brokers do.</summary>
+    /// <summary>Perform inter-broker operations.</summary>
     ClusterAction = 9,
 
-    /// <summary>See configs.</summary>
+    /// <summary>View configs.</summary>
     DescribeConfigs = 10,
 
     /// <summary>Change configs.</summary>
@@ -45,9 +45,9 @@ public enum AclOperation : sbyte
     /// <summary>Create delegation tokens.</summary>
     CreateTokens = 13,
 
-    /// <summary>See delegation tokens.</summary>
+    /// <summary>View delegation tokens.</summary>
     DescribeTokens = 14,
 
-    /// <summary>Take part in transactions that somebody else coordinates.</summary>
+    /// <summary>Take part in externally coordinated (two-phase commit) transactions.</summary>
     TwoPhaseCommit = 15,
 }

@@ -1,20 +1,20 @@
 namespace RaftLog.Protocol;
 
-/// <summary>How a rule names its resources, numbered as in Kafka's protocol.</summary>
+/// <summary>The resource pattern type of an ACL, numbered as in Kafka's protocol.</summary>
 public enum AclPattern : sbyte
 {
-    /// <summary>Not a pattern.</summary>
+    /// <summary>An unrecognized pattern type.</summary>
     Unknown = 0,
 
-    /// <summary>In filters: whatever the pattern, and the name exactly as it is in the rule.</summary>
+    /// <summary>In a filter, matches any pattern type. The name must equal the name in the ACL.</summary>
     Any = 1,
 
-    /// <summary>In filters: every rule that applies to a resource of the name.</summary>
+    /// <summary>In a filter, matches every ACL that applies to the named resource.</summary>
     Match = 2,
 
-    /// <summary>The resource of exactly this name; <c>*</c> stands for all.</summary>
+    /// <summary>Matches the resource with exactly this name; <c>*</c> matches all resources.</summary>
     Literal = 3,
 
-    /// <summary>Resources whose names begin like this.</summary>
+    /// <summary>Matches resources whose names start with this prefix.</summary>
     Prefixed = 4,
 }

@@ -1,17 +1,17 @@
 namespace RaftLog.Protocol;
 
-/// <summary>What a rule says to an operation, numbered as in Kafka's protocol.</summary>
+/// <summary>The permission type of an ACL, numbered as in Kafka's protocol.</summary>
 public enum AclPermission : sbyte
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>An unrecognized permission type.</summary>
     Unknown = 0,
 
-    /// <summary>In filters: whatever the rule says.</summary>
+    /// <summary>In a filter, matches any permission type.</summary>
     Any = 1,
 
-    /// <summary>Nobody may whom the rule names, whatever other rules say.</summary>
+    /// <summary>Denies the operation to the principal, even if another ACL allows it.</summary>
     Deny = 2,
 
-    /// <summary>Who is named may.</summary>
+    /// <summary>Allows the principal to perform the operation.</summary>
     Allow = 3,
 }

@@ -1,12 +1,12 @@
 namespace RaftLog.Protocol;
 
-/// <summary>What something is done to, numbered as in Kafka's protocol.</summary>
+/// <summary>The resource type of an ACL, numbered as in Kafka's protocol.</summary>
 public enum AclResource : sbyte
 {
-    /// <summary>Not a resource.</summary>
+    /// <summary>An unrecognized resource type.</summary>
     Unknown = 0,
 
-    /// <summary>In filters: whatever the resource.</summary>
+    /// <summary>In a filter, matches any resource type.</summary>
     Any = 1,
 
     /// <summary>A topic, by name.</summary>
@@ -15,7 +15,7 @@ public enum AclResource : sbyte
     /// <summary>A consumer group, by id.</summary>
     Group = 3,
 
-    /// <summary>The one cluster.</summary>
+    /// <summary>The cluster as a whole.</summary>
     Cluster = 4,
 
     /// <summary>A transactional id.</summary>

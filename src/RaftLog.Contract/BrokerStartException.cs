@@ -1,4 +1,4 @@
 namespace RaftLog.Server;
 
-/// <summary>A broker could not start. The message says what, where and what to do.</summary>
+/// <summary>A broker could not start. The message gives the cause, its location and the fix.</summary>
 public sealed class BrokerStartException(string message, Exception? inner = null) : Exception(message, inner);

@@ -1,12 +1,12 @@
 namespace RaftLog.Records;
 
-/// <summary>How a batch's records are compressed: the lowest three bits of the batch attributes. 5 to 7 are not assigned.</summary>
+/// <summary>The compression codec of a record batch: the lowest three bits of the batch attributes. Values 5 to 7 are unassigned.</summary>
 public enum CompressionCodec : byte
 {
-    /// <summary>Records lie in the batch as they are.</summary>
+    /// <summary>No compression.</summary>
     None = 0,
 
-    /// <summary>RFC 1952.</summary>
+    /// <summary>Gzip (RFC 1952).</summary>
     Gzip = 1,
 
     /// <summary>Raw snappy block, or a sequence of them in xerial framing.</summary>
@@ -15,6 +15,6 @@ public enum CompressionCodec : byte
     /// <summary>LZ4 frame format.</summary>
     Lz4 = 3,
 
-    /// <summary>RFC 8878.</summary>
+    /// <summary>Zstandard (RFC 8878).</summary>
     Zstd = 4,
 }

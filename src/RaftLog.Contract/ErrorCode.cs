@@ -1,10 +1,11 @@
 namespace RaftLog.Protocol;
 
-/// <summary>The error codes of the Kafka protocol. Clients compile their reactions in, so the numbers and their meanings
-/// are not ours to choose.</summary>
+/// <summary>
+/// The error codes of the Kafka protocol. Clients hard-code how they handle each code, so the numbers and meanings must match Kafka's.
+/// </summary>
 public enum ErrorCode : short
 {
-    /// <summary>The server ran into something it did not expect while serving the request.</summary>
+    /// <summary>The server hit an unexpected error while processing the request.</summary>
     UnknownServerError = -1,
 
     /// <summary>No error.</summary>
@@ -46,7 +47,7 @@ public enum ErrorCode : short
     /// <summary>The metadata text of an offset commit is too long.</summary>
     OffsetMetadataTooLarge = 12,
 
-    /// <summary>The connection broke before an answer arrived.</summary>
+    /// <summary>The connection closed before a response arrived.</summary>
     NetworkException = 13,
 
     /// <summary>The coordinator is still loading its state.</summary>
@@ -70,7 +71,7 @@ public enum ErrorCode : short
     /// <summary>The batch was appended, but then fewer replicas were in sync than the topic requires.</summary>
     NotEnoughReplicasAfterAppend = 20,
 
-    /// <summary>The required acks are none of 0, 1 and -1.</summary>
+    /// <summary>The acks value is not 0, 1 or -1.</summary>
     InvalidRequiredAcks = 21,
 
     /// <summary>The generation is not the group's current one.</summary>
@@ -109,13 +110,13 @@ public enum ErrorCode : short
     /// <summary>The SASL mechanism is not enabled on this listener.</summary>
     UnsupportedSaslMechanism = 33,
 
-    /// <summary>The request does not fit the state of the SASL exchange.</summary>
+    /// <summary>The request is not valid in the current SASL state.</summary>
     IllegalSaslState = 34,
 
     /// <summary>The version of the API is not supported.</summary>
     UnsupportedVersion = 35,
 
-    /// <summary>A topic of this name exists already.</summary>
+    /// <summary>A topic with this name already exists.</summary>
     TopicAlreadyExists = 36,
 
     /// <summary>The number of partitions is not valid.</summary>
@@ -133,10 +134,10 @@ public enum ErrorCode : short
     /// <summary>This broker is not the controller.</summary>
     NotController = 41,
 
-    /// <summary>The request contradicts itself, or what its version allows.</summary>
+    /// <summary>The request is inconsistent, or is not valid for its API version.</summary>
     InvalidRequest = 42,
 
-    /// <summary>The message format of the topic cannot do this.</summary>
+    /// <summary>The topic's message format does not support the request.</summary>
     UnsupportedForMessageFormat = 43,
 
     /// <summary>The request violates a policy.</summary>
@@ -184,10 +185,10 @@ public enum ErrorCode : short
     /// <summary>Authentication failed.</summary>
     SaslAuthenticationFailed = 58,
 
-    /// <summary>The partition knows nothing of this producer id.</summary>
+    /// <summary>The partition has no state for this producer id.</summary>
     UnknownProducerId = 59,
 
-    /// <summary>A move of the partition is under way.</summary>
+    /// <summary>A partition reassignment is in progress.</summary>
     ReassignmentInProgress = 60,
 
     /// <summary>Delegation tokens are disabled.</summary>
@@ -196,7 +197,7 @@ public enum ErrorCode : short
     /// <summary>The delegation token does not exist.</summary>
     DelegationTokenNotFound = 62,
 
-    /// <summary>The delegation token belongs to somebody else.</summary>
+    /// <summary>The delegation token belongs to another principal.</summary>
     DelegationTokenOwnerMismatch = 63,
 
     /// <summary>Delegation tokens cannot be requested over this connection.</summary>
@@ -223,7 +224,7 @@ public enum ErrorCode : short
     /// <summary>The epoch of the fetch session is not the expected one.</summary>
     InvalidFetchSessionEpoch = 71,
 
-    /// <summary>The leader has no endpoint on the listener this request came in by.</summary>
+    /// <summary>The leader has no endpoint for the listener that received this request.</summary>
     ListenerNotFound = 72,
 
     /// <summary>Deleting topics is disabled.</summary>
@@ -244,37 +245,37 @@ public enum ErrorCode : short
     /// <summary>The new leader has not yet caught up with the high watermark.</summary>
     OffsetNotAvailable = 78,
 
-    /// <summary>A member id is needed to join; take the one in this response.</summary>
+    /// <summary>A member id is required; rejoin with the id in this response.</summary>
     MemberIdRequired = 79,
 
     /// <summary>The preferred leader is not available.</summary>
     PreferredLeaderNotAvailable = 80,
 
-    /// <summary>The group has as many members as it may have.</summary>
+    /// <summary>The group has reached its maximum size.</summary>
     GroupMaxSizeReached = 81,
 
     /// <summary>Another member with the same instance id has taken over.</summary>
     FencedInstanceId = 82,
 
-    /// <summary>No replica that may lead is available.</summary>
+    /// <summary>No eligible leader is available.</summary>
     EligibleLeadersNotAvailable = 83,
 
-    /// <summary>The partition has the leader asked for already.</summary>
+    /// <summary>The partition already has the requested leader.</summary>
     ElectionNotNeeded = 84,
 
-    /// <summary>No move of the partition is under way.</summary>
+    /// <summary>No partition reassignment is in progress.</summary>
     NoReassignmentInProgress = 85,
 
     /// <summary>The group is subscribed to the topic.</summary>
     GroupSubscribedToTopic = 86,
 
-    /// <summary>The record was refused.</summary>
+    /// <summary>The record failed validation.</summary>
     InvalidRecord = 87,
 
-    /// <summary>Offsets of open transactions stand in the way.</summary>
+    /// <summary>An open transaction has pending offset commits.</summary>
     UnstableOffsetCommit = 88,
 
-    /// <summary>The quota is used up for now.</summary>
+    /// <summary>The throttling quota has been exceeded.</summary>
     ThrottlingQuotaExceeded = 89,
 
     /// <summary>A newer producer with the same transactional id has taken over.</summary>
@@ -283,7 +284,7 @@ public enum ErrorCode : short
     /// <summary>The resource does not exist.</summary>
     ResourceNotFound = 91,
 
-    /// <summary>The resource exists already.</summary>
+    /// <summary>The resource already exists.</summary>
     DuplicateResource = 92,
 
     /// <summary>The credential is not acceptable.</summary>
@@ -310,7 +311,7 @@ public enum ErrorCode : short
     /// <summary>This broker does not know the topic id.</summary>
     UnknownTopicId = 100,
 
-    /// <summary>A broker with this id is registered already.</summary>
+    /// <summary>A broker with this id is already registered.</summary>
     DuplicateBrokerRegistration = 101,
 
     /// <summary>No broker with this id is registered.</summary>
@@ -319,7 +320,7 @@ public enum ErrorCode : short
     /// <summary>The topic id differs from the broker's.</summary>
     InconsistentTopicId = 103,
 
-    /// <summary>The cluster id differs.</summary>
+    /// <summary>The cluster id in the request does not match the broker's.</summary>
     InconsistentClusterId = 104,
 
     /// <summary>The transactional id does not exist.</summary>
@@ -328,7 +329,7 @@ public enum ErrorCode : short
     /// <summary>The fetch session mixes topic names and topic ids.</summary>
     FetchSessionTopicIdError = 106,
 
-    /// <summary>The replica may not join the in-sync set.</summary>
+    /// <summary>The replica is not eligible to join the ISR.</summary>
     IneligibleReplica = 107,
 
     /// <summary>The change was made, but another leader was elected.</summary>
@@ -349,7 +350,7 @@ public enum ErrorCode : short
     /// <summary>The member epoch is stale; retry after the next heartbeat.</summary>
     StaleMemberEpoch = 113,
 
-    /// <summary>The request belongs to another kind of endpoint.</summary>
+    /// <summary>The request was sent to the wrong type of endpoint.</summary>
     MismatchedEndpointType = 114,
 
     /// <summary>The kind of endpoint is not supported.</summary>
@@ -385,7 +386,7 @@ public enum ErrorCode : short
     /// <summary>The key of the voter is not the expected one.</summary>
     InvalidVoterKey = 125,
 
-    /// <summary>The voter is in the set already.</summary>
+    /// <summary>The voter is already in the voter set.</summary>
     DuplicateVoter = 126,
 
     /// <summary>The voter is not in the set.</summary>
@@ -394,7 +395,7 @@ public enum ErrorCode : short
     /// <summary>The regular expression is not valid.</summary>
     InvalidRegularExpression = 128,
 
-    /// <summary>The metadata is of no use any more; start again from the bootstrap addresses.</summary>
+    /// <summary>The client's metadata is stale; reconnect to the bootstrap servers.</summary>
     RebootstrapRequired = 129,
 
     /// <summary>The streams topology is not valid.</summary>
@@ -406,7 +407,7 @@ public enum ErrorCode : short
     /// <summary>The epoch of the streams topology has been superseded.</summary>
     StreamsTopologyFenced = 132,
 
-    /// <summary>The broker has as many share sessions as it may have.</summary>
+    /// <summary>The broker has reached its limit of share sessions.</summary>
     ShareSessionLimitReached = 133,
 
     /// <summary>Deleting the group failed.</summary>

@@ -1,6 +1,6 @@
 namespace RaftLog.Primitives;
 
-/// <summary>A partition by its topic's name. A name can come back after a delete.</summary>
+/// <summary>Identifies a partition by topic name and index. A topic name can be reused after the topic is deleted.</summary>
 public readonly record struct TopicPartition(string Topic, int Partition)
 {
     /// <summary><c>topic-partition</c>, as Kafka writes it.</summary>
