@@ -3,21 +3,22 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Watches over the sleeping groups of one broker (ADR 0010). Pure, and as deterministic as <see cref="RaftNode"/>: node heartbeats and ticks
-/// in, groups to wake out.
+/// Tracks the quiesced Raft groups of one broker (ADR 0010). Pure and deterministic like <see cref="RaftNode"/>: the inputs are node heartbeats and
+/// ticks, and the output is the groups to wake.
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>A leader that may sleep (<see cref="RaftNode.MaySleep"/>) sends its <see cref="SleepTie"/> to its members' brokers; a follower whose
-/// node agrees (<see cref="RaftNode.TryFallAsleep"/>) is tied here with <see cref="FollowerSleeps"/> and answers; when all that are alive have,
-/// the leader falls asleep and calls <see cref="LeaderSleeps"/>.</item>
-/// <item>Every node heartbeat carries the sender's incarnation and, per receiver, <see cref="DigestTowards"/>. A follower's tie holds
-/// only to the leader's broker in that incarnation, for what that digest covers; heartbeats of other brokers do nothing for it.</item>
-/// <item>A lapse or a new incarnation of the leader's broker wakes the groups tied to it for a campaign, spread over a jitter so that
-/// a broker's death is no herd. A digest that stays different wakes them to look after their leader.</item>
-/// <item>A follower's broker that lapses wakes nothing. When it is heard again, the groups led towards it are to be probed, once.</item>
-/// <item>Whoever wakes a group for another reason (a proposal, a message, a failed disk) calls <see cref="Forget"/>; its absence from the
-/// digest then wakes the other side.</item>
+/// <item>A leader that may quiesce (<see cref="RaftNode.MaySleep"/>) sends its <see cref="SleepTie"/> to its members' brokers. A follower that agrees
+/// (<see cref="RaftNode.TryFallAsleep"/>) registers with <see cref="FollowerSleeps"/> and responds. When all live followers have responded, the
+/// leader quiesces and calls <see cref="LeaderSleeps"/>.</item>
+/// <item>Every node heartbeat carries the sender's incarnation and the receiver's digest (<see cref="DigestTowards"/>). A follower stays quiesced
+/// only while the leader's broker keeps the same incarnation and its digest covers the group. Heartbeats from other brokers do not count.</item>
+/// <item>If the leader's broker times out or restarts, its followers wake and campaign, with jitter to avoid a thundering herd. After a persistent
+/// digest mismatch they wake to check on their leader.</item>
+/// <item>If a follower's broker times out, no group wakes. When its heartbeats resume, each leader with a follower there wakes once to probe
+/// it.</item>
+/// <item>A caller that wakes a group for another reason (a proposal, a message, a disk failure) must call <see cref="Forget"/>. The resulting digest
+/// mismatch wakes the remote replicas.</item>
 /// </list>
 /// </remarks>
 public sealed class Dormancy
@@ -30,8 +31,8 @@ public sealed class Dormancy
     private readonly List<SleepWake> _wakes = [];
     private long _now;
 
-    /// <summary>Starts with nobody asleep and nobody heard.</summary>
-    /// <exception cref="ArgumentException">The options contradict themselves.</exception>
+    /// <summary>Starts with no quiesced groups and no known brokers.</summary>
+    /// <exception cref="ArgumentException">The options are invalid.</exception>
     public Dormancy(DormancyOptions options, IRandom random)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -41,13 +42,13 @@ public sealed class Dormancy
         _random = random;
     }
 
-    /// <summary>How many groups sleep here, led or followed.</summary>
+    /// <summary>The number of quiesced groups on this broker, counting leaders and followers.</summary>
     public int SleepingCount => _following.Count + _leading.Count;
 
-    /// <summary>True when the broker was heard within the lapse: check-quorum of a sleeping group rests on it.</summary>
+    /// <summary>True if the broker's heartbeats have not timed out. Check-quorum for quiesced groups relies on this.</summary>
     public bool IsAlive(NodeId broker) => _peers.TryGetValue(broker.Value, out var peer) && peer.IsAlive;
 
-    /// <summary>One unit of time has passed.</summary>
+    /// <summary>Advances time by one tick.</summary>
     public void Tick()
     {
         _now++;
@@ -60,7 +61,7 @@ public sealed class Dormancy
     }
 
     /// <summary>
-    /// The broker is taken for dead before the lapse: its connection broke, and it has been silent since for longer than it ever is.
+    /// Marks a broker dead before its heartbeat timeout, because its connection broke and it has since been silent for abnormally long.
     /// </summary>
     public void Lose(NodeId broker)
     {
@@ -69,8 +70,8 @@ public sealed class Dormancy
         WakeTiedTo(peer, SleepWakeCause.LeaderLost);
     }
 
-    /// <summary>The follower's node fell asleep under a leader on a broker that is alive in this incarnation.</summary>
-    /// <returns>False when that broker is not known to be: the group must be woken again.</returns>
+    /// <summary>Registers a quiesced follower. The leader's broker must be alive with the given incarnation.</summary>
+    /// <returns>False if that incarnation is not known to be alive; the caller must then wake the group.</returns>
     public bool FollowerSleeps(NodeId leader, Guid incarnation, in SleepTie tie)
     {
         if (!_peers.TryGetValue(leader.Value, out var peer) || !peer.IsAlive || peer.Incarnation != incarnation) return false;
@@ -82,7 +83,7 @@ public sealed class Dormancy
         return true;
     }
 
-    /// <summary>The leader's node fell asleep. <paramref name="followers"/> are the brokers of its other members, dead ones included.</summary>
+    /// <summary>Registers a quiesced leader. <paramref name="followers"/> lists the brokers of the other members, including dead brokers.</summary>
     public void LeaderSleeps(in SleepTie tie, IReadOnlyList<NodeId> followers)
     {
         ArgumentNullException.ThrowIfNull(followers);
@@ -96,7 +97,7 @@ public sealed class Dormancy
         }
     }
 
-    /// <summary>The group is awake, whoever woke it; or it is gone.</summary>
+    /// <summary>Stops tracking a group that has woken or been removed.</summary>
     public void Forget(RaftGroupId group)
     {
         if (_following.Remove(group, out var followed))
@@ -115,20 +116,22 @@ public sealed class Dormancy
         }
     }
 
-    /// <summary>What the heartbeat to a broker says: the groups led from here that sleep and have a member there.</summary>
+    /// <summary>
+    /// Returns the heartbeat digest for a broker. It covers the quiesced groups that are led here and have a member on that broker.
+    /// </summary>
     public SleepDigest DigestTowards(NodeId broker) => _peers.TryGetValue(broker.Value, out var peer) ? peer.Told : default;
 
-    /// <summary>A broker's heartbeat arrived.</summary>
+    /// <summary>Handles a node heartbeat from a broker.</summary>
     /// <param name="broker">The sender.</param>
-    /// <param name="incarnation">New with every start of its process.</param>
-    /// <param name="digest">What it says it leads towards this broker.</param>
+    /// <param name="incarnation">An id that changes each time the sender's process starts.</param>
+    /// <param name="digest">The digest of the quiesced groups that the sender leads and that have a member on this broker.</param>
     public void Heard(NodeId broker, Guid incarnation, SleepDigest digest)
     {
         var peer = PeerOf(broker);
         var isNew = peer.Incarnation != incarnation;
         var hasReturned = !peer.IsAlive || isNew;
 
-        // A process that started anew leads nothing any more, whatever its heartbeats say.
+        // A restarted broker has lost all its leaderships, regardless of its digest.
         if (isNew && peer.TiedTo.Count > 0) WakeTiedTo(peer, SleepWakeCause.LeaderLost);
         (peer.HeardAt, peer.Incarnation, peer.IsAlive) = (_now, incarnation, true);
         if (hasReturned) ProbeLedTowards(peer);
@@ -138,13 +141,13 @@ public sealed class Dormancy
         }
         else if (++peer.Mismatches >= _options.MismatchesMax)
         {
-            // One side is awake or was never asleep. Falling asleep takes a round trip, so the first differences mean nothing.
+            // One side has woken or never quiesced. Quiescing takes a round trip, so the first few mismatches are ignored.
             peer.Mismatches = 0;
             WakeTiedTo(peer, SleepWakeCause.DigestDiffers);
         }
     }
 
-    /// <summary>The groups to wake now, which sleep no longer as far as this object is concerned; clears the list.</summary>
+    /// <summary>Returns and clears the list of groups to wake. These groups are no longer tracked as quiesced.</summary>
     public IReadOnlyList<SleepWake> TakeWakes()
     {
         if (_wakes.Count == 0) return [];
@@ -153,8 +156,8 @@ public sealed class Dormancy
         return wakes;
     }
 
-    /// <summary>Checks that the digests are those of the ties.</summary>
-    /// <exception cref="InvariantBrokenException">They are not.</exception>
+    /// <summary>Checks that the digests match the tracked groups.</summary>
+    /// <exception cref="InvariantBrokenException">A digest does not match.</exception>
     public void Validate()
     {
         foreach (var (node, peer) in _peers)
@@ -200,7 +203,7 @@ public sealed class Dormancy
 
     private sealed class Peer
     {
-        // Lists in insertion order would do; sorted, so that nothing depends on hash order (trap 35).
+        // Sorted so that behavior does not depend on hash order (trap 35). Insertion order would also work.
         public SortedSet<RaftGroupId> TiedTo { get; } = new(GroupOrder.Instance);
 
         public SortedSet<RaftGroupId> Led { get; } = new(GroupOrder.Instance);

@@ -1,22 +1,22 @@
 namespace RaftLog.Raft;
 
-/// <summary>The knobs of <see cref="Dormancy"/>; times in ticks.</summary>
+/// <summary>Settings for <see cref="Dormancy"/>. Times are in ticks.</summary>
 public sealed record DormancyOptions
 {
     /// <summary>
-    /// A broker not heard for this long is taken for dead. At least the groups' election timeout, so that whatever loyalty a sleeping follower
-    /// promised has ended when it campaigns.
+    /// The heartbeat timeout after which a broker is considered dead. Must be at least the election timeout, so that a quiesced follower's leader
+    /// stickiness has expired when it campaigns.
     /// </summary>
     public int LapseTicks { get; init; } = 12;
 
-    /// <summary>The campaigns of a dead broker's groups are spread over 0 to this many ticks.</summary>
+    /// <summary>The maximum random delay before each follower of a dead broker campaigns.</summary>
     public int JitterTicks { get; init; } = 12;
 
-    /// <summary>Heartbeats in a row whose digest differs before the groups concerned are woken; at least 1.</summary>
+    /// <summary>The number of consecutive digest mismatches that wakes the affected groups; at least 1.</summary>
     public int MismatchesMax { get; init; } = 3;
 
-    /// <summary>Refuses options that contradict themselves.</summary>
-    /// <exception cref="ArgumentException">A bound does not hold; the message names it.</exception>
+    /// <summary>Validates the options.</summary>
+    /// <exception cref="ArgumentException">A value is out of range; the message gives the limit.</exception>
     public void Validate()
     {
         if (LapseTicks < 1) throw new ArgumentException("At least 1 tick.", nameof(LapseTicks));

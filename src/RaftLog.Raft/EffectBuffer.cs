@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// A queue of effects that is handed out as one span and cleared after the driver has carried them out. Effects added meanwhile wait
-/// behind those handed out. Keeps its array, so steady traffic allocates nothing.
+/// A queue of effects that the driver receives as one span and that is cleared once the driver has executed them. Effects added in the meantime are
+/// queued for the next span. The array is reused, so steady traffic does not allocate.
 /// </summary>
 internal sealed class EffectBuffer<T>
 {
@@ -33,7 +33,7 @@ internal sealed class EffectBuffer<T>
         _count += items.Length;
     }
 
-    /// <summary>Drops the last items, none of which is handed out.</summary>
+    /// <summary>Removes the items from the index onward. None of them may have been handed out.</summary>
     public void RemoveFrom(int index)
     {
         Primitives.Invariant.Check(index >= _handedOut && index <= _count);
@@ -41,7 +41,7 @@ internal sealed class EffectBuffer<T>
         _count = index;
     }
 
-    /// <summary>Drops those not handed out that meet <paramref name="condition"/>; the rest keep their order.</summary>
+    /// <summary>Removes the items that match <paramref name="condition"/> and have not been handed out, preserving order.</summary>
     public void RemoveNew(Predicate<T> condition)
     {
         var kept = _handedOut;
@@ -60,7 +60,7 @@ internal sealed class EffectBuffer<T>
         return new ReadOnlySpan<T>(_items, 0, _count);
     }
 
-    /// <summary>Forgets what was handed out.</summary>
+    /// <summary>Removes the items that were handed out.</summary>
     public void Advance()
     {
         var rest = _count - _handedOut;
@@ -72,10 +72,10 @@ internal sealed class EffectBuffer<T>
 
     private void Clear(int start, int length)
     {
-        // Borrowed payloads must not be kept alive by a buffer that has let go of them.
+        // Clear removed slots so that they do not keep borrowed payloads alive.
         if (RuntimeHelpers.IsReferenceOrContainsReferences<T>()) Array.Clear(_items, start, length);
     }
 
-    // A fresh array, so that a span handed out keeps its contents.
+    // Allocates a new array, so a span that was handed out stays valid.
     private void Grow(int needed) => Array.Resize(ref _items, Math.Max(needed, Math.Max(4, _items.Length * 2)));
 }

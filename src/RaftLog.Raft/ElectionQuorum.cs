@@ -7,7 +7,7 @@ namespace RaftLog.Raft;
 public static class ElectionQuorum
 {
     /// <summary>Evaluates a configuration. During a joint phase both voter sets must elect the candidate (Raft §6).</summary>
-    /// <param name="configuration">The configuration in force at the candidate.</param>
+    /// <param name="configuration">The candidate's current configuration.</param>
     /// <param name="stateOf">The state of each voter, the candidate included.</param>
     public static QuorumResult Evaluate(RaftConfiguration configuration, Func<Member, VoterState> stateOf)
     {
@@ -49,12 +49,12 @@ public static class ElectionQuorum
 
         public readonly bool IsUnanimous => Granted == Voters;
 
-        /// <summary>Half of an even set is no majority, but it has a member in every majority that committed an entry.</summary>
+        /// <summary>Half of an even-sized voter set is not a majority, but it overlaps every majority that committed an entry.</summary>
         public readonly bool IsComplete => Clean >= Quorum.MajorityOf(Voters) || (IsUnanimous && OverlapsEveryMajority(Clean));
 
         /// <summary>
-        /// True when every majority has a voter that checked the candidate's log, and no voter knows of entries that it lacks. Otherwise a majority
-        /// that forgot a membership change could elect a candidate whose configuration the group has left.
+        /// True when every majority has a voter that checked the candidate's log, and no voter knows of entries that the candidate lacks. Otherwise a
+        /// majority that lost a membership change could elect a candidate with an obsolete configuration.
         /// </summary>
         public readonly bool CanSpareRefilling => !IsAnyAhead && OverlapsEveryMajority(Clean + CheckingCopies);
 

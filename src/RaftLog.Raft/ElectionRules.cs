@@ -2,17 +2,17 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>Who campaigns, who votes, and when a round is won (Raft §5.2, §5.4.1; thesis §4.2.3, §9.6).</summary>
+/// <summary>The rules for campaigning, voting and winning an election (Raft §5.2, §5.4.1; thesis §4.2.3, §9.6).</summary>
 internal sealed class ElectionRules(ReplicaState state)
 {
     private readonly VoteTally _tally = new();
 
-    /// <summary>True when the campaign under way is one the leader asked for.</summary>
+    /// <summary>True if the leader requested the current campaign with TimeoutNow.</summary>
     private bool _urgent;
 
     /// <summary>
-    /// True when this replica may stand: a voter, or one whose removal is not known to be committed, with a log of its own, at rest. A witness has
-    /// nothing that it could lead with.
+    /// True if this replica may become a candidate. It must be a voter (or a former voter whose removal is not known to be committed), have a usable
+    /// log and not be installing a snapshot. A witness stores no records, so it cannot lead.
     /// </summary>
     public bool MayCampaign =>
         state.Role != RaftRole.Leader && !state.IsWitness && state.Willingness != Willingness.Unwilling
@@ -39,7 +39,7 @@ internal sealed class ElectionRules(ReplicaState state)
         else StartVote();
     }
 
-    /// <summary>thesis §3.10: campaign at once, without a pre-vote, in spite of the voters' loyalty to the leader that asks for it.</summary>
+    /// <summary>Campaigns immediately, skipping the pre-vote and overriding the voters' leader stickiness (thesis §3.10).</summary>
     public void OnTimeoutNow(in RaftMessage message)
     {
         if (message.From != state.Leader.Node || message.FromReplica != state.Leader.ReplicaUuid) return;
@@ -53,7 +53,9 @@ internal sealed class ElectionRules(ReplicaState state)
         StartVote();
     }
 
-    /// <summary>The leader has stopped taking proposals for this: it goes on at once instead of waiting for a campaign that never comes.</summary>
+    /// <summary>
+    /// Declines a leadership transfer, so that the leader resumes accepting proposals without waiting for the transfer to time out.
+    /// </summary>
     private void Decline(in RaftMessage message) =>
         state.Send(state.Reply(message, RaftMessageKind.AppendEntriesResponse) with
         {
@@ -79,7 +81,7 @@ internal sealed class ElectionRules(ReplicaState state)
         var candidate = new Member(message.From, message.FromReplica);
         var free = state.Vote.IsNone ? state.Leader.Node.IsNone : state.Vote == candidate.Node && state.VoteReplica == candidate.ReplicaUuid;
 
-        // Membership is not asked: the voter may not have seen the configuration that makes the candidate a voter (trap 15).
+        // Membership is not checked: this replica may not have seen the configuration that makes the candidate a voter (trap 15).
         var granted = message.Term == state.Term && free && MayLead(message);
         if (granted) state.GrantVote(candidate);
         Answer(message, RaftMessageKind.VoteResponse, granted);
@@ -94,7 +96,7 @@ internal sealed class ElectionRules(ReplicaState state)
         Decide();
     }
 
-    /// <summary>The own vote counts from the moment it is durable (trap 1).</summary>
+    /// <summary>Counts the candidate's vote for itself once that vote is durable (trap 1).</summary>
     public void OnHardStateDurable()
     {
         if (state.Role != RaftRole.Candidate || !state.IsTermDurable || state.Durable.Vote != state.Self.Node) return;
@@ -156,9 +158,9 @@ internal sealed class ElectionRules(ReplicaState state)
     }
 
     /// <summary>
-    /// A witness cannot give anybody the entries that it knows of and the candidate lacks. It agrees with a doubt, as a suspect does: its vote counts only
-    /// when all are heard and agree, and then no copy has them. A refilling replica without a floor may be unable to win with its better
-    /// log, so it leaves the comparison to the candidate.
+    /// Checks the candidate's log. A witness cannot supply entries that the candidate lacks, so a witness that is ahead still votes, but as a
+    /// suspect. Such a vote counts only in a unanimous election, which shows that no full replica has those entries. A refilling replica without an
+    /// election floor may be unable to win despite a better log, so it leaves the comparison to the candidate.
     /// </summary>
     private bool MayLead(in RaftMessage request) =>
         state.Supports(new LogPosition(request.LastTerm, request.LastIndex)) && (state.IsWitness || (state.IsRefilling && !HasFloor) || IsUpToDate(request));
@@ -177,7 +179,7 @@ internal sealed class ElectionRules(ReplicaState state)
         };
     }
 
-    /// <summary>Raft §5.4.1: the candidate's last entry has a later term, or the same and is not before ours.</summary>
+    /// <summary>True if the candidate's log is at least as up to date as the local log (Raft §5.4.1).</summary>
     private bool IsUpToDate(in RaftMessage request) =>
         request.LastTerm > state.Log.LastTerm
         || (request.LastTerm == state.Log.LastTerm && request.LastIndex >= state.Log.LastIndex);
@@ -187,7 +189,8 @@ internal sealed class ElectionRules(ReplicaState state)
         {
             CampaignTerm = request.CampaignTerm,
 
-            // A candidate of 0.1.0 would count a refilling voter as a suspect, which is unsafe. It takes this form for a rejection (ADR 0028).
+            // A 0.1.0 candidate would count a refilling voter as a suspect, which is unsafe. This encoding looks like a rejection to 0.1.0 (ADR
+            // 0028).
             Rejected = !granted || state.IsRefilling,
             Urgent = granted && (state.IsRefilling || (state.IsSuspect && (HasFloor || !state.HasMissedConfiguration))),
             Suspect = state.IsRefilling ? !HasFloor : state.IsSuspect || (granted && !IsUpToDate(request)),

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// How a follower takes entries (Raft §5.3, figure 2) and what it tells the leader: on every path the durable part of what this leader
-/// has validated in this term, never more.
+/// The follower's rules for appending and acknowledging entries (Raft §5.3, figure 2). A follower only ever acknowledges entries that are durable and
+/// that the current leader has validated in this term.
 /// </summary>
 internal sealed class FollowerRules(ReplicaState state)
 {
@@ -26,8 +26,8 @@ internal sealed class FollowerRules(ReplicaState state)
             return;
         }
 
-        // Trap 9: no entry enters the log before its term is durable here. The leader learns that the prefix matches, and
-        // sends the entries again; this answer leaves only when the term is durable.
+        // Trap 9: never append an entry before its term is durable locally. The response reports that the prefix matches, so the leader resends the
+        // entries. The response is held until the term is durable.
         var asked = message.Urgent || entries.Length > 0;
         if (!state.IsTermDurable) entries = default;
         if (state.IsWitness) entries = _gaps.Of(entries, state.Log.EndOffset);
@@ -37,11 +37,11 @@ internal sealed class FollowerRules(ReplicaState state)
         // Trap 6: never beyond what this leader has validated in this term.
         state.AdvanceCommit(LogIndex.Min(message.CommitIndex, state.ValidatedIndex));
 
-        // New entries are acknowledged when they are durable; a probe and everything that brought nothing new, at once.
+        // New entries are acknowledged once durable. Probes and requests without new entries are acknowledged immediately.
         _ackDue |= appended ? message.Urgent : asked || HasNews;
     }
 
-    /// <summary>The leader found that this replica lost what it had acknowledged, or that it has been refilled (trap 20).</summary>
+    /// <summary>Handles the leader's notice that this replica has lost acknowledged entries, or has been refilled (trap 20).</summary>
     public void OnSuspicion(in RaftMessage message)
     {
         if (state.IsSuspect && message.SuspectNonce == state.SuspectNonce)
@@ -51,7 +51,7 @@ internal sealed class FollowerRules(ReplicaState state)
         }
         else if (message.Suspect && (message.Term != _liftedTerm || message.Sequence > _liftedSequence))
         {
-            // A message sent before the leader knew of the refill may arrive after it. The leader repeats what still holds.
+            // Ignore delayed messages sent before the suspicion was lifted. If the replica is still suspect, the leader repeats the notice.
             state.FallUnderSuspicion();
         }
     }
@@ -62,13 +62,15 @@ internal sealed class FollowerRules(ReplicaState state)
         state.Send(Acknowledged(state.Reply(message, RaftMessageKind.HeartbeatResponse)) with { Sequence = message.Sequence });
     }
 
-    /// <summary>More of the log is durable: the leader is waiting to hear it.</summary>
+    /// <summary>Schedules an acknowledgement because more of the log has become durable.</summary>
     public void OnAckable()
     {
         if (state.Role == RaftRole.Follower && !state.Leader.Node.IsNone) _ackDue |= HasNews;
     }
 
-    /// <summary>It has the form of a declined transfer, which leaders of earlier releases pass over when there is none.</summary>
+    /// <summary>
+    /// Requests a new entry from the leader. Encoded as a declined transfer, which older leaders ignore if no transfer is in progress.
+    /// </summary>
     public void RequestEntry()
     {
         if (state.Role != RaftRole.Follower || state.Leader.Node.IsNone) return;
@@ -80,7 +82,7 @@ internal sealed class FollowerRules(ReplicaState state)
         });
     }
 
-    /// <summary>One acknowledgement for everything a pump brought.</summary>
+    /// <summary>Sends one acknowledgement for all requests handled in a pump round.</summary>
     public void Emit()
     {
         if (!_ackDue) return;
@@ -92,8 +94,8 @@ internal sealed class FollowerRules(ReplicaState state)
     }
 
     /// <summary>
-    /// A leader of an older term is told the present one, so that it steps down (thesis §4.2.3), and nothing else. It may lead again, in this very
-    /// term, when the answer arrives, and what it sent as the leader of long ago must not pass for what it sends now.
+    /// Sends the current term to a stale leader so that it steps down (thesis §4.2.3). The response carries nothing else: the receiver may lead the
+    /// current term by the time it arrives, and must not mistake it for the response to a current request.
     /// </summary>
     public void AnswerDeposedLeader(in RaftMessage message) =>
         state.Send(state.Reply(message, RaftMessageKind.AppendEntriesResponse) with { Rejected = true });
@@ -108,12 +110,12 @@ internal sealed class FollowerRules(ReplicaState state)
         SuspectNonce = state.SuspectNonce,
     };
 
-    /// <summary>What this replica may be counted for: validated by this leader and durable here (trap 3).</summary>
+    /// <summary>The highest index that may count toward a commit: validated by the current leader and durable locally (trap 3).</summary>
     private LogIndex AckableMatch => LogIndex.Min(state.Log.AckableIndex, state.ValidatedIndex);
 
     /// <summary>
-    /// What the leader may take for received. It sends on as that rises, so a disk that does not keep up is told by it: no more comes than is under
-    /// way until there is less in memory.
+    /// The index reported as received, which drives the leader's flow control. If too many bytes are waiting for the disk, only the durable index is
+    /// reported, so the leader pauses until the backlog shrinks.
     /// </summary>
     private LogIndex ReceivedIndex =>
         state.Log.PendingBytes > state.Options.MaxUncommittedBytes ? AckableMatch : state.ValidatedIndex;
@@ -129,12 +131,13 @@ internal sealed class FollowerRules(ReplicaState state)
     }
 
     /// <summary>
-    /// Every later leader has what is committed here (Raft §5.4.3), unless replicas elected it that had lost that, and said so. Then this replica,
-    /// a learner that was not asked, may hold the only copy: it stops, loudly, with its log as it is, rather than join two histories or drop one.
+    /// Checks that the leader agrees with a locally committed entry. Raft guarantees this (§5.4.3) unless the leader was elected by replicas that
+    /// reported data loss. In that case this replica, a learner without a vote, may hold the only copy. It fails and leaves its log intact rather
+    /// than merge two histories or discard one.
     /// </summary>
     private void RequireAgreement(LogIndex index, Term leaderTerm)
     {
-        // Terms never fall along a log: before the boundary, where the entries are gone, a later term than the boundary's is another history.
+        // Entries before the boundary are gone. Terms never decrease along a log, so a term above the boundary's term means the logs diverged.
         var boundary = state.Log.Boundary;
         var agrees = index < boundary ? leaderTerm <= state.Log.TermAt(boundary) : state.Log.TermAt(index) == leaderTerm;
         if (!agrees && state.IsWitness) throw new WitnessOvertakenException();
@@ -143,7 +146,7 @@ internal sealed class FollowerRules(ReplicaState state)
 
     private void Reject(in RaftMessage message)
     {
-        // Skip back over all entries that are younger than the leader's at that place (Raft §5.3, end).
+        // Skip back over all entries with a term higher than the leader's PrevTerm (Raft §5.3, end).
         var hint = state.Log.LastIndexWithTermAtMost(message.PrevTerm, LogIndex.Min(message.PrevIndex - 1, state.Log.LastIndex));
         hint = LogIndex.Max(hint, state.CommitIndex);
         state.Send(Acknowledged(state.Reply(message, RaftMessageKind.AppendEntriesResponse)) with
@@ -156,7 +159,7 @@ internal sealed class FollowerRules(ReplicaState state)
         });
     }
 
-    /// <summary>Skips what is here already, cuts at the first conflict, appends the rest.</summary>
+    /// <summary>Skips entries that are already in the log, truncates at the first conflict and appends the rest.</summary>
     /// <param name="entries">Contiguous entries whose predecessor matches.</param>
     /// <param name="validated">The last index of <paramref name="entries"/> that is now in the log.</param>
     private bool Take(ReadOnlySpan<LogEntry> entries, out LogIndex validated)
@@ -178,7 +181,7 @@ internal sealed class FollowerRules(ReplicaState state)
             {
                 Truncate(FirstConflict(entry, overlap));
 
-                // A gap whose beginning is shared is cut to fit, which takes the log's end offset: that is known with the next message.
+                // A partly shared gap entry must be split. That needs the log end offset, which is known again by the next message.
                 if (state.Log.LastIndex >= entry.Index)
                 {
                     validated = state.Log.LastIndex;
@@ -217,11 +220,11 @@ internal sealed class FollowerRules(ReplicaState state)
 
     private LogIndex FirstConflict(in LogEntry entry, LogIndex overlap)
     {
-        // A gap may begin before this log does.
+        // A gap entry may start before the local log does.
         var first = LogIndex.Max(entry.Index, state.Log.Boundary);
         if (entry.IndexSpan == 1 || state.Log.TermAt(first) != entry.Term) return LogIndex.Max(entry.Index, state.CommitIndex + 1);
 
-        // Only a gap, which lies within one term: what follows the shared beginning is of a later term.
+        // This is a gap entry, which covers a single term. The local entries after the shared prefix have a higher term.
         return state.Log.LastIndexWithTermAtMost(entry.Term, overlap) + 1;
     }
 
@@ -229,7 +232,7 @@ internal sealed class FollowerRules(ReplicaState state)
     {
         if (state.IsWitness) throw new WitnessOvertakenException();
 
-        // Trap 7: only at a conflict of terms, and never what is committed.
+        // Trap 7: truncate only on a term conflict, and never truncate committed entries.
         Invariant.Check(from > state.CommitIndex);
         state.Log.TruncateFrom(from);
         if (state.Membership.Truncate(from)) state.ConfigurationChanged = true;
@@ -247,7 +250,7 @@ internal sealed class FollowerRules(ReplicaState state)
         }
     }
 
-    /// <summary>Bytes from a peer are validated before anything relies on them.</summary>
+    /// <summary>Validates a peer's message and entries before they are used.</summary>
     private static bool IsWellFormed(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
         if (message.PrevIndex < LogIndex.Zero || message.PrevTerm > message.Term || message.CommitIndex < LogIndex.Zero) return false;
@@ -256,7 +259,7 @@ internal sealed class FollowerRules(ReplicaState state)
         {
             ref readonly var entry = ref entries[i];
 
-            // The first may be a gap that begins before the range: it cannot be split by whoever reads it from the log.
+            // The first entry may be a gap that starts before the range, because the sender's log reader cannot split a gap.
             var continues = entry.Index == index + 1 || (i == 0 && entry.IndexSpan > 1 && entry.Index <= index && entry.LastIndex > index);
             if (!continues || entry.Term < term || entry.Term > message.Term) return false;
             if (entry.IndexSpan < 1 || entry.RecordSpan < 0 || entry.Kind == EntryKind.None) return false;

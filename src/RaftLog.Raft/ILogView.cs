@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// What the core has to know of its group's log. Answers come from memory and never block; they reflect every
-/// <see cref="Ready"/> the driver has carried out. Written by the group's driver only, on the thread that calls the core.
+/// The Raft core's read-only view of the log. Calls are served from memory, never block, and reflect every <see cref="Ready"/> that the driver has
+/// executed. Only the group's driver updates the view, on the thread that calls the core.
 /// </summary>
 public interface ILogView
 {
@@ -22,8 +22,8 @@ public interface ILogView
     Term TermAt(LogIndex index);
 
     /// <summary>
-    /// The last index in [boundary, <paramref name="notAfter"/>] whose term is at most <paramref name="term"/>: how a
-    /// follower and a leader skip a whole conflicting term at a time (Raft §5.3, thesis §3.5).
+    /// Returns the last index in [boundary, <paramref name="notAfter"/>] whose term is at most <paramref name="term"/>. Followers and leaders use it
+    /// to skip a whole conflicting term at a time (Raft §5.3, thesis §3.5).
     /// </summary>
     LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter);
 
@@ -33,6 +33,6 @@ public interface ILogView
     /// </summary>
     LogIndex LimitBytes(LogIndex from, LogIndex last, long bytesMax);
 
-    /// <summary>Bytes of entries that wait in memory for the disk.</summary>
+    /// <summary>The size in bytes of the entries that are waiting to be written to disk.</summary>
     long PendingBytes => 0;
 }

@@ -1,20 +1,20 @@
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Which messages a leader sent in which tick: turns "a quorum answered message n" into "a quorum followed at least until tick t".
-/// One mechanism for leases, check-quorum and liveness, checked when it is used and not by a timer.
+/// Maps a leader's message sequence numbers to ticks. A quorum's response to message n then proves that the quorum followed this leader at tick t.
+/// Used for leases, check-quorum and liveness, and evaluated on demand rather than by a timer.
 /// </summary>
 internal sealed class LeaderClock(int horizonTicks)
 {
-    // The number of the last message sent before each tick began, in a ring over the horizon.
+    // Ring buffer with one slot per recent tick: the sequence number of the last message sent before that tick.
     private readonly long[] _sentBefore = new long[horizonTicks + 1];
 
     private long _baseline;
 
-    /// <summary>The tick in which this leadership began, or in which it woke.</summary>
+    /// <summary>The tick at which this replica became leader or last woke from quiescence.</summary>
     public long StartedAt { get; private set; }
 
-    /// <summary>The number of the last message sent.</summary>
+    /// <summary>The sequence number of the last message sent.</summary>
     public long Sequence { get; private set; }
 
     public void Start(long now)
@@ -24,7 +24,7 @@ internal sealed class LeaderClock(int horizonTicks)
         Array.Clear(_sentBefore);
     }
 
-    /// <summary>Time stood still here and not elsewhere: answers to what was sent before say nothing about the present.</summary>
+    /// <summary>Restarts the clock after a period without local ticks. Responses to earlier messages no longer count as recent.</summary>
     public void StartAnew(long now)
     {
         _baseline = Sequence;
@@ -36,7 +36,9 @@ internal sealed class LeaderClock(int horizonTicks)
 
     public void TickBegins(long now) => _sentBefore[now % _sentBefore.Length] = Sequence;
 
-    /// <summary>True when message <paramref name="sequence"/> was sent in the last <paramref name="ticks"/> ticks, the present included.</summary>
+    /// <summary>
+    /// True if message <paramref name="sequence"/> was sent in the last <paramref name="ticks"/> ticks, including the current tick.
+    /// </summary>
     public bool WasSentWithin(long sequence, int ticks, long now)
     {
         if (ticks <= 0) return false;

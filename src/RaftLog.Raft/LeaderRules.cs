@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>What a leader does (Raft §5.3, §5.4.2, §6): append, replicate within a window, count, commit, keep its quorum.</summary>
+/// <summary>The leader's rules (Raft §5.3, §5.4.2, §6): appending, windowed replication, committing and check-quorum.</summary>
 internal sealed class LeaderRules
 {
     private readonly ReplicaState _state;
@@ -38,20 +38,22 @@ internal sealed class LeaderRules
 
     public long UncommittedTotal => _uncommitted.Total;
 
-    /// <summary>True for an election timeout after it began to lead or woke: silence means nothing yet.</summary>
+    /// <summary>
+    /// True for one election timeout after becoming leader or waking. During this grace period, silent followers are not marked lost.
+    /// </summary>
     private bool MayAnswerYet => _state.Now - Clock.StartedAt < _state.Options.ElectionTimeoutTicks;
 
-    /// <summary>The leader is about to append nothing more (a transfer), or may.</summary>
+    /// <summary>True during a leadership transfer, when proposals are rejected.</summary>
     public bool IsHandingOver { get; set; }
 
-    /// <summary>Opens the term: an entry of its own, so that everything before can be committed (Raft §8).</summary>
+    /// <summary>Starts the term by appending a no-op, so that entries from earlier terms can be committed (Raft §8).</summary>
     public void Start()
     {
         Peers.Clear();
         Peers.Rebuild();
         foreach (var peer in Peers.All)
         {
-            // Whether a voter keeps up is not known yet. That it does is the better guess, for as long as it takes to find out.
+            // Assume that voters are in sync until there has been time to measure their lag.
             var guessedFor = Math.Min(_state.Options.InSyncTicks, _state.Options.ElectionTimeoutTicks);
             if (peer.IsVoter) peer.CaughtUpAt = _state.Now - _state.Options.InSyncTicks + guessedFor;
         }
@@ -81,7 +83,9 @@ internal sealed class LeaderRules
         return ProposeResult.Accepted;
     }
 
-    /// <summary>One change at a time, only after an entry of the own term is committed (trap 13).</summary>
+    /// <summary>
+    /// Proposes a membership change. Only one may be in progress, and an entry of the current term must be committed first (trap 13).
+    /// </summary>
     public ProposeResult ProposeConfiguration(RaftConfigurationChange change, long appendTimeMs)
     {
         if (_state.Role != RaftRole.Leader) return ProposeResult.NotLeader;
@@ -93,7 +97,7 @@ internal sealed class LeaderRules
         return ProposeResult.Accepted;
     }
 
-    /// <summary>True for a learner that gets nothing more of what it lacks before a later tick.</summary>
+    /// <summary>True for a learner whose catch-up traffic is throttled until a later tick.</summary>
     public bool IsOutOfBudget(Progress peer) => !peer.IsVoter && !peer.IsWitness && _learnerBudgetBytes <= 0;
 
     public void Tick()
@@ -101,7 +105,7 @@ internal sealed class LeaderRules
         Clock.TickBegins(_state.Now);
         _snapshots.TickBegins();
 
-        // A message larger than a tick's share is paid for by the ticks that follow.
+        // A message that overdraws one tick's budget is charged to the following ticks.
         _learnerBudgetBytes = LearnerBytesPerTick + Math.Min(_learnerBudgetBytes, 0);
         if (_state.Now - _heartbeatAt >= _state.Options.HeartbeatTicks) _heartbeatDue = true;
         foreach (var peer in Peers.All)
@@ -114,7 +118,7 @@ internal sealed class LeaderRules
 
         _witnesses.Tick();
 
-        // thesis §6.2: a leader cut off from its quorum must not go on as if it led.
+        // Check-quorum (thesis §6.2): a leader that cannot reach a quorum must step down.
         var timeout = _state.Options.ElectionTimeoutTicks;
         if (!_state.Options.CheckQuorum || _state.Now - Clock.StartedAt < timeout) return;
         if (!Clock.WasSentWithin(Peers.AnsweredByQuorum(), timeout, _state.Now)) StepDown();
@@ -128,7 +132,7 @@ internal sealed class LeaderRules
         if (message.Rejected) OnRejection(message, peer);
     }
 
-    /// <summary>A follower waits for a commit. When it has all there is, nothing is on its way that could be one.</summary>
+    /// <summary>Appends a no-op for a follower that is waiting for a commit and already has the whole log.</summary>
     public void OnEntryRequest(in RaftMessage message)
     {
         if (IsHandingOver || !_state.HasCommittedOwnTerm || message.LastIndex != _state.Log.LastIndex) return;
@@ -140,15 +144,15 @@ internal sealed class LeaderRules
         if (!Acknowledge(message, peer)) return;
         peer.IsProbing = false;
 
-        // Nothing moved since the last heartbeat though something is missing: ask where the follower stands. Where a trim took
-        // what it needs next, a snapshot is due whatever it would answer.
+        // The follower is behind and has made no progress since the last heartbeat, so probe its position. Skip the probe if its next entry was
+        // trimmed, because it needs a snapshot anyway.
         if (peer.State == ProgressState.Replicate && peer.Match < _state.Log.LastIndex && peer.Match == peer.MatchAtHeartbeat
             && peer.Next > peer.Match + 1 && !NeedsSnapshot(peer))
         {
             SendAppend(peer, peer.Next - 1, urgent: true);
         }
 
-        // It was restarted in this term, and nothing is appended that would tell it how much of its log it may commit.
+        // The follower restarted in this term. It needs an AppendEntries to revalidate its log before it can advance its commit index.
         if (peer.State == ProgressState.Replicate && peer.Match == _state.Log.LastIndex && message.MatchIndex < peer.Match)
             SendAppend(peer, peer.Next - 1, urgent: true);
 
@@ -169,7 +173,7 @@ internal sealed class LeaderRules
         peer.SnapshotSentAt = null;
     }
 
-    /// <summary>Asleep or awake, its replica is not taken for what it was, however soon the broker is back.</summary>
+    /// <summary>Marks the broker's replica as lost, even if the group is quiesced or the broker returns immediately.</summary>
     public void OnBrokerLost(NodeId node)
     {
         foreach (var peer in Peers.All)
@@ -184,7 +188,7 @@ internal sealed class LeaderRules
     }
 
     /// <summary>
-    /// Raft §5.4.2: only entries of the current term commit by counting; those before them commit with them.
+    /// Advances the commit index. Only current-term entries commit by counting replicas; earlier entries commit with them (Raft §5.4.2).
     /// </summary>
     public void CommitWhatQuorumHolds()
     {
@@ -192,12 +196,12 @@ internal sealed class LeaderRules
         var commits = index > _state.CommitIndex && _state.Log.TermAt(index) == _state.Term;
         if (commits) _state.AdvanceCommit(index);
 
-        // Entries that the others committed before this disk has them still take memory here.
+        // Committed entries still use memory until the leader's disk has them.
         _uncommitted.Free(LogIndex.Min(_state.CommitIndex, _state.Log.AckableIndex));
         if (commits) OnCommitted();
     }
 
-    /// <summary>Sends what is due. Called once per pump, so that a pump's proposals share a message.</summary>
+    /// <summary>Sends pending appends and heartbeats. Called once per pump round, so that the round's proposals share a message.</summary>
     public void Emit()
     {
         foreach (var peer in Peers.All)
@@ -254,7 +258,7 @@ internal sealed class LeaderRules
         Invariant.Check(_uncommitted.Total >= 0);
     }
 
-    /// <summary>True when the answer is one this leader's log can explain.</summary>
+    /// <summary>Records a response. Returns false if it is inconsistent with the leader's state, or if the leader stepped down as a result.</summary>
     private bool Acknowledge(in RaftMessage message, Progress peer)
     {
         if (peer.IsWitness && HasOtherHistory(message))
@@ -280,15 +284,15 @@ internal sealed class LeaderRules
     }
 
     /// <summary>
-    /// A follower claims that its committed entries match without comparing them. A witness may have committed entries that every replica has lost
-    /// since, and must not acknowledge the entries that took their indexes.
+    /// Detects a diverged witness. A follower reports its committed entries as matching without comparing them. A witness may have committed entries
+    /// that every replica has since lost, and must not acknowledge the new entries at those indexes.
     /// </summary>
     private bool HasOtherHistory(in RaftMessage response) => response.MatchIndex > _state.Log.LastIndex
         || (response.LastTerm != Term.Zero && response.MatchIndex >= _state.Log.Boundary && _state.Log.TermAt(response.MatchIndex) != response.LastTerm);
 
     private void OnRejection(in RaftMessage message, Progress peer)
     {
-        // An answer that was overtaken: what it refused is known to match, or another probe is under way.
+        // Ignore a stale rejection: the rejected index is now known to match, or a newer probe is in flight.
         if (peer.State == ProgressState.Snapshot || message.PrevIndex <= peer.Match) return;
         if (peer.State == ProgressState.Probe && message.PrevIndex != peer.Next - 1) return;
         var limit = LogIndex.Min(message.HintIndex, message.PrevIndex - 1);
@@ -296,7 +300,7 @@ internal sealed class LeaderRules
         peer.BecomeProbe(next);
     }
 
-    /// <summary>No append can reach it: the entry it needs next is gone, or a snapshot is under way.</summary>
+    /// <summary>True if the follower's next entry has been trimmed, or a snapshot transfer is in progress.</summary>
     private bool NeedsSnapshot(Progress peer) => peer.State == ProgressState.Snapshot || peer.Next <= _state.Log.Boundary;
 
     private void Replicate(Progress peer)
@@ -325,13 +329,13 @@ internal sealed class LeaderRules
             sent = true;
         }
 
-        // The last commit of a burst must not wait for the next one.
+        // Announce the last commit of a burst now instead of with the next burst.
         if (_state.Options.AnnounceCommits && !sent && peer.Next > _state.Log.LastIndex && peer.SentCommit < _state.CommitIndex) SendAppend(peer, peer.Next - 1, urgent: false);
     }
 
     /// <summary>
-    /// A full message to a learner is catching up, and paid for; what a learner needs to follow present writes is not held back, or it would
-    /// never be promoted.
+    /// Throttles learner catch-up. A message that reaches the log end is exempt; otherwise the learner could never keep up with new writes and be
+    /// promoted.
     /// </summary>
     private bool IsHeldBack(Progress peer, LogIndex last)
     {
@@ -341,7 +345,9 @@ internal sealed class LeaderRules
         return false;
     }
 
-    /// <summary>The end of the next message: the index before its first when it has no entries. For a witness none has bytes.</summary>
+    /// <summary>
+    /// Returns the last index of the next message, or <c>peer.Next - 1</c> if it is empty. Witnesses get no payloads, so no byte limit applies.
+    /// </summary>
     private LogIndex Limit(Progress peer)
     {
         if (peer.IsWitness) return LogIndex.Min(LogIndex.Max(_witnesses.EndFor(peer), peer.Next - 1), peer.Next + WitnessFeed.IndexesMax);
@@ -370,7 +376,7 @@ internal sealed class LeaderRules
         if (membership.CurrentIndex > _state.CommitIndex) return;
         if (membership.Current.IsJoint)
         {
-            // Trap 14: C_old,new is committed under both majorities; C_new follows by itself, under a new leader too.
+            // Trap 14: C_old,new is committed by both majorities. C_new follows automatically, even under a new leader.
             AppendConfiguration(membership.Current.LeaveJoint(), _state.Log.LastAppendTimeMs);
         }
         else if (!membership.IsVoter(_state.Self))
@@ -379,7 +385,9 @@ internal sealed class LeaderRules
         }
     }
 
-    /// <summary>Raft §6: a leader that its own commit removed steps down; the best successor need not wait for a timeout.</summary>
+    /// <summary>
+    /// Steps down once this leader's removal is committed (Raft §6). Sends TimeoutNow to the best successor to avoid an election timeout.
+    /// </summary>
     private void LeaveLeadership()
     {
         Progress? best = null;
@@ -399,7 +407,7 @@ internal sealed class LeaderRules
 
     private void AppendConfiguration(RaftConfiguration configuration, long appendTimeMs)
     {
-        // Rare, so a pool of its own that keeps nothing: who releases the payload, and whether, does not matter.
+        // Configuration entries are rare, so use a throwaway pool. It then does not matter whether the payload is released.
         var payload = new PayloadPool(retainedBytesMax: 0).Copy(configuration.ToBytes());
         Append(EntryKind.Configuration, 0, appendTimeMs, payload, out var entry);
         _state.Membership.Append(entry.Index, configuration);

@@ -3,12 +3,12 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// The log as the core sees it: what the driver has stored, plus the entries and the truncation it still owes. The end is kept here
-/// and not read from the view, because the view only follows once a <see cref="Ready"/> has been advanced.
+/// The core's view of the log: the entries that the driver has stored, plus pending entries and any pending truncation. The log end is tracked here
+/// because <c>ILogView</c> catches up only when a <see cref="Ready"/> has been advanced.
 /// </summary>
 internal sealed class LogTail
 {
-    /// <summary>What an entry costs on disk and wire besides its payload, near enough for a size limit.</summary>
+    /// <summary>The approximate per-entry overhead on disk and on the wire, used for size limits.</summary>
     private const int EntryOverheadBytes = 64;
 
     private readonly ILogView _view;
@@ -29,25 +29,25 @@ internal sealed class LogTail
         AckableIndex = ackable;
     }
 
-    /// <summary>The last index, stored or owed.</summary>
+    /// <summary>The last index, including pending entries.</summary>
     public LogIndex LastIndex { get; private set; }
 
     /// <summary>The term of the entry at <see cref="LastIndex"/>.</summary>
     public Term LastTerm { get; private set; }
 
-    /// <summary>Up to here (inclusive) this replica may acknowledge the present log.</summary>
+    /// <summary>The highest index that this replica may acknowledge.</summary>
     public LogIndex AckableIndex { get; private set; }
 
-    /// <summary>Counts the truncations and resets; tells a completion of overwritten entries from one of the present ones.</summary>
+    /// <summary>The number of truncations and resets. Used to ignore flush completions for entries that have since been overwritten.</summary>
     public long Generation { get; private set; }
 
     /// <summary>The first index kept in the log.</summary>
     public LogIndex FirstIndex => _view.FirstIndex;
 
-    /// <summary>The index before the first; its term is still known.</summary>
+    /// <summary>The index before <c>FirstIndex</c>. Its term is still known.</summary>
     public LogIndex Boundary => _view.FirstIndex - 1;
 
-    /// <summary>False from a truncation of stored entries until the log has carried it out or an entry has taken their place.</summary>
+    /// <summary>False after stored entries are truncated, until the driver executes the truncation or a new entry is appended.</summary>
     public bool IsEndOffsetKnown => _endOffsetKnown;
 
     /// <summary>The offset the next record gets.</summary>
@@ -60,13 +60,13 @@ internal sealed class LogTail
         }
     }
 
-    /// <summary>Bytes of entries that wait in memory for the disk.</summary>
+    /// <summary>The size in bytes of the entries that are waiting to be written to disk.</summary>
     public long PendingBytes => _view.PendingBytes;
 
-    /// <summary>True when entries or a truncation wait to be handed out.</summary>
+    /// <summary>True if entries or a truncation have yet to be handed to the driver.</summary>
     public bool HasEffects => _pending.HasNew || (_truncateFrom is not null && !_truncationHandedOut);
 
-    /// <summary>The wall clock of the newest entry seen, for entries the core makes itself.</summary>
+    /// <summary>The latest append timestamp seen. Used to stamp the entries that the core creates.</summary>
     public long LastAppendTimeMs { get; private set; }
 
     /// <summary>The term at an index from the boundary to the last (both inclusive).</summary>
@@ -98,7 +98,10 @@ internal sealed class LogTail
         return from < Boundary ? from : _view.LastIndexWithTermAtMost(term, from);
     }
 
-    /// <summary>The end of a message that starts at <paramref name="from"/>: about <paramref name="bytesMax"/>, at least one entry.</summary>
+    /// <summary>
+    /// Returns the last index of a message that starts at <paramref name="from"/> and holds about <paramref name="bytesMax"/> bytes, but at least one
+    /// entry.
+    /// </summary>
     public LogIndex LimitBytes(LogIndex from, long bytesMax)
     {
         Invariant.Check(from <= LastIndex);
@@ -114,7 +117,7 @@ internal sealed class LogTail
         return LastIndex;
     }
 
-    /// <summary>Appends one entry behind the end.</summary>
+    /// <summary>Appends one entry.</summary>
     public void Append(in LogEntry entry)
     {
         Invariant.Check(entry.Index == LastIndex + 1);
@@ -155,8 +158,7 @@ internal sealed class LogTail
     }
 
     /// <summary>
-    /// Takes a report that everything up to <paramref name="index"/> may be acknowledged. Without effect unless the entry there is still the one
-    /// meant: same generation, same term (trap 31).
+    /// Advances <c>AckableIndex</c> to <paramref name="index"/>. Does nothing unless the generation and the entry's term still match (trap 31).
     /// </summary>
     public bool Ackable(LogIndex index, Term term, long generation)
     {
@@ -166,7 +168,7 @@ internal sealed class LogTail
         return true;
     }
 
-    /// <summary>The log was replaced by a snapshot that is durable.</summary>
+    /// <summary>Resets the log after a durable snapshot has replaced it.</summary>
     public void Reset(SnapshotDescriptor snapshot)
     {
         Invariant.Check(!HasEffects);
@@ -187,7 +189,7 @@ internal sealed class LogTail
         return _pending.HandOut();
     }
 
-    /// <summary>The driver's log now holds what was handed out.</summary>
+    /// <summary>Records that the driver has applied the entries and truncation that were handed out.</summary>
     public void Advance()
     {
         if (_truncationHandedOut) _truncateFrom = null;
@@ -201,7 +203,7 @@ internal sealed class LogTail
         }
     }
 
-    /// <summary>Claims that hold between two calls.</summary>
+    /// <summary>Checks the invariants that hold between calls.</summary>
     public void Validate()
     {
         Invariant.Check(AckableIndex <= LastIndex);
@@ -219,7 +221,7 @@ internal sealed class LogTail
         Invariant.Check(index == LastIndex && term == LastTerm);
     }
 
-    /// <summary>Where the pending entry that covers <paramref name="index"/> is: directly, unless a gap precedes it.</summary>
+    /// <summary>Finds the pending entry that covers <paramref name="index"/>. Falls back to binary search if there are gap entries.</summary>
     private int PendingSlot(LogIndex index)
     {
         var guess = index - _pending[0].Index;

@@ -2,11 +2,11 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>One replica in a configuration: votes and acknowledgements count only from this very incarnation.</summary>
-/// <param name="Node">The broker that hosts it.</param>
-/// <param name="ReplicaUuid">The replica's identity on that broker's disk. A uuid of version 8 means a witness.</param>
+/// <summary>A replica in a configuration. Votes and acknowledgements count only if both the node and the replica UUID match.</summary>
+/// <param name="Node">The broker that hosts the replica.</param>
+/// <param name="ReplicaUuid">The replica's identity on that broker's disk. A version 8 UUID denotes a witness.</param>
 public readonly record struct Member(NodeId Node, Guid ReplicaUuid)
 {
-    /// <summary>True for a voter that keeps the terms of the log and no records (ADR 0012).</summary>
+    /// <summary>True for a witness: a voter that stores the log's terms but no records (ADR 0012).</summary>
     public bool IsWitness => WitnessId.IsWitness(ReplicaUuid);
 }

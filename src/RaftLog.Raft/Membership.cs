@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// The configurations along the log. The newest is in force from the moment it is appended (Raft §6), committed or not, and is taken
-/// back when its entry is truncated.
+/// The history of configurations in the log. The newest takes effect as soon as it is appended, committed or not (Raft §6), and is rolled back if its
+/// entry is truncated.
 /// </summary>
 internal sealed class Membership
 {
@@ -21,24 +21,23 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>The configuration in force.</summary>
+    /// <summary>The active configuration.</summary>
     public RaftConfiguration Current => _history[^1].Configuration;
 
-    /// <summary>Where it was appended.</summary>
+    /// <summary>The log index of <c>Current</c>.</summary>
     public LogIndex CurrentIndex => _history[^1].Index;
 
-    /// <summary>The newest configuration that no truncation can take back.</summary>
+    /// <summary>The newest configuration known to be committed.</summary>
     public RaftConfiguration Settled => _history[0].Configuration;
 
-    /// <summary>Where it was appended.</summary>
+    /// <summary>The log index of <c>Settled</c>.</summary>
     public LogIndex SettledIndex => _history[0].Index;
 
     public bool IsVoter(Member member) => Current.IsVoter(member);
 
     /// <summary>
-    /// True when the member votes in the configuration in force, or did in one that is not known to be superseded by a committed one.
-    /// thesis §4.2.2: such a replica still stands for election, although its own vote does not count, because it may be the only one
-    /// that holds the configuration that removes it.
+    /// True if the member is a voter in the last committed configuration or any later one. A voter whose removal is uncommitted still campaigns,
+    /// without counting its own vote, because it may be the only replica that has the new configuration (thesis §4.2.2).
     /// </summary>
     public bool MayStand(Member member)
     {
@@ -56,7 +55,7 @@ internal sealed class Membership
         _history.Add((index, configuration));
     }
 
-    /// <summary>Takes back what was appended at or after <paramref name="from"/>; true when the one in force changed.</summary>
+    /// <summary>Rolls back configurations at or after <paramref name="from"/>. Returns true if the active configuration changed.</summary>
     public bool Truncate(LogIndex from)
     {
         var before = _history.Count;
@@ -64,7 +63,7 @@ internal sealed class Membership
         return _history.Count != before;
     }
 
-    /// <summary>Forgets what no truncation can bring back.</summary>
+    /// <summary>Discards configurations that a committed configuration has superseded.</summary>
     public void Committed(LogIndex commit)
     {
         while (_history.Count > 1 && _history[1].Index <= commit) _history.RemoveAt(0);

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// A leader's progress records, one per member and itself, arranged as the quorums of the configuration in force. Rebuilt when that
-/// changes; records of members that stay are kept.
+/// The leader's progress records for all members, including itself, grouped by voter set. Rebuilt when the configuration changes; remaining members
+/// keep their records.
 /// </summary>
 internal sealed class PeerSet(ReplicaState state)
 {
@@ -36,7 +36,7 @@ internal sealed class PeerSet(ReplicaState state)
         _scratch = new long[Math.Max(_incoming.Length, _outgoing.Length)];
     }
 
-    /// <summary>The record of this very replica; null for strangers and earlier incarnations.</summary>
+    /// <summary>Returns the member's record, or null for a non-member or an earlier incarnation.</summary>
     public Progress? Find(Member member)
     {
         foreach (var progress in _all)
@@ -57,21 +57,21 @@ internal sealed class PeerSet(ReplicaState state)
         return null;
     }
 
-    /// <summary>What a majority (of both sets in a joint phase) holds durably.</summary>
+    /// <summary>Returns the highest index that is durable on a majority (of both sets in a joint phase).</summary>
     public LogIndex AckableByQuorum() => AckableByQuorum(fromWitnesses: null);
 
-    /// <summary>What would be held by a majority (of both sets) if no witness held anything.</summary>
+    /// <summary>Returns the quorum's index, assuming that witnesses have acknowledged nothing.</summary>
     public LogIndex AckableByCopies() => AckableByQuorum(fromWitnesses: 0);
 
-    /// <summary>What would be held by a majority (of both sets) if every witness held everything.</summary>
+    /// <summary>Returns the quorum's index, assuming that witnesses have acknowledged everything.</summary>
     public LogIndex AckableWithWitnesses() => AckableByQuorum(fromWitnesses: long.MaxValue);
 
-    /// <summary>True when the copies that are not silent are a majority (of both sets).</summary>
+    /// <summary>True if the reachable non-witness voters form a majority (of both sets in a joint phase).</summary>
     public bool HasEnoughCopies() => HasEnoughCopies(_incoming) && (_outgoing.Length == 0 || HasEnoughCopies(_outgoing));
 
     /// <summary>
-    /// The highest sequence that a majority (of both sets) has answered: every one of them took this replica for its leader after
-    /// that message was sent.
+    /// Returns the highest sequence number that a majority (of both sets) has responded to. That majority still recognized this leader after the
+    /// message was sent.
     /// </summary>
     public long AnsweredByQuorum()
     {
@@ -90,7 +90,7 @@ internal sealed class PeerSet(ReplicaState state)
         return copies >= Quorum.MajorityOf(voters.Length);
     }
 
-    /// <param name="fromWitnesses">What to take for each witness's word; null for its word.</param>
+    /// <param name="fromWitnesses">The index to assume for every witness, or null to use the acknowledged index.</param>
     private LogIndex AckableByQuorum(long? fromWitnesses)
     {
         var index = AckableBy(_incoming, fromWitnesses);
@@ -102,7 +102,7 @@ internal sealed class PeerSet(ReplicaState state)
         var values = _scratch.AsSpan(0, voters.Length);
         for (var i = 0; i < voters.Length; i++)
         {
-            // Trap 4: the leader counts itself for what is durable on its own disk, as anybody else.
+            // Trap 4: like any voter, the leader counts only the entries that are durable on its disk.
             values[i] = (voters[i].IsSelf ? state.Log.AckableIndex : voters[i].Ackable).Value;
             if (fromWitnesses is { } word && voters[i].IsWitness) values[i] = word;
         }

@@ -2,23 +2,23 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>How a leader feeds one follower.</summary>
+/// <summary>The leader's replication mode for one follower.</summary>
 internal enum ProgressState
 {
-    /// <summary>Looking for the place where the logs agree: one message at a time.</summary>
+    /// <summary>Searching for the index where the logs match, one message at a time.</summary>
     Probe,
 
-    /// <summary>It is known: messages are pipelined within a window.</summary>
+    /// <summary>The match index is known, and messages are pipelined within a window.</summary>
     Replicate,
 
-    /// <summary>The next entry is gone: a snapshot goes first.</summary>
+    /// <summary>Sending a snapshot because the follower's next entry has been trimmed.</summary>
     Snapshot,
 }
 
-/// <summary>What a leader knows of one member and what is under way to it (Raft figure 2: nextIndex and matchIndex).</summary>
+/// <summary>The leader's replication state and in-flight messages for one member (Raft figure 2: nextIndex and matchIndex).</summary>
 internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogIndex next, int windowMessages)
 {
-    // The last index of each message under way, oldest first, in a ring.
+    // Ring buffer of the last index of each in-flight message, oldest first.
     private readonly LogIndex[] _window = isSelf ? [] : new LogIndex[windowMessages];
     private int _windowStart;
     private int _windowCount;
@@ -33,55 +33,57 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
 
     public ProgressState State { get; private set; } = ProgressState.Probe;
 
-    /// <summary>The log up to here equals the leader's.</summary>
+    /// <summary>The highest index known to match the leader's log.</summary>
     public LogIndex Match { get; private set; }
 
-    /// <summary>The part of it that is durable there.</summary>
+    /// <summary>The highest matching index that is durable on the member.</summary>
     public LogIndex Ackable { get; private set; }
 
     /// <summary>The next index to send.</summary>
     public LogIndex Next { get; private set; } = next;
 
-    /// <summary>A probe is under way; the next waits for its answer or for a heartbeat's.</summary>
+    /// <summary>True while a probe is in flight. The next probe waits for a probe response or a heartbeat response.</summary>
     public bool IsProbing { get; set; }
 
-    /// <summary>The highest commit index it was told.</summary>
+    /// <summary>The highest commit index sent to the member.</summary>
     public LogIndex SentCommit { get; set; }
 
-    /// <summary>The highest <see cref="RaftMessage.Sequence"/> it has answered in this term.</summary>
+    /// <summary>The highest <see cref="RaftMessage.Sequence"/> that the member has responded to in this term.</summary>
     public long AckedSequence { get; private set; }
 
-    /// <summary>It lost entries it had acknowledged, and has not been refilled.</summary>
+    /// <summary>True if the member lost acknowledged entries and has not been refilled.</summary>
     public bool HasLostTail { get; private set; }
 
-    /// <summary>The suspicion that is lifted: it durably holds all this leader held when it learned of it. 0 for none.</summary>
+    /// <summary>
+    /// The nonce of the lifted suspicion, or 0. Set once the member durably holds the log that the leader had on learning of the suspicion.
+    /// </summary>
     public long ClearedNonce { get; private set; }
 
-    /// <summary>Its newest answer says that it is under suspicion still: it has not been told yet that nothing is missing.</summary>
+    /// <summary>True if the member's latest response has the suspect flag, so it has not yet learned that the suspicion is lifted.</summary>
     public bool SaysItIsSuspect { get; private set; }
 
-    /// <summary>It may have lost what it acknowledged, to whomever, and has not been refilled.</summary>
+    /// <summary>True if the member may have lost entries that it acknowledged to any leader, and has not been refilled.</summary>
     public bool IsUnderSuspicion => SuspicionNonce != 0 && ClearedNonce != SuspicionNonce;
 
-    /// <summary>It is silent, or its broker was gone, and it has not been heard since: what is known of it is of before.</summary>
+    /// <summary>True if the member timed out or its broker went down, and it has not responded since. Its progress is then stale.</summary>
     public bool IsLost { get; private set; }
 
-    /// <summary>It was lost or far behind, and has not caught up since.</summary>
+    /// <summary>True if the member was lost or lagged too far, and has not caught up since.</summary>
     public bool IsBehind { get; private set; }
 
-    /// <summary>The last tick known whose end of the leader's log it durably holds.</summary>
+    /// <summary>The member durably holds the leader's log end as of this tick.</summary>
     public long CaughtUpAt { get; set; } = long.MinValue / 2;
 
-    /// <summary>Where the last heartbeat's answer found it.</summary>
+    /// <summary>The match index at the last heartbeat response.</summary>
     public LogIndex MatchAtHeartbeat { get; set; } = LogIndex.Zero - 1;
 
-    /// <summary>The snapshot under way.</summary>
+    /// <summary>The snapshot being sent.</summary>
     public SnapshotDescriptor? Snapshot { get; private set; }
 
-    /// <summary>Bytes of it that have arrived.</summary>
+    /// <summary>The number of snapshot bytes that the member has received.</summary>
     public long SnapshotOffset { get; set; }
 
-    /// <summary>The tick in which the chunk under way was sent; null when none is.</summary>
+    /// <summary>The tick at which the in-flight chunk was sent, or null if there is none.</summary>
     public long? SnapshotSentAt { get; set; }
 
     public bool IsWindowFull => _windowCount == _window.Length;
@@ -108,13 +110,13 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     }
 
     /// <summary>
-    /// Under a steady load a follower never holds the very end. It keeps up when it reaches, soon enough, what was the end a while ago.
+    /// Updates <c>CaughtUpAt</c>. Under steady load a follower never reaches the current log end, so lag is measured against an earlier sample.
     /// </summary>
     public void ChaseEnd(LogIndex end, long now)
     {
         if (IsLost)
         {
-            // What it has to reach is the end that it finds when it is back.
+            // A returning member must reach the log end as of its return.
             Chased = (end, now);
             return;
         }
@@ -124,10 +126,12 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
         if (Ackable >= Chased.End || Chased.End > end) Chased = (end, now);
     }
 
-    /// <summary>Falls behind after <paramref name="ticksMax"/>, and has caught up again once it is within <paramref name="ticksToReturn"/> of the end.</summary>
+    /// <summary>
+    /// Sets <c>IsBehind</c> when the lag exceeds <paramref name="ticksMax"/>, and clears it when the lag falls to <paramref name="ticksToReturn"/>.
+    /// </summary>
     public void JudgeLag(long now, int ticksMax, int ticksToReturn) => IsBehind = now - CaughtUpAt > (IsBehind ? ticksToReturn : ticksMax);
 
-    /// <summary>Nothing that it said counts for its liveness any more; only an answer to what is sent from here on does.</summary>
+    /// <summary>Marks the member as lost until it responds to a message sent after this call.</summary>
     /// <param name="sentSequence">The last sequence sent.</param>
     public void Lose(long sentSequence)
     {
@@ -160,16 +164,16 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     }
 
     /// <summary>
-    /// Takes an acknowledgement. An answer to a message sent after an index was known to be held, from a log that ends before it, means
-    /// that the replica lost it: by a crash before the flush, or, where it was acknowledged as durable, by a disk that lied (traps 20, 31). A log
-    /// that is longer but refuses the index lost it too, with the truncation before it: what had been there is back.
+    /// Records an acknowledgement and detects lost entries. If the member was known to hold an index and its response to a later message shows a
+    /// shorter log, it lost the entry. Either it crashed before the flush or, if the entry was acknowledged as durable, its disk did not honor the
+    /// fsync (traps 20, 31). A longer log that rejects the index lost both the entry and the preceding truncation, so the old entries are back.
     /// </summary>
     /// <returns>True when <see cref="Ackable"/> rose.</returns>
     public bool Acknowledge(in RaftMessage response, long sentSequence)
     {
         if (response.Sequence > LostAtSequence) IsLost = false;
         if (response.Sequence >= AckedSequence) (AckedSequence, SaysItIsSuspect) = (response.Sequence, response.Suspect);
-        var refuses = response.Rejected && response.PrevIndex > LogIndex.Zero; // a declined transfer names no index
+        var refuses = response.Rejected && response.PrevIndex > LogIndex.Zero; // a declined transfer has no PrevIndex
         var end = refuses ? LogIndex.Min(response.LastIndex, response.PrevIndex - 1) : response.LastIndex;
         if (end < Ackable && response.Sequence > AckableKnownSince)
         {
@@ -198,14 +202,14 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     }
 
     /// <summary>
-    /// Follows a suspect replica's refill. Whatever it ever acknowledged, to this leader or to an earlier one, and a quorum relied on is in
-    /// this leader's log by the time its suspicion is heard of; holding all of that durably it is as good as any other.
+    /// Tracks a suspect replica's refill. When the leader learns of the suspicion, its log contains every entry that was committed with that
+    /// replica's acknowledgement, under any leader. The suspicion is lifted once the replica holds that log durably.
     /// </summary>
     public void TakeSuspicion(in RaftMessage response, LogIndex lastIndex, long sentSequence)
     {
         if (!response.Suspect)
         {
-            // A late response can name a suspicion that has ended. Only a response to a message sent since then proves that.
+            // A delayed response may have reported a suspicion that had already ended. Only a response to a later message proves that it has.
             if (response.Sequence > SuspectedAtSequence) SuspicionNonce = ClearedNonce;
             return;
         }
@@ -217,7 +221,7 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
         HasLostTail = false;
     }
 
-    /// <summary>Frees the window up to what is matched, and lifts <see cref="Next"/> over it.</summary>
+    /// <summary>Removes matched messages from the in-flight window, and advances <see cref="Next"/> past the match index.</summary>
     public void FreeWindow()
     {
         while (_windowCount > 0 && _window[_windowStart] <= Match)

@@ -1,20 +1,20 @@
 namespace RaftLog.Raft;
 
-/// <summary>Whether a proposal entered the leader's log. Anything but <see cref="Accepted"/> changed nothing.</summary>
+/// <summary>The result of a proposal. Any result other than <see cref="Accepted"/> leaves the log unchanged.</summary>
 public enum ProposeResult : byte
 {
-    /// <summary>Appended to the leader's log; it commits or is lost with the leadership, which the driver learns from commits.</summary>
+    /// <summary>Appended to the leader's log. The entry may still be lost in a leader change; the driver learns the outcome from commits.</summary>
     Accepted,
 
-    /// <summary>This replica does not lead.</summary>
+    /// <summary>This replica is not the leader.</summary>
     NotLeader,
 
-    /// <summary>Leadership is being handed over; retry, most likely elsewhere.</summary>
+    /// <summary>A leadership transfer is in progress; retry, probably on the new leader.</summary>
     TransferInProgress,
 
     /// <summary>The bound on uncommitted bytes is reached; retry when commits have caught up.</summary>
     TooManyUncommitted,
 
-    /// <summary>A configuration change is still under way, or the change asked for is not legal from here.</summary>
+    /// <summary>Another configuration change is in progress, or the change is invalid for the current configuration.</summary>
     ConfigurationChangeRefused,
 }

@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>Majorities. A set of n voters decides with n / 2 + 1 of them.</summary>
+/// <summary>Majority arithmetic. A quorum of n voters is n / 2 + 1.</summary>
 internal static class Quorum
 {
     public static int MajorityOf(int voters) => (voters / 2) + 1;

@@ -6,9 +6,11 @@ public enum QuorumResult
     /// <summary>The votes elect no leader.</summary>
     None,
 
-    /// <summary>They elect a leader that has every committed entry.</summary>
+    /// <summary>The votes elect a leader that has every committed entry.</summary>
     Complete,
 
-    /// <summary>They elect the best log that is left. It lacks a committed entry only if every voter has lost that entry.</summary>
+    /// <summary>
+    /// The votes elect the replica with the best remaining log. It lacks a committed entry only if every voter has lost that entry.
+    /// </summary>
     BestRemaining,
 }

@@ -44,7 +44,7 @@ public sealed partial record RaftConfiguration
         }
     }
 
-    /// <summary>The encoded form in an array of its own.</summary>
+    /// <summary>Encodes the configuration into a new array.</summary>
     public byte[] ToBytes()
     {
         var bytes = new byte[EncodedLength];
@@ -53,7 +53,7 @@ public sealed partial record RaftConfiguration
     }
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote; the whole of <paramref name="source"/> must be one configuration.</summary>
-    /// <returns>False for an unknown version, a wrong length, or a list that no configuration may have.</returns>
+    /// <returns>False for an unknown version, a wrong length or invalid member lists.</returns>
     public static bool TryRead(ReadOnlySpan<byte> source, out RaftConfiguration? configuration)
     {
         configuration = null;

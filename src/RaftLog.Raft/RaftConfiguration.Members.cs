@@ -2,10 +2,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <content>Lookups, equality and the legal steps between configurations.</content>
+/// <content>Lookups, equality and transitions between configurations.</content>
 public sealed partial record RaftConfiguration
 {
-    /// <summary>Members a configuration may have at most, over all three lists.</summary>
+    /// <summary>The maximum total number of members in the three lists.</summary>
     public const int MembersMax = 1024;
 
     /// <summary>A configuration with each list sorted by node, so that equal configurations have equal bytes.</summary>
@@ -25,16 +25,16 @@ public sealed partial record RaftConfiguration
         return configuration;
     }
 
-    /// <summary>True when this very replica votes, in either set of a joint phase.</summary>
+    /// <summary>True if the member (node and UUID) is a voter, in either set of a joint phase.</summary>
     public bool IsVoter(Member member) => Contains(Voters, member) || Contains(OutgoingVoters, member);
 
-    /// <summary>True when this very replica receives the log.</summary>
+    /// <summary>True if the member (node and UUID) is a voter or a learner.</summary>
     public bool IsMember(Member member) => IsVoter(member) || Contains(Learners, member);
 
     /// <summary>The member on a node, in whichever role; null when there is none.</summary>
     public Member? Find(NodeId node) => Find(Voters, node) ?? Find(OutgoingVoters, node) ?? Find(Learners, node);
 
-    /// <summary>Each member once, sorted by node.</summary>
+    /// <summary>Returns the distinct members, sorted by node.</summary>
     public IReadOnlyList<Member> AllMembers()
     {
         var all = new List<Member>(Voters.Count + OutgoingVoters.Count + Learners.Count);
@@ -50,7 +50,9 @@ public sealed partial record RaftConfiguration
         return all;
     }
 
-    /// <summary>C_old,new: this configuration's voters beside those of <paramref name="target"/>. A demoted voter already learns.</summary>
+    /// <summary>
+    /// Returns C_old,new, with the current voters and those of <paramref name="target"/>. A demoted voter is also listed as a learner.
+    /// </summary>
     public RaftConfiguration EnterJoint(RaftConfiguration target)
     {
         ArgumentNullException.ThrowIfNull(target);
@@ -85,7 +87,7 @@ public sealed partial record RaftConfiguration
         return code;
     }
 
-    /// <summary>For people: <c>voters(1,2,3)&amp;&amp;outgoing(1,2) learners(4)</c>.</summary>
+    /// <summary>Formats the configuration for display: <c>voters(1,2,3)&amp;&amp;outgoing(1,2) learners(4)</c>.</summary>
     public override string ToString()
     {
         var text = $"voters({Nodes(Voters)})";
@@ -113,7 +115,7 @@ public sealed partial record RaftConfiguration
         return false;
     }
 
-    /// <summary>What is wrong with the lists; null when nothing is.</summary>
+    /// <summary>Returns a validation error, or null if the member lists are valid.</summary>
     internal string? Defect()
     {
         if (CountCopies(Voters) == 0 || (IsJoint && CountCopies(OutgoingVoters) == 0)) return "A configuration needs a voter with a copy of the log.";

@@ -1,8 +1,8 @@
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Who votes and who only learns (Raft §6). During a joint phase <see cref="OutgoingVoters"/> is not empty, and elections and commits
-/// need a majority of both sets. Immutable.
+/// The voters and learners of a group (Raft §6). During a joint phase <see cref="OutgoingVoters"/> is not empty, and elections and commits need a
+/// majority of both sets. Immutable.
 /// </summary>
 public sealed partial record RaftConfiguration
 {
@@ -12,12 +12,12 @@ public sealed partial record RaftConfiguration
     /// <summary>The voters being replaced; empty outside a joint phase.</summary>
     public IReadOnlyList<Member> OutgoingVoters { get; init; } = [];
 
-    /// <summary>Replicas that receive the log and count for nothing.</summary>
+    /// <summary>Replicas that receive the log but do not count toward any quorum.</summary>
     public IReadOnlyList<Member> Learners { get; init; } = [];
 
     /// <summary>
-    /// How many voters have a copy of the log, which witnesses have not; during a joint phase those of the smaller set, since a commit needs a
-    /// majority of either.
+    /// The number of non-witness voters. During a joint phase this is the smaller of the two sets' counts, because a commit needs a majority of each
+    /// set.
     /// </summary>
     public int SmallestVoterSet => IsJoint ? Math.Min(CountCopies(Voters), CountCopies(OutgoingVoters)) : CountCopies(Voters);
 

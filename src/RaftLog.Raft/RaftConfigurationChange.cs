@@ -3,12 +3,12 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// A step from the configuration in force to another. Removal comes first, so a voter is demoted by removing it and adding it as a learner.
-/// A change of voters runs through a joint phase, which ends by itself.
+/// A membership change. Removals apply first, so a voter is demoted by removing it and adding it as a learner. A change of voters goes through a
+/// joint phase, which ends automatically.
 /// </summary>
 public sealed record RaftConfigurationChange
 {
-    /// <summary>Nodes that leave, as voters or as learners.</summary>
+    /// <summary>The voters or learners to remove.</summary>
     public IReadOnlyList<NodeId> Remove { get; init; } = [];
 
     /// <summary>Members that become learners.</summary>
@@ -17,11 +17,13 @@ public sealed record RaftConfigurationChange
     /// <summary>Members that become voters; a learner named here is promoted.</summary>
     public IReadOnlyList<Member> AddVoters { get; init; } = [];
 
-    /// <summary>The configuration this change leads to from <paramref name="current"/>, without a joint phase; null when it is not legal.</summary>
+    /// <summary>
+    /// Returns the final, non-joint configuration after applying this change to <paramref name="current"/>, or null if the change is invalid.
+    /// </summary>
     /// <remarks>
-    /// Illegal: no voter left that has a copy; a node named that is not there; a node that is already what it should become; a node under two
-    /// replica uuids. A replica that lost its disk is removed first and added under its new uuid by a later change, so that
-    /// an acknowledgement never changes hands within one phase.
+    /// A change is invalid if it leaves no non-witness voter, removes a non-member, adds a node in a role it already has, or gives a node two replica
+    /// UUIDs. A replica that lost its disk must be removed first and added with its new UUID in a later change, so that an acknowledgement is never
+    /// credited to a different replica within one phase.
     /// </remarks>
     public RaftConfiguration? TargetFrom(RaftConfiguration current)
     {
@@ -62,7 +64,7 @@ public sealed record RaftConfigurationChange
     /// True when the change is legal, and the voters that it leads to can elect a leader and commit. A leader accepts a change without this check;
     /// if the new voters have no quorum, it steps down and the change can be neither completed nor cancelled.
     /// </summary>
-    /// <param name="current">The configuration in force.</param>
+    /// <param name="current">The active configuration.</param>
     /// <param name="isHealthy">See <see cref="PeerProgress.IsHealthy"/>.</param>
     public bool KeepsQuorum(RaftConfiguration current, Func<Member, bool> isHealthy) =>
         TargetFrom(current) is { } target

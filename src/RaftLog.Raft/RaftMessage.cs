@@ -3,18 +3,18 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// One message between two replicas of a group. A flat value: which fields mean something depends on <see cref="Kind"/>, the rest stay
-/// at their defaults. Received messages are untrusted and are checked by the core.
+/// A message between two replicas of a group. <see cref="Kind"/> determines which fields are used; the rest keep their defaults. The core treats
+/// received messages as untrusted and validates them.
 /// </summary>
 /// <remarks>
-/// An <see cref="RaftMessageKind.AppendEntries"/> names a range of the leader's log, from <see cref="PrevIndex"/> (exclusive) to
-/// <see cref="LastIndex"/> (inclusive). The driver reads the entries from its log when it sends, and may split one message into several
-/// contiguous ones. It may send fewer entries than the range names, never others: a range is read only while the node still leads
-/// <see cref="Term"/>, and the message is dropped otherwise.
+/// An <see cref="RaftMessageKind.AppendEntries"/> specifies a range of the leader's log, from <see cref="PrevIndex"/> (exclusive) to
+/// <see cref="LastIndex"/> (inclusive). The driver reads the entries when it sends, and may split the message into several contiguous messages. It
+/// may send fewer entries than specified, but never different entries: it reads a range only while the node is still the leader of
+/// <see cref="Term"/>, and otherwise drops the message.
 /// </remarks>
 public readonly record struct RaftMessage
 {
-    /// <summary>What this message asks or answers.</summary>
+    /// <summary>The message type.</summary>
     public required RaftMessageKind Kind { get; init; }
 
     /// <summary>The sender.</summary>
@@ -23,21 +23,19 @@ public readonly record struct RaftMessage
     /// <summary>The receiver.</summary>
     public required NodeId To { get; init; }
 
-    /// <summary>The sender's replica. Votes and acknowledgements count only from the replica the configuration names.</summary>
+    /// <summary>The sender's replica UUID. Votes and acknowledgements count only if it matches the configuration.</summary>
     public required Guid FromReplica { get; init; }
 
-    /// <summary>The replica meant; an empty uuid when the sender does not know it. Another incarnation ignores the message.</summary>
+    /// <summary>The target replica's UUID, or empty if unknown. A replica with a different UUID ignores the message.</summary>
     public required Guid ToReplica { get; init; }
 
-    /// <summary>The sender's term: durable at the sender before the message leaves.</summary>
+    /// <summary>The sender's term, which is durable before the message is sent.</summary>
     public required Term Term { get; init; }
 
     /// <summary>The term a pre-candidate would campaign in; in votes, the term the vote is for.</summary>
     public Term CampaignTerm { get; init; }
 
-    /// <summary>
-    /// AppendEntries: the entry before the range. In a rejection: the <see cref="PrevIndex"/> that was refused.
-    /// </summary>
+    /// <summary>AppendEntries: the index before the range. In a rejection: the rejected <see cref="PrevIndex"/>.</summary>
     public LogIndex PrevIndex { get; init; }
 
     /// <summary>AppendEntries: the term of the entry at <see cref="PrevIndex"/>.</summary>
@@ -48,18 +46,20 @@ public readonly record struct RaftMessage
     /// </summary>
     public LogIndex LastIndex { get; init; }
 
-    /// <summary>Votes: the term of the sender's last entry. Other responses of a witness: its term at <see cref="MatchIndex"/>; 0 from 0.1.0.</summary>
+    /// <summary>
+    /// Votes: the term of the sender's last entry. Other responses from a witness: its term at <see cref="MatchIndex"/> (version 0.1.0 sends 0).
+    /// </summary>
     public Term LastTerm { get; init; }
 
     /// <summary>From a leader: its commit index. ReadIndexResponse: the index to read at.</summary>
     public LogIndex CommitIndex { get; init; }
 
-    /// <summary>Responses: up to here the sender's log is known to equal that of the leader of this term.</summary>
+    /// <summary>Responses: the highest index at which the sender's log is known to match the current leader's log.</summary>
     public LogIndex MatchIndex { get; init; }
 
     /// <summary>
-    /// Responses: the part of <see cref="MatchIndex"/> that the sender acknowledges, by the rule of
-    /// <see cref="RaftNode.EntriesAckable(LogIndex, Term, long)"/>. Only this counts towards commit.
+    /// Responses: the highest index, at most <see cref="MatchIndex"/>, that the sender acknowledges; see
+    /// <see cref="RaftNode.EntriesAckable(LogIndex, Term, long)"/>. Only this index counts toward a commit.
     /// </summary>
     public LogIndex AckableIndex { get; init; }
 
@@ -71,15 +71,15 @@ public readonly record struct RaftMessage
         init => AckableIndex = value;
     }
 
-    /// <summary>Rejected append: the last index worth trying.</summary>
+    /// <summary>Rejected append: the highest index at which the logs might match.</summary>
     public LogIndex HintIndex { get; init; }
 
     /// <summary>Rejected append: the sender's term at <see cref="HintIndex"/>.</summary>
     public Term HintTerm { get; init; }
 
     /// <summary>
-    /// From a leader: a number unique within its term, rising with each message. Responses: the highest one processed. It tells an answer
-    /// given before an event from one given after it, whatever the network reordered.
+    /// From a leader: a number that increases with each message in the term. Responses: the highest number processed. It shows whether a response
+    /// predates an event, even if the network reorders messages.
     /// </summary>
     public long Sequence { get; init; }
 
@@ -87,8 +87,8 @@ public readonly record struct RaftMessage
     public long ReadId { get; init; }
 
     /// <summary>
-    /// CleanedRequest: how far the leader's log is compacted. Its response: how much of that the sender's is. AppendEntries: how far those of all
-    /// members were. It travels in the place of <see cref="ReadId"/>.
+    /// CleanedRequest: the offset up to which the leader's log is compacted. CleanedResponse: how much of that range the sender has compacted.
+    /// AppendEntries: the offset up to which all members have compacted. Shares its field with <see cref="ReadId"/>.
     /// </summary>
     public Offset CleanedEnd
     {
@@ -96,31 +96,32 @@ public readonly record struct RaftMessage
         init => ReadId = value.Value;
     }
 
-    /// <summary>Responses: refused.</summary>
+    /// <summary>Responses: true if the request was rejected.</summary>
     public bool Rejected { get; init; }
 
     /// <summary>
-    /// Vote request: the leader asked for this campaign, so stickiness does not apply. AppendEntries: answer at once, do not wait for
-    /// the flush. A rejected AppendEntriesResponse: the sender does not take the leadership it was handed; when it was handed none, it asks for an entry.
-    /// A rejected vote or pre-vote: the sender is being refilled, and grants the vote as <see cref="VoterState.Refilling"/>, or as
+    /// Vote request: the leader requested this campaign, so leader stickiness does not apply.
+    /// AppendEntries: respond immediately, without waiting for the flush.
+    /// Rejected AppendEntriesResponse: the sender declines a leadership transfer or, if there is none, requests a new entry.
+    /// Rejected vote or pre-vote: the sender is refilling, and grants the vote as <see cref="VoterState.Refilling"/>, or as
     /// <see cref="VoterState.RefillingWithFloor"/> if <see cref="Suspect"/> is not set.
     /// A suspect's granted vote or pre-vote: the sender is not <see cref="VoterState.Outdated"/>.
     /// </summary>
     public bool Urgent { get; init; }
 
     /// <summary>
-    /// Votes: the voter may have lost entries it acknowledged; its vote counts only when every voter was heard (ADR 0006).
-    /// From a leader: the receiver lost entries it had acknowledged to this leader and must consider itself suspect.
+    /// Votes: the voter may have lost acknowledged entries, so its vote counts only in a unanimous election (ADR 0006).
+    /// From a leader: the receiver lost entries it had acknowledged to this leader and must mark itself suspect.
     /// </summary>
     public bool Suspect { get; init; }
 
     /// <summary>
-    /// Responses of a suspect replica: the name of its suspicion, new with every restart. From a leader: the suspicion that is lifted, so
-    /// that a late message cannot lift a later one. 0 for none.
+    /// Responses from a suspect replica: a nonce that identifies the suspicion and changes on every restart. From a leader: the nonce of the
+    /// suspicion to lift, so that a delayed message cannot lift a newer suspicion. 0 for none.
     /// </summary>
     public long SuspectNonce { get; init; }
 
-    /// <summary>InstallSnapshot and its response: which snapshot.</summary>
+    /// <summary>InstallSnapshot and its response: the snapshot being transferred.</summary>
     public SnapshotDescriptor? Snapshot { get; init; }
 
     /// <summary>InstallSnapshot: the chunk's position in bytes. Its response: how many bytes have arrived.</summary>
@@ -129,18 +130,18 @@ public readonly record struct RaftMessage
     /// <summary>InstallSnapshot: the chunk's length in bytes.</summary>
     public int SnapshotLength { get; init; }
 
-    /// <summary>InstallSnapshot: this is the last chunk. Its response: the snapshot is in force at the sender.</summary>
+    /// <summary>InstallSnapshot: this is the last chunk. In the response: the sender has installed the snapshot or already has its entries.</summary>
     public bool SnapshotDone { get; init; }
 
     /// <summary>Received InstallSnapshot: the chunk's bytes, borrowed for the call. The core leaves it null when it sends.</summary>
     public Payload? Chunk { get; init; }
 
-    /// <summary>True for answers, which count only when they come from a member of the configuration.</summary>
+    /// <summary>True for responses, which count only if they come from a member of the configuration.</summary>
     public bool IsResponse => Kind is RaftMessageKind.PreVoteResponse or RaftMessageKind.VoteResponse
         or RaftMessageKind.AppendEntriesResponse or RaftMessageKind.HeartbeatResponse
         or RaftMessageKind.InstallSnapshotResponse or RaftMessageKind.ReadIndexResponse;
 
-    /// <summary>True for what only a leader sends.</summary>
+    /// <summary>True for message types that only a leader sends.</summary>
     public bool IsFromLeader => Kind is RaftMessageKind.AppendEntries or RaftMessageKind.Heartbeat
         or RaftMessageKind.InstallSnapshot or RaftMessageKind.TimeoutNow;
 }

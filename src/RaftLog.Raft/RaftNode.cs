@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// One replica of one Raft group: decides, never acts. Not thread-safe; the group's pump is the only caller. Deterministic: the same
-/// calls with the same random numbers give the same effects. README.md states the caller's duties.
+/// The Raft state machine of one replica. It emits effects and performs no I/O. Not thread-safe: only the group's pump calls it. Deterministic: the
+/// same calls and random numbers give the same effects. README.md lists the caller's duties.
 /// </summary>
 public sealed class RaftNode
 {
@@ -20,10 +20,10 @@ public sealed class RaftNode
     private LogIndex _handedOutCommit;
     private bool _isReadyOut;
 
-    /// <summary>Starts as a follower from what was found on disk. Emits nothing by itself.</summary>
-    /// <exception cref="ArgumentException">The options contradict themselves.</exception>
+    /// <summary>Starts as a follower from the restored state, without emitting effects.</summary>
+    /// <exception cref="ArgumentException">The options are invalid.</exception>
     /// <exception cref="InvalidHardStateException">The log is ahead of the hard state: the replica must not start.</exception>
-    /// <exception cref="InvariantBrokenException">The restored state contradicts itself.</exception>
+    /// <exception cref="InvariantBrokenException">The restored state is inconsistent.</exception>
     public RaftNode(RaftOptions options, RestoredState restored, ILogView log, IRandom random)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -41,25 +41,25 @@ public sealed class RaftNode
         _handedOutCommit = _state.CommitIndex;
     }
 
-    /// <summary>The broker this replica lives on.</summary>
+    /// <summary>The id of the broker that hosts this replica.</summary>
     public NodeId SelfId => _state.Self.Node;
 
     /// <summary>This replica's identity on its disk.</summary>
     public Guid ReplicaUuid => _state.Self.ReplicaUuid;
 
-    /// <summary>What this replica is at the moment.</summary>
+    /// <summary>The current role.</summary>
     public RaftRole Role => _state.Role;
 
-    /// <summary>True while it leads; it may serve reads only when <see cref="HasCommittedOwnTerm"/> too.</summary>
+    /// <summary>True if this replica is the leader. Serving reads also requires <see cref="HasCommittedOwnTerm"/>.</summary>
     public bool IsLeader => _state.Role == RaftRole.Leader;
 
-    /// <summary>True when it leads and has committed an entry of its own term, so knows all that was ever acknowledged.</summary>
+    /// <summary>True for a leader that has committed an entry in its term, so its commit index covers all acknowledged writes.</summary>
     public bool HasCommittedOwnTerm => _state.HasCommittedOwnTerm;
 
-    /// <summary>The term in force here; durable once the hard state is.</summary>
+    /// <summary>The current term. It becomes durable with the hard state.</summary>
     public Term Term => _state.Term;
 
-    /// <summary>The leader of <see cref="Term"/> as far as known; <see cref="NodeId.None"/> otherwise.</summary>
+    /// <summary>The leader of <see cref="Term"/>, or <see cref="NodeId.None"/> if unknown.</summary>
     public NodeId LeaderId => _state.Leader.Node;
 
     /// <summary>The highest index known to be committed (inclusive).</summary>
@@ -68,38 +68,38 @@ public sealed class RaftNode
     /// <summary>The last index of the log, including entries not yet handed out.</summary>
     public LogIndex LastIndex => _state.Log.LastIndex;
 
-    /// <summary>Up to here (inclusive) this replica may acknowledge its log, by what <see cref="EntriesAckable(LogIndex, Term, long)"/> said.</summary>
+    /// <summary>The highest index this replica may acknowledge, as set by <see cref="EntriesAckable(LogIndex, Term, long)"/>.</summary>
     public LogIndex AckableIndex => _state.Log.AckableIndex;
 
     /// <summary>The same as <see cref="AckableIndex"/>.</summary>
     [Obsolete("Use AckableIndex")]
     public LogIndex FlushedIndex => AckableIndex;
 
-    /// <summary>The offset the next proposal's first record gets, when this replica leads.</summary>
+    /// <summary>On a leader, the base offset of the next proposal.</summary>
     public Offset EndOffset => _state.Log.EndOffset;
 
-    /// <summary>The configuration in force: the newest in the log, committed or not.</summary>
+    /// <summary>The active configuration: the newest in the log, committed or not.</summary>
     public RaftConfiguration Configuration => _state.Membership.Current;
 
-    /// <summary>The entry that brought <see cref="Configuration"/>; committed once at or below <see cref="CommitIndex"/>.</summary>
+    /// <summary>The log index of <see cref="Configuration"/>, which is committed once <see cref="CommitIndex"/> reaches it.</summary>
     public LogIndex ConfigurationIndex => _state.Membership.CurrentIndex;
 
-    /// <summary>The newest configuration known to be committed: what others may be told.</summary>
+    /// <summary>The newest configuration known to be committed, and therefore safe to publish.</summary>
     public RaftConfiguration CommittedConfiguration => _state.Membership.Settled;
 
-    /// <summary>The entry that brought <see cref="CommittedConfiguration"/>.</summary>
+    /// <summary>The log index of <see cref="CommittedConfiguration"/>.</summary>
     public LogIndex CommittedConfigurationIndex => _state.Membership.SettledIndex;
 
-    /// <summary>True when this replica votes in the configuration in force.</summary>
+    /// <summary>True if this replica is a voter in the active configuration.</summary>
     public bool IsVoter => _state.IsVoter;
 
     /// <summary>
-    /// True while this replica may have lost entries it acknowledged; its vote does not count unless every voter is heard. The driver
-    /// keeps this across restarts until it turns false.
+    /// True while this replica may have lost acknowledged entries; its vote then counts only in a unanimous election. The driver must persist this
+    /// flag across restarts.
     /// </summary>
     public bool IsSuspect => _state.IsSuspect;
 
-    /// <summary>True while its log, which was lost, is filled again; the driver keeps this across restarts too.</summary>
+    /// <summary>True while a lost log is being refilled. The driver must persist this flag across restarts.</summary>
     public bool IsRefilling => _state.IsRefilling;
 
     /// <summary>True while <see cref="RestoredState.MissedConfiguration"/> applies to this replica.</summary>
@@ -109,12 +109,12 @@ public sealed class RaftNode
     public LogPosition? ElectionFloor => _state.ElectionFloor;
 
     /// <summary>
-    /// True for a leader that only won because every voter was heard and no clean majority exists: acknowledged entries may be missing, and
-    /// the operator is told (ADR 0006).
+    /// True for a leader that won by a unanimous vote without a majority of non-suspect voters. Acknowledged entries may be missing, which is
+    /// reported to the operator (ADR 0006).
     /// </summary>
     public bool ElectedBySuspects => _state.ElectedBySuspects;
 
-    /// <summary>How much this replica wants to lead; may be set at any time between two calls.</summary>
+    /// <summary>This replica's eligibility for leadership. May be changed at any time between calls.</summary>
     public Willingness Willingness
     {
         get => _state.Willingness;
@@ -122,8 +122,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Bytes a leader starts to send per tick to learners that are behind, over all of the group's; at least 0. What is sent to keep up with
-    /// present writes is not counted.
+    /// The leader's catch-up budget in bytes per tick, shared by the group's lagging learners; at least 0. Traffic needed to keep up with new writes
+    /// is not counted.
     /// </summary>
     public long LearnerBytesPerTick
     {
@@ -131,33 +131,31 @@ public sealed class RaftNode
         set => _leader.LearnerBytesPerTick = value;
     }
 
-    /// <summary>True while leadership is being handed over and proposals are refused.</summary>
+    /// <summary>True during a leadership transfer, when proposals are rejected.</summary>
     public bool IsTransferring => _leader.IsHandingOver && IsLeader;
 
-    /// <summary>Payload bytes appended under this leadership and not both committed and durable here; 0 elsewhere.</summary>
+    /// <summary>Payload bytes appended by this leader that are not yet both committed and locally durable; 0 on a non-leader.</summary>
     public long UncommittedBytes => IsLeader ? _leader.UncommittedTotal : 0;
 
-    /// <summary>True while it sleeps: it needs no ticks, and any other call wakes it.</summary>
+    /// <summary>True while quiesced. The replica then needs no ticks, and new input wakes it.</summary>
     public bool IsAsleep => _sleep.IsAsleep;
 
     /// <summary>
-    /// True for a leader with nothing to do that anybody could notice: everything is durable and committed on every member that answers, and
-    /// they know it. <see cref="Dormancy"/> says what follows.
+    /// True for an idle leader that may quiesce: every responsive member holds the whole log durably and has been sent the final commit index. See
+    /// <see cref="Dormancy"/> for the protocol.
     /// </summary>
     public bool MaySleep => _reads.IsIdle && !IsTransferring && _sleep.LeaderMaySleep(HasEffects());
 
-    /// <summary>
-    /// Puts a replica to sleep: a leader whose followers have agreed, or a follower whose leader asks for it with its term and last index.
-    /// </summary>
-    /// <returns>False when this replica's state is not what was agreed; it stays awake.</returns>
+    /// <summary>Quiesces a leader whose followers have agreed, or a follower whose leader requests it with the given term and last index.</summary>
+    /// <returns>False if this replica's state does not match; it then stays awake.</returns>
     public bool TryFallAsleep(NodeId leader, Term term, LogIndex lastIndex)
     {
         Enter();
         return _reads.IsIdle && !IsTransferring && _sleep.TryFallAsleep(leader, term, lastIndex, HasEffects());
     }
 
-    /// <summary>Ends the sleep. Leases and what is known of the members' liveness start anew.</summary>
-    /// <param name="leaderLost">The leader's broker is gone, or is another incarnation: campaign after the jitter.</param>
+    /// <summary>Wakes a quiesced replica. Leases and liveness tracking are reset.</summary>
+    /// <param name="leaderLost">True if the leader's broker is down or has restarted; the replica campaigns after the jitter.</param>
     /// <param name="jitterTicks">Spreads the campaigns of many groups; at least 0.</param>
     public void Wake(bool leaderLost = false, int jitterTicks = 0)
     {
@@ -166,18 +164,18 @@ public sealed class RaftNode
         if (leaderLost && !IsLeader) _state.LoseLeader(jitterTicks);
     }
 
-    /// <summary>What this replica has on disk may be older than what it has promised: from here on it is <see cref="IsSuspect"/>.</summary>
+    /// <summary>Sets <see cref="IsSuspect"/>, because the data on disk may be older than what this replica has acknowledged.</summary>
     public void Distrust()
     {
         Enter();
         _sleep.Wake();
-        if (_state.HasCommittedOwnTerm) return; // it holds all that was ever committed
-        if (_state.Role != RaftRole.Follower) _state.BecomeFollower(_state.Term, new Member(NodeId.None, Guid.Empty)); // the round has its vote
+        if (_state.HasCommittedOwnTerm) return; // this leader has every committed entry
+        if (_state.Role != RaftRole.Follower) _state.BecomeFollower(_state.Term, new Member(NodeId.None, Guid.Empty)); // discard the self-vote
         _state.FallUnderSuspicion();
         FollowRole();
     }
 
-    /// <summary>One unit of abstract time has passed.</summary>
+    /// <summary>Advances logical time by one tick.</summary>
     public void Tick()
     {
         Enter();
@@ -198,8 +196,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Starts an election now: the first replica of a new group, or a group of one after a restart. Nothing happens when this replica
-    /// leads already or is no voter.
+    /// Starts an election immediately, for the first replica of a new group or a restarted single-replica group. Does nothing if this replica is
+    /// already the leader or is not a voter.
     /// </summary>
     public void Campaign()
     {
@@ -209,7 +207,7 @@ public sealed class RaftNode
         FollowRole();
     }
 
-    /// <summary>Takes a message from a peer. Messages that make no sense, come from strangers or are late have no effect.</summary>
+    /// <summary>Handles a message from a peer. Malformed and stale messages, and responses from non-members, are ignored.</summary>
     /// <param name="message">The message.</param>
     /// <param name="entries">The entries of an AppendEntries, contiguous from its <see cref="RaftMessage.PrevIndex"/>; payloads are borrowed.</param>
     public void Step(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
@@ -220,10 +218,10 @@ public sealed class RaftNode
         FollowRole();
     }
 
-    /// <summary>Appends an entry when this replica leads.</summary>
-    /// <param name="kind">Data or command. No-ops and configurations are the core's own.</param>
-    /// <param name="recordSpan">Offsets it occupies: last offset delta + 1 for data, 0 otherwise.</param>
-    /// <param name="appendTimeMs">The leader's wall clock in ms since the Unix epoch; data, never compared.</param>
+    /// <summary>Appends an entry if this replica is the leader.</summary>
+    /// <param name="kind">Data or command. Only the core creates no-op and configuration entries.</param>
+    /// <param name="recordSpan">The number of offsets the entry occupies: last offset delta + 1 for data, otherwise 0.</param>
+    /// <param name="appendTimeMs">The leader's wall clock in ms since the Unix epoch. Stored, but not used for Raft decisions.</param>
     /// <param name="payload">The bytes, borrowed until the Ready that holds the entry is advanced; null for none.</param>
     /// <param name="entry">The entry as it will be in the next Ready: index, term and base offset are final.</param>
     public ProposeResult Propose(EntryKind kind, long recordSpan, long appendTimeMs, Payload? payload, out LogEntry entry)
@@ -236,8 +234,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Changes the configuration when this replica leads: at once for learners, through a joint phase that ends by itself for voters. It is
-    /// in force from the append; it is done when <see cref="ConfigurationIndex"/> is committed and the configuration is not joint.
+    /// Proposes a membership change on the leader. A voter change goes through a joint phase that ends automatically; a learner change does not. The
+    /// change applies on append, and completes when <see cref="ConfigurationIndex"/> is committed and the configuration is not joint.
     /// </summary>
     public ProposeResult ProposeConfiguration(RaftConfigurationChange change, long appendTimeMs)
     {
@@ -248,10 +246,10 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Asks for an index at which a read sees everything acknowledged before this call; on a follower the leader is asked. Answered by one
+    /// Requests a read index that covers all writes acknowledged before this call. A follower forwards the request to the leader. Produces one
     /// <see cref="ReadState"/> within two election timeouts.
     /// </summary>
-    /// <returns>The id of this attempt, unique in this incarnation. Another attempt gets another.</returns>
+    /// <returns>The id of this attempt, unique within this incarnation.</returns>
     public long RequestRead()
     {
         Enter();
@@ -260,8 +258,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Asks the leader to append an entry, for a follower that has all there is and waits for a commit. Without effect elsewhere, and on leaders of
-    /// earlier releases: then the next proposal is that entry.
+    /// Asks the leader to append a no-op, for a caught-up follower that is waiting for a commit. Does nothing in other roles. Older leaders ignore
+    /// the request, so the follower then waits for the next proposal.
     /// </summary>
     public void RequestEntry()
     {
@@ -271,12 +269,12 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Reads without a round trip while the lease lasts. A group of one voter always holds it once it has committed in its own term.
+    /// Gets a read index without a round trip if the lease is valid. A sole voter always holds the lease once it has committed in its term.
     /// </summary>
     /// <param name="index">The index the read must see.</param>
     /// <param name="overdueTicks">
-    /// Ticks, begun ones included, that have passed on the monotonic clock and were not delivered yet: the driver reads the clock right
-    /// before the call, so that a process that was paused does not read under a lease that ended meanwhile (trap 18).
+    /// The ticks (rounded up) that have elapsed on the monotonic clock but were not yet delivered. The driver reads the clock right before the call,
+    /// so that a paused process does not read under an expired lease (trap 18).
     /// </param>
     public bool TryLeaseRead(out LogIndex index, int overdueTicks = 0)
     {
@@ -286,8 +284,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Hands leadership to <paramref name="target"/>. Accepted means begun: proposals are refused until another leads or an election timeout
-    /// has passed. Refused as <see cref="ProposeResult.ConfigurationChangeRefused"/> when the target is no voter fit to lead.
+    /// Starts a leadership transfer to <paramref name="target"/>. Proposals are rejected until the leader changes or an election timeout passes.
+    /// Returns <see cref="ProposeResult.ConfigurationChangeRefused"/> if the target is not an eligible voter.
     /// </summary>
     public ProposeResult TransferLeadership(NodeId target)
     {
@@ -296,7 +294,7 @@ public sealed class RaftNode
         return _transfer.Transfer(target);
     }
 
-    /// <summary>A hard state handed out is durable. Reports may come late, in the order of the hand-outs.</summary>
+    /// <summary>Reports that a hard state is durable. Reports may be delayed, but must be in order.</summary>
     public void HardStatePersisted(in HardState state)
     {
         _state.Persisted(state);
@@ -305,15 +303,15 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Everything up to <paramref name="lastIndex"/> may be acknowledged, where the entry at it had this term. For logs that drop completions in
-    /// flight when they truncate; others pass the generation too.
+    /// Reports that entries up to <paramref name="lastIndex"/>, which has the given term, may be acknowledged. Use this overload only if the log
+    /// drops in-flight completions on truncation; otherwise also pass the generation.
     /// </summary>
     public void EntriesAckable(LogIndex lastIndex, Term term) => EntriesAckable(lastIndex, term, _state.Log.Generation);
 
     /// <summary>
-    /// Everything up to <paramref name="lastIndex"/> may be acknowledged: it is durable here, or the group has agreed that a written entry
-    /// is enough. A replica that then loses such entries must start again as <see cref="RestoredState.IsSuspect"/>. Without effect when the log was
-    /// truncated or reset since (<see cref="Ready.LogGeneration"/>), or when the entry there has another term.
+    /// Reports that entries up to <paramref name="lastIndex"/> may be acknowledged: they are durable, or written in a group that requires no fsync. A
+    /// replica that later loses them must restart with <see cref="RestoredState.IsSuspect"/>. Ignored if the log has since been truncated or reset
+    /// (<see cref="Ready.LogGeneration"/>), or if the entry has a different term.
     /// </summary>
     public void EntriesAckable(LogIndex lastIndex, Term term, long logGeneration)
     {
@@ -331,10 +329,10 @@ public sealed class RaftNode
         FollowRole();
     }
 
-    /// <summary>A chunk from <see cref="Ready.SnapshotChunks"/> is written (not necessarily durable).</summary>
+    /// <summary>Reports that a chunk from <see cref="Ready.SnapshotChunks"/> is written (not necessarily durable).</summary>
     public void SnapshotChunkWritten(in SnapshotChunk chunk) => _snapshots.OnChunkWritten(chunk);
 
-    /// <summary>The snapshot from <see cref="Ready.InstallSnapshot"/> is durable, and log and state machine are what it says.</summary>
+    /// <summary>Reports that <see cref="Ready.InstallSnapshot"/> is durable, and the log and state machine have been reset to it.</summary>
     public void SnapshotInstalled(SnapshotDescriptor snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
@@ -343,14 +341,14 @@ public sealed class RaftNode
         _handedOutCommit = LogIndex.Max(_handedOutCommit, _state.CommitIndex);
     }
 
-    /// <summary>A chunk could not be written, or the snapshot could not be installed (its CRC is wrong): it is sent from its start again.</summary>
+    /// <summary>Reports a failed chunk write or snapshot install (CRC mismatch). The leader resends the snapshot from the start.</summary>
     public void SnapshotInstallFailed(SnapshotDescriptor snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
         _snapshots.OnFailed(snapshot);
     }
 
-    /// <summary>This replica has a newer snapshot it can send.</summary>
+    /// <summary>Reports a new snapshot that this replica can send to followers.</summary>
     public void SnapshotTaken(SnapshotDescriptor snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
@@ -358,28 +356,28 @@ public sealed class RaftNode
         if (_state.Snapshot is null || snapshot.LastIndex > _state.Snapshot.LastIndex) _state.Snapshot = snapshot;
     }
 
-    /// <summary>The snapshot being sent to a follower is not there any more; it gets the newest one.</summary>
+    /// <summary>Reports that the snapshot being sent to a follower no longer exists. The follower gets the newest snapshot instead.</summary>
     public void SnapshotUnavailable(NodeId follower)
     {
         if (IsLeader) _leader.OnSnapshotUnavailable(follower);
     }
 
-    /// <summary>Messages to a peer were dropped or its connection broke: what was under way is sent again when it answers.</summary>
+    /// <summary>Reports dropped messages or a broken connection to a peer. In-flight data is resent when the peer responds.</summary>
     public void PeerUnreachable(NodeId peer)
     {
         if (IsLeader) _leader.OnUnreachable(peer);
     }
 
     /// <summary>
-    /// A broker is gone, or runs as another process: its replica neither counts as active nor as in sync until it has answered and caught up. Wakes
-    /// nobody.
+    /// Reports that a broker is down or has restarted. Its replica is neither active nor in sync until it responds and catches up. Does not wake the
+    /// group.
     /// </summary>
     public void BrokerLost(NodeId broker)
     {
         if (IsLeader) _leader.OnBrokerLost(broker);
     }
 
-    /// <summary>Collects the effects owed. False when there are none.</summary>
+    /// <summary>Collects the pending effects. Returns false if there are none.</summary>
     public bool TryTakeReady(out Ready ready)
     {
         Enter();
@@ -415,7 +413,7 @@ public sealed class RaftNode
         return true;
     }
 
-    /// <summary>The Ready taken last is carried out: the log reflects its truncation and entries.</summary>
+    /// <summary>Reports that the last Ready has been executed: the log reflects its truncation and entries.</summary>
     public void Advance()
     {
         Invariant.Check(_isReadyOut);
@@ -426,7 +424,7 @@ public sealed class RaftNode
         _state.SnapshotChunks.Advance();
     }
 
-    /// <summary>What a leader knows of a member, itself included; false elsewhere and for strangers.</summary>
+    /// <summary>Gets the progress of a member, possibly the leader itself. Returns false on a non-leader and for non-members.</summary>
     public bool TryGetProgress(NodeId node, out PeerProgress progress)
     {
         progress = default;
@@ -445,8 +443,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// How many copies that vote, this one included, acknowledge everything up to <paramref name="index"/>: an acknowledgement may ask for more than
-    /// the majority that commits. 0 when this replica does not lead.
+    /// Counts the non-witness voters, including the leader, that have acknowledged <paramref name="index"/>. A write may require more replicas than
+    /// the majority that commits it. Returns 0 on a non-leader.
     /// </summary>
     public int CountVotersHolding(LogIndex index)
     {
@@ -472,11 +470,11 @@ public sealed class RaftNode
     [Obsolete("Use CountVotersHolding")]
     public int CountVotersFlushed(LogIndex index) => CountVotersHolding(index);
 
-    /// <summary>Checks what must hold between two calls, whatever happened.</summary>
+    /// <summary>Checks the invariants that hold between calls.</summary>
     /// <exception cref="InvariantBrokenException">An invariant is broken: the group must stop.</exception>
     public void Validate()
     {
-        // While a snapshot is installed, the driver's log is ahead of what this core has been told.
+        // During a snapshot install, the driver's log is ahead of the core's state.
         if (_state.Installing is not null) return;
         _state.Validate();
         if (IsLeader) _leader.Validate();
@@ -489,19 +487,19 @@ public sealed class RaftNode
         && (message.ToReplica == Guid.Empty || message.ToReplica == ReplicaUuid)
         && (!message.IsResponse || IsFromCounterpart(message));
 
-    /// <summary>Answers count only from the replica asked: a member under its present uuid, or the leader.</summary>
+    /// <summary>Responses are accepted only from the leader or from a member with a matching UUID.</summary>
     private bool IsFromCounterpart(in RaftMessage message)
     {
         var sender = new Member(message.From, message.FromReplica);
         return Configuration.IsMember(sender) || sender == _state.Leader;
     }
 
-    /// <summary>The common term check (Raft figure 2, rules for all servers). False when the message ends here.</summary>
+    /// <summary>The common term check (Raft figure 2, rules for all servers). Returns false if the message must not be dispatched.</summary>
     private bool TakesTerm(in RaftMessage message)
     {
         if (message.Term > Term)
         {
-            // A pre-vote changes nothing, and a vote is not even considered while a leader is heard: neither may push the term up.
+            // The term must not be raised by a pre-vote, or by a vote request that arrives while the leader is alive.
             if (message.Kind == RaftMessageKind.PreVoteRequest) return true;
             if (message.Kind == RaftMessageKind.VoteRequest && _state.IsLoyal && !message.Urgent) return false;
             _state.BecomeFollower(message.Term, LeaderIn(message));
@@ -512,11 +510,11 @@ public sealed class RaftNode
         {
             if (message.IsFromLeader && message.Kind != RaftMessageKind.TimeoutNow) _follower.AnswerDeposedLeader(message);
 
-            // A voter that is behind consents to a pre-vote in its own, lower term; the campaign's term says which round it means.
+            // A lagging voter grants a pre-vote with its own, lower term. CampaignTerm identifies the round.
             return message.Kind is RaftMessageKind.PreVoteRequest or RaftMessageKind.VoteRequest or RaftMessageKind.PreVoteResponse;
         }
 
-        // Election safety: two leaders in one term cannot be.
+        // Election safety: there is at most one leader per term.
         if (!message.IsFromLeader || message.Kind == RaftMessageKind.TimeoutNow) return true;
         Invariant.Check(Role != RaftRole.Leader);
         if (Role != RaftRole.Follower || LeaderId.IsNone) _state.BecomeFollower(Term, LeaderIn(message));
@@ -561,7 +559,7 @@ public sealed class RaftNode
         if (message.IsFromLeader) _state.JudgeAge(_state.Membership.Current, _state.Membership.CurrentIndex, message.CommitIndex);
     }
 
-    /// <summary>Starts and ends the duties that go with a role that just changed.</summary>
+    /// <summary>Sets up or tears down leader state after a role change.</summary>
     private void FollowRole()
     {
         if (IsLeader && _leadingTerm != Term)

@@ -2,18 +2,18 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>The knobs of one replica. Times are in ticks; the driver knows how long a tick is and calls <see cref="RaftNode.Tick"/>.</summary>
+/// <summary>The settings of one replica. Times are in ticks; the driver defines the tick length and calls <see cref="RaftNode.Tick"/>.</summary>
 public sealed record RaftOptions
 {
-    /// <summary>The highest <see cref="Priority"/>: no delay.</summary>
+    /// <summary>The highest <see cref="Priority"/>, which adds no election delay.</summary>
     public const int PriorityMax = 10;
 
-    /// <summary>The broker this replica lives on.</summary>
+    /// <summary>The id of the broker that hosts this replica.</summary>
     public required NodeId SelfId { get; init; }
 
     /// <summary>
-    /// A follower that hears from no leader for this long, plus a random part of the same length, campaigns; one that does hear from
-    /// a leader refuses its vote for this long. 2 to 10,000 ticks, more than <see cref="HeartbeatTicks"/>.
+    /// A follower campaigns after one to two times this long without leader contact, chosen at random. It also withholds votes for this long after
+    /// leader contact. 2 to 10,000 ticks, and more than <see cref="HeartbeatTicks"/>.
     /// </summary>
     public int ElectionTimeoutTicks { get; init; } = 12;
 
@@ -21,64 +21,66 @@ public sealed record RaftOptions
     public int HeartbeatTicks { get; init; } = 2;
 
     /// <summary>
-    /// By how much a lease ends before the followers' refusal to vote does: covers the drift between two clocks and the tick's
-    /// granularity. 1 tick to less than <see cref="ElectionTimeoutTicks"/>.
+    /// The margin by which a lease expires before the followers may vote again. Covers clock drift and tick granularity. At least 1 tick, and less
+    /// than <see cref="ElectionTimeoutTicks"/>.
     /// </summary>
     public int LeaseMarginTicks { get; init; } = 2;
 
     /// <summary>
-    /// Lets <see cref="RaftNode.TryLeaseRead"/> answer without a round trip. A restarted replica then refuses votes for one election
-    /// timeout, because it may have promised a leader to.
+    /// Lets <see cref="RaftNode.TryLeaseRead"/> succeed without a round trip. A restarted replica then withholds votes for one election timeout,
+    /// because a leader's lease may still depend on it.
     /// </summary>
     public bool LeaseReads { get; init; } = true;
 
-    /// <summary>Asks before it campaigns whether it could win, so that a returning replica does not disturb (thesis §9.6).</summary>
+    /// <summary>Enables pre-vote, so that a returning replica does not disrupt the leader (thesis §9.6).</summary>
     public bool PreVote { get; init; } = true;
 
     /// <summary>
-    /// A leader that has not heard from a quorum for an election timeout steps down, and replicas that hear from a leader refuse their
-    /// votes (thesis §6.2, §4.2.3).
+    /// Makes a leader step down after an election timeout without responses from a quorum, and makes replicas withhold votes while their leader is
+    /// alive (thesis §6.2, §4.2.3).
     /// </summary>
     public bool CheckQuorum { get; init; } = true;
 
-    /// <summary>0 to <see cref="PriorityMax"/>: each step below the maximum waits a tenth of an election timeout longer to campaign.</summary>
+    /// <summary>
+    /// The election priority, 0 to <see cref="PriorityMax"/>. Each step below the maximum delays campaigns by a tenth of an election timeout.
+    /// </summary>
     public int Priority { get; init; } = PriorityMax;
 
-    /// <summary>AppendEntries under way to one follower at most, 1 to 4,096.</summary>
+    /// <summary>The maximum number of in-flight AppendEntries per follower, 1 to 4,096.</summary>
     public int MaxInflightMessages { get; init; } = 64;
 
-    /// <summary>About how many bytes of entries one AppendEntries names; at least 1. One entry is always sent.</summary>
+    /// <summary>The approximate maximum size of the entries in one AppendEntries; at least 1. A larger entry is sent alone.</summary>
     public long MaxAppendBytes { get; init; } = 1 << 20;
 
     /// <summary>
-    /// Payload bytes a leader has appended that are not both committed and durable on its own disk; over it <see cref="RaftNode.Propose"/>
-    /// refuses. One proposal is always accepted when there are none. A follower whose disk is behind by more asks for nothing new.
+    /// The limit on a leader's payload bytes that are not yet both committed and locally durable. Above it, <see cref="RaftNode.Propose"/> rejects
+    /// proposals, unless nothing is outstanding. A follower with a larger disk backlog applies backpressure to the leader.
     /// </summary>
     public long MaxUncommittedBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// Tells followers of a commit at once when nothing else is on its way to them, for state machines that are read on every replica. Otherwise the
-    /// next entries or heartbeat say it, which saves a message and a wake-up for each commit of a group that is not busy.
+    /// Sends a new commit index immediately if there are no entries to carry it. Intended for state machines that are read on every replica. If
+    /// false, the next append or heartbeat carries the index, which saves a message and a wake-up per commit under light load.
     /// </summary>
     public bool AnnounceCommits { get; init; } = true;
 
-    /// <summary>Reads waiting for confirmation at most, 1 to 1,000,000; more are refused.</summary>
+    /// <summary>The maximum number of reads awaiting confirmation, 1 to 1,000,000. Further reads fail.</summary>
     public int MaxPendingReads { get; init; } = 4096;
 
     /// <summary>Size of a snapshot chunk in bytes, at least 1.</summary>
     public int SnapshotChunkBytes { get; init; } = 256 << 10;
 
-    /// <summary>Snapshot bytes a leader starts to send per tick over all followers of the group, at least 1.</summary>
+    /// <summary>The leader's snapshot budget in bytes per tick, shared by the group's followers; at least 1.</summary>
     public long SnapshotBytesPerTick { get; init; } = 8 << 20;
 
     /// <summary>
-    /// A follower stays in sync while it held the leader's end this recently; at least 1 tick. One that fell out has to come closer
-    /// (<see cref="PeerProgress.IsInSync"/>). Reported, never decisive.
+    /// The maximum lag of an in-sync follower; at least 1 tick. Rejoining requires a smaller lag (<see cref="PeerProgress.IsInSync"/>). The core only
+    /// reports this state and never uses it to commit.
     /// </summary>
     public int InSyncTicks { get; init; } = 120;
 
-    /// <summary>Refuses options that contradict themselves.</summary>
-    /// <exception cref="ArgumentException">A bound stated on a property does not hold; the message names it.</exception>
+    /// <summary>Validates the options.</summary>
+    /// <exception cref="ArgumentException">A property is out of range; the message names the property.</exception>
     public void Validate()
     {
         Require(!SelfId.IsNone, nameof(SelfId));

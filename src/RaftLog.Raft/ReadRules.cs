@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Linearizable reads (thesis §6.4): by a round of answers from a quorum, or by lease. A read waits for answers to messages sent after it
-/// was asked for, each of which has a number of its own, so no late answer to an earlier round can confirm it (trap 17).
+/// Implements linearizable reads with ReadIndex or a lease (thesis §6.4). A read waits for a quorum to respond to messages sent after the read was
+/// requested. Sequence numbers prevent a delayed response to an earlier round from confirming it (trap 17).
 /// </summary>
 internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
 {
@@ -18,10 +18,10 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
     private Term _askedTerm;
     private long _lastId;
 
-    /// <summary>A read of this replica, answered by a <see cref="ReadState"/>.</summary>
+    /// <summary>Starts a local read, which completes with a <see cref="ReadState"/>.</summary>
     public long Request()
     {
-        // Not from 1 in each incarnation: an answer to an earlier one, which is still on its way, would confirm a read that it knows nothing of.
+        // Ids start at a random value, so that a delayed response to a previous incarnation cannot confirm an unrelated read.
         _lastId = _lastId == 0 ? state.NewNonce() : _lastId + 1;
         var id = _lastId;
         if (state.Role == RaftRole.Leader && _pending.Count < state.Options.MaxPendingReads)
@@ -45,7 +45,7 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
 
     public bool IsIdle => _pending.Count == 0 && _forwarded.Count == 0;
 
-    /// <summary>A follower's read.</summary>
+    /// <summary>Handles a read forwarded by a follower.</summary>
     public void OnRequest(in RaftMessage message)
     {
         if (state.Role == RaftRole.Leader && _pending.Count < state.Options.MaxPendingReads)
@@ -70,8 +70,8 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
     }
 
     /// <summary>
-    /// True while a quorum's refusal to vote for others is certain to last. Not before an own-term commit (trap 17), and never again in a
-    /// term in which some voter was released from its loyalty by a TimeoutNow, which may arrive at any time.
+    /// True while a quorum is guaranteed not to vote for another candidate. False until an entry of this term is committed (trap 17). Also false for
+    /// the rest of the term once a TimeoutNow was sent, because that message overrides leader stickiness and may arrive at any time.
     /// </summary>
     public bool TryLease(int overdueTicks, bool isReleased, out LogIndex index)
     {
@@ -94,7 +94,7 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
         }
     }
 
-    /// <summary>Starts a round for the reads that came in, before the leader sends; answers those whose round is complete.</summary>
+    /// <summary>Starts a heartbeat round for new reads and completes confirmed reads. Runs before the leader emits its messages.</summary>
     public void Emit()
     {
         FailOvertaken();
@@ -107,7 +107,7 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
 
     private long Deadline => state.Now + (2 * state.Options.ElectionTimeoutTicks);
 
-    /// <summary>The leader that was asked leads no more: what it answers would not be believed.</summary>
+    /// <summary>Fails forwarded reads after a leader or term change, because the old leader's responses would be ignored.</summary>
     private void FailOvertaken()
     {
         if (_forwarded.Count == 0 || (_asked == state.Leader && _askedTerm == state.Term)) return;
@@ -164,10 +164,10 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
         });
     }
 
-    /// <param name="Id">The asker's id.</param>
-    /// <param name="Asker">The follower that asks; default for this replica.</param>
-    /// <param name="Round">The last message sent before the read was confirmed to be due; answers to later ones confirm it.</param>
-    /// <param name="Index">What the read must see.</param>
-    /// <param name="Deadline">The tick in which it fails.</param>
+    /// <param name="Id">The read id assigned by the requester.</param>
+    /// <param name="Asker">The requesting follower; default for a local read.</param>
+    /// <param name="Round">The last sequence number sent before the read's round started. Responses to later messages confirm the read.</param>
+    /// <param name="Index">The index the read must see.</param>
+    /// <param name="Deadline">The tick at which the read times out.</param>
     private readonly record struct Pending(long Id, Member Asker, long Round, LogIndex Index, long Deadline);
 }

@@ -3,35 +3,34 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// The effects a <see cref="RaftNode"/> owes, in the order they must happen. Valid until <see cref="RaftNode.Advance"/>; the node reuses
-/// the buffers behind the spans.
+/// The pending effects of a <see cref="RaftNode"/>, which the driver must execute in order. Valid only until <see cref="RaftNode.Advance"/>, because
+/// the node reuses the spans' buffers.
 /// </summary>
 /// <remarks>
 /// The driver's duties, in order:
 /// <list type="number">
-/// <item><see cref="HardState"/>, when present: write it; report <see cref="RaftNode.HardStatePersisted"/> once it is durable, never before.</item>
-/// <item><see cref="InstallSnapshot"/>, when present: make the snapshot durable, reset log and state machine to it, and
-/// report <see cref="RaftNode.SnapshotInstalled"/>.</item>
-/// <item><see cref="TruncateFrom"/>, when present: drop the log's suffix from that index (inclusive).</item>
-/// <item><see cref="Entries"/>: append them. They need not be durable to go on: when they are, report
-/// <see cref="RaftNode.EntriesAckable(LogIndex, Term, long)"/>.
-/// A truncation is durable before a new entry in its place is reported as acknowledgeable.</item>
-/// <item><see cref="Messages"/>: send. All messages wait while a hard state handed out before or with them is not yet durable (a message
-/// never carries a term or a vote that a crash could take back); they keep their order.</item>
-/// <item><see cref="CommitIndex"/>: apply what is newly committed; complete what waited for the same (term, index).</item>
-/// <item><see cref="ReadStates"/>: reads that may be answered once the state machine has applied their index.</item>
-/// <item>Call <see cref="RaftNode.Advance"/> after the log reflects truncation and entries.</item>
+/// <item><see cref="HardState"/>, if present: write it, and call <see cref="RaftNode.HardStatePersisted"/> only once it is durable.</item>
+/// <item><see cref="InstallSnapshot"/>, if present: make the snapshot durable, reset the log and state machine to it, and call
+/// <see cref="RaftNode.SnapshotInstalled"/>.</item>
+/// <item><see cref="TruncateFrom"/>, if present: truncate the log from that index (inclusive).</item>
+/// <item><see cref="Entries"/>: append them and continue without waiting. Once they are durable, call
+/// <see cref="RaftNode.EntriesAckable(LogIndex, Term, long)"/>. A truncation must be durable before a replacement entry is reported.</item>
+/// <item><see cref="Messages"/>: send them in order. Hold all messages until the hard state of this and every earlier Ready is durable, so that no
+/// message carries a term or vote that a crash could undo.</item>
+/// <item><see cref="CommitIndex"/>: apply newly committed entries, and complete the requests waiting for the same (term, index).</item>
+/// <item><see cref="ReadStates"/>: serve each read once the state machine has applied its index.</item>
+/// <item>Call <see cref="RaftNode.Advance"/> after the log reflects the truncation and entries.</item>
 /// </list>
-/// The core keeps no reference on payloads: entries in <see cref="Entries"/> are those the driver passed to Propose or Step in the
-/// same pump, so the caller's references cover them. Configuration entries of a leader are the core's own: their payloads come from
-/// no shared pool and are left to the collector, so references on them may be taken and given back as usual, or not at all.
+/// The core does not retain payloads. The driver passed the entries in <see cref="Entries"/> to Propose or Step in the same pump round, so the
+/// driver's references keep them alive. The exception is a leader's configuration entries, which the core creates. Their payloads are unpooled and
+/// garbage-collected, so reference counting is optional for them.
 /// <para>
-/// An <see cref="InstallSnapshot"/> never comes with entries or a truncation. It always replaces the whole log: a replica whose log
-/// agrees with the snapshot keeps it, without being asked to install anything.
+/// <see cref="InstallSnapshot"/> never comes with entries or a truncation, and always replaces the whole log. A replica whose log matches the
+/// snapshot keeps its log and installs nothing.
 /// </para>
 /// <para>
-/// Between <see cref="RaftNode.TryTakeReady"/> and <see cref="RaftNode.Advance"/> only completions may be reported to the node
-/// (hard state persisted, entries acknowledgeable, chunk written); what they cause comes with the next Ready.
+/// Between <see cref="RaftNode.TryTakeReady"/> and <see cref="RaftNode.Advance"/>, the driver may only report completions (hard state persisted,
+/// entries acknowledgeable, chunk written). Their effects appear in the next Ready.
 /// </para>
 /// </remarks>
 public readonly ref struct Ready
@@ -61,20 +60,20 @@ public readonly ref struct Ready
     public ReadOnlySpan<SnapshotChunk> SnapshotChunks { get; init; }
 
     /// <summary>
-    /// Counts truncations and resets of the log, this one's included. A flush of these entries is reported with this number, so that
-    /// a completion that comes after they were overwritten and written again is not taken for theirs.
+    /// The number of log truncations and resets, including any in this Ready. Pass it back when reporting a flush, so that a late completion is not
+    /// credited to entries that were rewritten in the meantime.
     /// </summary>
     public long LogGeneration { get; init; }
 
     /// <summary>
-    /// True when a follower needs entries that are gone and no snapshot reaches up to the log's boundary: take one and report it with
+    /// True if a follower needs trimmed entries and no snapshot reaches the log's boundary. Take a snapshot and report it with
     /// <see cref="RaftNode.SnapshotTaken"/>.
     /// </summary>
     public bool SnapshotWanted { get; init; }
 
-    /// <summary>True when role, term or known leader changed; the driver logs it and fails what waited on the old term.</summary>
+    /// <summary>True if the role, term or known leader changed. The driver logs the change and fails requests from the old term.</summary>
     public bool RoleChanged { get; init; }
 
-    /// <summary>True when the configuration in force changed (appended, committed, rolled back or restored).</summary>
+    /// <summary>True if the active configuration changed (appended, committed, rolled back or restored).</summary>
     public bool ConfigurationChanged { get; init; }
 }

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// What the rules of one replica share: the paper's figure-2 state, the timers, and the effects collected for the next
-/// <see cref="Ready"/>. Only here do term, vote, role, leader and commit index change.
+/// The state shared by a replica's rule classes: the state of Raft figure 2, the timers, and the effects for the next <see cref="Ready"/>. Only this
+/// class changes the term, vote, role, leader and commit index.
 /// </summary>
 internal sealed class ReplicaState
 {
@@ -35,12 +35,12 @@ internal sealed class ReplicaState
         if (IsSuspect && !IsRefilling && ElectionFloor is { } floor && Membership.CurrentIndex < floor.Index && !LastPosition.Reaches(floor))
             _missedConfiguration ??= floor.Index;
 
-        // Trap 9: a log that is ahead of the term on record means that the record was lost, and a vote with it.
+        // Trap 9: if the log's term exceeds the persisted term, the hard state was lost, including the vote.
         if (Term < Log.LastTerm) throw new InvalidHardStateException(Term, Log.LastTerm);
         Invariant.Check(CommitIndex >= Log.Boundary && CommitIndex <= Log.LastIndex);
         Invariant.Check(restored.AckableIndex <= Log.LastIndex);
 
-        // A restarted replica may have promised a leader's lease its refusal to vote; a replica of a new group has promised nothing.
+        // A leader's lease may still rely on a restarted replica withholding its vote. A new group has no such lease.
         LastLeaderContact = options.LeaseReads && Term > Term.Zero ? 0 : long.MinValue / 2;
         RestartElectionTimer(newTimeout: true);
     }
@@ -61,7 +61,7 @@ internal sealed class ReplicaState
 
     public NodeId Vote { get; private set; }
 
-    /// <summary>The incarnation voted for; unknown (empty) after a restart, since the hard state names the node only.</summary>
+    /// <summary>The UUID of the replica voted for. Empty after a restart, because the hard state stores only the node id.</summary>
     public Guid VoteReplica { get; private set; }
 
     public Member Leader { get; private set; } = new(NodeId.None, Guid.Empty);
@@ -73,19 +73,19 @@ internal sealed class ReplicaState
 
     public LogIndex CommitIndex { get; private set; }
 
-    /// <summary>Up to here the log is known to equal that of the leader of this term: nothing beyond is acknowledged or committed.</summary>
+    /// <summary>The highest index known to match the current leader's log. Later entries are never acknowledged or committed.</summary>
     public LogIndex ValidatedIndex { get; private set; }
 
     /// <summary>The term at <see cref="ValidatedIndex"/>, which a witness reports to its leader; 0 for other replicas.</summary>
     public Term WitnessedTerm => IsWitness && Installing is null ? Log.TermAt(ValidatedIndex) : Term.Zero;
 
-    /// <summary>The highest <see cref="RaftMessage.Sequence"/> of this term's leader processed here.</summary>
+    /// <summary>The highest <see cref="RaftMessage.Sequence"/> processed from the current leader.</summary>
     public long LastSequence { get; private set; }
 
     /// <summary>True when this replica may have lost entries it acknowledged.</summary>
     public bool IsSuspect { get; private set; }
 
-    /// <summary>True while its log is filled again, and may be older than any configuration that still counts.</summary>
+    /// <summary>True while the log is being refilled and may contain only obsolete configurations.</summary>
     public bool IsRefilling { get; private set; }
 
     public bool HasMissedConfiguration => _missedConfiguration is not null;
@@ -98,19 +98,19 @@ internal sealed class ReplicaState
     /// <summary>False while this log is known to lack the group's configuration, or is an empty one that is being refilled.</summary>
     public bool MayStand => Supports(LastPosition) && !(IsRefilling && Log.LastIndex == LogIndex.Zero) && (ElectionFloor is not null || !HasMissedConfiguration);
 
-    /// <summary>Names this suspicion, so that only an answer to it can lift it; 0 when there is none.</summary>
+    /// <summary>Identifies the current suspicion, so that only a message with this nonce can lift it; 0 if not suspect.</summary>
     public long SuspectNonce { get; private set; }
 
-    /// <summary>True when this term was won only because every voter was heard: acknowledged entries may be missing.</summary>
+    /// <summary>True if this term was won only by a unanimous vote that included suspects. Acknowledged entries may be missing.</summary>
     public bool ElectedBySuspects { get; set; }
 
-    /// <summary>The snapshot being installed by the driver; the log stands still meanwhile.</summary>
+    /// <summary>The snapshot that the driver is installing. The log must not change in the meantime.</summary>
     public SnapshotDescriptor? Installing { get; set; }
 
     /// <summary>The newest snapshot this replica can send.</summary>
     public SnapshotDescriptor? Snapshot { get; set; }
 
-    /// <summary>How much this replica wants to lead.</summary>
+    /// <summary>This replica's eligibility for leadership.</summary>
     public Willingness Willingness { get; set; }
 
     /// <summary>Ticks since the start.</summary>
@@ -132,25 +132,27 @@ internal sealed class ReplicaState
 
     public bool SnapshotWanted { get; set; }
 
-    /// <summary>True when this replica votes in the configuration in force, under its present uuid.</summary>
+    /// <summary>True if this replica, with its current UUID, is a voter in the active configuration.</summary>
     public bool IsVoter => Membership.IsVoter(Self);
 
     public HardState HardState => new(Term, Vote, Self.ReplicaUuid);
 
-    /// <summary>
-    /// True when no entry or vote of this term could outlive its record: the term is durable here (traps 2 and 9).
-    /// </summary>
+    /// <summary>True if the current term is persisted, so no entry or vote of this term can survive a crash without it (traps 2 and 9).</summary>
     public bool IsTermDurable => Durable.Term == Term;
 
-    /// <summary>True once an entry of the own term is committed: only then is everything acknowledged before known to be (Raft §8).</summary>
+    /// <summary>
+    /// True once this leader has committed an entry in its term. Only then does its commit index cover all earlier commits (Raft §8).
+    /// </summary>
     public bool HasCommittedOwnTerm => Role == RaftRole.Leader && Log.TermAt(CommitIndex) == Term;
 
-    /// <summary>True while this replica has reason to believe in a leader and so refuses its vote (thesis §4.2.3, §6.4.1).</summary>
+    /// <summary>
+    /// Leader stickiness: true while this replica is the leader or had recent leader contact, and so withholds votes (thesis §4.2.3, §6.4.1).
+    /// </summary>
     public bool IsLoyal => Options.CheckQuorum && (Role == RaftRole.Leader || Now - LastLeaderContact < Options.ElectionTimeoutTicks);
 
     public void PassTick() => Now++;
 
-    /// <summary>The leader's broker is gone: loyalty to it ends, and the campaign starts after the jitter given.</summary>
+    /// <summary>Handles the loss of the leader's broker: ends leader stickiness and schedules a campaign after the jitter.</summary>
     public void LoseLeader(int jitterTicks)
     {
         LastLeaderContact = long.MinValue / 2;
@@ -179,7 +181,7 @@ internal sealed class ReplicaState
         var moved = Role != RaftRole.Follower || term != Term;
         if (term > Term)
         {
-            // Raft figure 2: the vote is forgotten only together with its term.
+            // Raft figure 2: the vote is cleared only when the term changes.
             (Term, Vote, VoteReplica) = (term, NodeId.None, Guid.Empty);
         }
 
@@ -189,7 +191,7 @@ internal sealed class ReplicaState
         if (moved || leader != Leader) ForgetLeader(leader);
         Become(RaftRole.Follower);
 
-        // A candidate that cannot win must not put off one that can: only a granted vote or a leader restarts a running timer.
+        // Only a granted vote or leader contact restarts a running timer. Otherwise a candidate that cannot win would delay one that can.
         if (led) RestartElectionTimer(newTimeout: true);
     }
 
@@ -212,10 +214,10 @@ internal sealed class ReplicaState
         RestartElectionTimer(newTimeout: true);
     }
 
-    /// <summary>Candidate → leader: a quorum voted, and what it voted on is durable here.</summary>
+    /// <summary>Candidate → leader: a quorum voted, and the term and self-vote are durable.</summary>
     public void BecomeLeader()
     {
-        // Trap 27: the term was opened by this incarnation's own campaign, never restored from disk.
+        // Trap 27: this incarnation must have started the term by campaigning. Leadership is never restored from disk.
         Invariant.Check(Role == RaftRole.Candidate && IsTermDurable && Durable.Vote == Self.Node);
         ForgetLeader(Self);
         Become(RaftRole.Leader);
@@ -234,7 +236,7 @@ internal sealed class ReplicaState
         if (durable.Term >= Durable.Term) Durable = durable;
     }
 
-    /// <summary>The leader of this term was heard: any message of it counts, not only a successful append.</summary>
+    /// <summary>Records contact from the current leader. Any message counts, not only a successful append.</summary>
     public void HeardFromLeader(long sequence)
     {
         LastLeaderContact = Now;
@@ -250,7 +252,7 @@ internal sealed class ReplicaState
 
     public void AdvanceCommit(LogIndex index)
     {
-        // While a snapshot is installed the log stands still, so nothing of it may be handed out as newly committed.
+        // The log is frozen during a snapshot install, so no entry may be reported as newly committed.
         if (index <= CommitIndex || Installing is not null) return;
         Invariant.Check(index <= Log.LastIndex);
         CommitIndex = index;
@@ -261,7 +263,7 @@ internal sealed class ReplicaState
         ReconsiderOwnSuspicion();
     }
 
-    /// <summary>This replica may have lost entries it acknowledged.</summary>
+    /// <summary>Marks this replica as suspect: it may have lost acknowledged entries.</summary>
     public void FallUnderSuspicion()
     {
         if (IsSuspect) return;
@@ -270,13 +272,13 @@ internal sealed class ReplicaState
     }
 
     /// <summary>
-    /// A suspect that is filled up passes configurations of long ago. Under one of those it could win alone, or with others that have forgotten as much.
-    /// The group has gone on from a configuration when a leader that does not vote in it has committed it: a leader that it removes is none from there on.
-    /// A witness keeps no configurations and never campaigns, so this does not apply to it.
+    /// Marks a suspect replica as refilling if its configuration is obsolete. While catching up, a suspect replays old configurations, under which it
+    /// could win an election alone or with replicas that lost as much data. A committed configuration is obsolete if the current leader is not one of
+    /// its voters, because a leader steps down when its removal commits. Witnesses are exempt: they store no configurations and never campaign.
     /// </summary>
-    /// <param name="configuration">In force here, or about to be.</param>
-    /// <param name="index">Where it is in the log.</param>
-    /// <param name="commitIndex">Up to where the leader says that all is committed.</param>
+    /// <param name="configuration">The configuration that is active on this replica, or about to be.</param>
+    /// <param name="index">The configuration's log index.</param>
+    /// <param name="commitIndex">The commit index reported by the leader.</param>
     public void JudgeAge(RaftConfiguration configuration, LogIndex index, LogIndex commitIndex)
     {
         if (IsWitness) return;
@@ -287,7 +289,7 @@ internal sealed class ReplicaState
         if (ElectionFloor is { } floor && LastPosition.Reaches(floor)) RaiseFloor(new LogPosition(Term, LogIndex.Zero));
     }
 
-    /// <summary>A positive number that no other incarnation of this replica uses, and no message that is still on its way.</summary>
+    /// <summary>Returns a random positive number that is unique across this replica's incarnations and in-flight messages.</summary>
     public long NewNonce() => ((long)_random.Next(int.MaxValue) << 31) + _random.Next(int.MaxValue) + 1;
 
     public void LiftSuspicion() => (IsSuspect, IsRefilling, _missedConfiguration, SuspectNonce) = (false, false, null, 0);
@@ -296,7 +298,10 @@ internal sealed class ReplicaState
     public bool Supports(LogPosition log) =>
         !(IsRefilling || HasMissedConfiguration) || (ElectionFloor is { } floor ? log.Reaches(floor) : !(log.Index < _missedConfiguration));
 
-    /// <summary>A leader holds all that was ever committed (Raft §5.4.3): with an own-term commit and its log acknowledged as a whole it is clean.</summary>
+    /// <summary>
+    /// Lifts a leader's suspicion once it has committed in its term and holds the committed entries durably. A leader has every committed entry (Raft
+    /// §5.4.3).
+    /// </summary>
     public void ReconsiderOwnSuspicion()
     {
         if (IsSuspect && HasCommittedOwnTerm && Log.AckableIndex >= CommitIndex) LiftSuspicion();
@@ -328,7 +333,7 @@ internal sealed class ReplicaState
         ElectionDeadline = Now + _electionTimeout;
     }
 
-    /// <summary>Claims that hold between two calls.</summary>
+    /// <summary>Checks the invariants that hold between calls.</summary>
     public void Validate()
     {
         Log.Validate();
@@ -356,7 +361,7 @@ internal sealed class ReplicaState
         Leader = leader;
         LastSequence = 0;
 
-        // What is committed is in the log of every later leader (Raft §5.4.3); the rest must be validated anew.
+        // Every later leader has the committed entries (Raft §5.4.3). The rest must be validated again.
         ValidatedIndex = CommitIndex;
     }
 

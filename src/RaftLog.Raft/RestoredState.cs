@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>What the driver found on disk, from which a <see cref="RaftNode"/> starts (or an empty group's first state).</summary>
+/// <summary>The initial state of a <see cref="RaftNode"/>, recovered from disk or created for a new group.</summary>
 public sealed record RestoredState
 {
     /// <summary>The last durable hard state. Its term is at least the term of the log's last entry, or the replica must not start.</summary>
@@ -14,9 +14,7 @@ public sealed record RestoredState
     /// <summary>Configuration entries after the boundary, in log order: each took effect when it was appended.</summary>
     public IReadOnlyList<(LogIndex Index, RaftConfiguration Configuration)> LaterConfigurations { get; init; } = [];
 
-    /// <summary>
-    /// Everything up to here may be acknowledged by this replica: the whole log, when recovery synced it. Nothing, unless said.
-    /// </summary>
+    /// <summary>The highest index this replica may acknowledge: the log end if recovery fsynced the log. Defaults to 0.</summary>
     public LogIndex AckableIndex { get; init; }
 
     /// <summary>The same as <see cref="AckableIndex"/>.</summary>
@@ -34,26 +32,26 @@ public sealed record RestoredState
     public SnapshotDescriptor? Snapshot { get; init; }
 
     /// <summary>
-    /// True when this replica may have lost entries it acknowledged (memory durability and a new boot, a disk that lied, a damaged log):
-    /// until a leader has refilled it, its vote counts only in a unanimous election.
+    /// True if this replica may have lost acknowledged entries (a reboot under memory durability, a disk that ignored fsync, a corrupt log). Until a
+    /// leader has refilled it, its vote counts only in a unanimous election.
     /// </summary>
     public bool IsSuspect { get; init; }
 
     /// <summary>
-    /// True when a leader has to refill this replica's log: the log was lost or set aside, or was being refilled at the last stop. Until then the replica is
-    /// suspect, and its configuration may be one that the group left long ago. <see cref="ElectionQuorum"/> says when its vote counts.
+    /// True if a leader must refill this replica's log: the log was lost or quarantined, or was still refilling at shutdown. Until then the replica
+    /// is suspect, and its configuration may be obsolete. <see cref="ElectionQuorum"/> decides when its vote counts.
     /// </summary>
     public bool IsRefilling { get; init; }
 
     /// <summary>
-    /// The entry by which others have become voters, as they have reported it, when this suspect's log does not know of it; null when it knows all. Until it is
-    /// filled, the replica supports only logs that reach <see cref="ElectionFloor"/>, or this index if there is no floor.
+    /// The reported index of a voter change that this suspect replica's log lacks, or null if none is missing. Until it is refilled, the replica
+    /// votes only for logs that reach <see cref="ElectionFloor"/>, or this index if there is no floor.
     /// </summary>
     public LogIndex? MissedConfiguration { get; init; }
 
     /// <summary>
-    /// The last reported leader epoch and configuration index, from a record outside this log; null when there is none. A log that reaches this position
-    /// contains that configuration. A replica that may have forgotten a membership change compares candidates, itself included, with it (ADR 0028).
+    /// The last reported leader epoch and configuration index, stored outside this log; null if unknown. A log that reaches this position contains
+    /// that configuration. A replica that may have lost a membership change requires every candidate, including itself, to reach it (ADR 0028).
     /// </summary>
     public LogPosition? ElectionFloor { get; init; }
 }

@@ -3,20 +3,20 @@ using System.Buffers.Binary;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// A set of <see cref="SleepTie"/>s in 12 bytes, which brokers exchange instead of the set. It is a sum, so ties are added and taken out
-/// in any order at no cost.
+/// A 12-byte digest of a set of <see cref="SleepTie"/>s, which brokers exchange instead of the set. It is a sum of hashes, so elements can be added
+/// and removed in any order in constant time.
 /// </summary>
-/// <param name="Count">How many ties.</param>
+/// <param name="Count">The number of elements.</param>
 /// <param name="Sum">The sum of their hashes modulo 2^64.</param>
 public readonly record struct SleepDigest(int Count, ulong Sum)
 {
-    /// <summary>The digest with one tie more.</summary>
+    /// <summary>Returns the digest with the element added.</summary>
     public SleepDigest With(in SleepTie tie) => new(Count + 1, unchecked(Sum + HashOf(tie)));
 
-    /// <summary>The digest with one tie less.</summary>
+    /// <summary>Returns the digest with the element removed.</summary>
     public SleepDigest Without(in SleepTie tie) => new(Count - 1, unchecked(Sum - HashOf(tie)));
 
-    /// <summary>The same on every machine and in every process, unlike <see cref="object.GetHashCode"/>.</summary>
+    /// <summary>A hash that is stable across machines and processes, unlike <see cref="object.GetHashCode"/>.</summary>
     private static ulong HashOf(in SleepTie tie)
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -28,7 +28,7 @@ public readonly record struct SleepDigest(int Count, ulong Sum)
         return Mix(hash ^ (ulong)tie.LastIndex.Value);
     }
 
-    // The finalizer of splitmix64: every input bit moves half of the output bits.
+    // The splitmix64 finalizer: each input bit flips about half of the output bits.
     private static ulong Mix(ulong value)
     {
         unchecked

@@ -3,14 +3,15 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// When one replica may stop its clock. Asleep it hears nothing and sends nothing; <see cref="Dormancy"/> watches over the brokers for it.
+/// Decides when a replica may quiesce. A quiesced replica gets no ticks and exchanges no messages; <see cref="Dormancy"/> monitors broker liveness on
+/// its behalf.
 /// </summary>
 internal sealed class SleepRules(ReplicaState state, LeaderRules leader)
 {
     public bool IsAsleep { get; private set; }
 
     /// <summary>
-    /// A dead follower does not keep a group awake, as long as a quorum is alive and complete: it is probed when its broker returns.
+    /// A dead follower does not prevent quiescing if a live quorum has the whole log. The follower is probed when its broker returns.
     /// </summary>
     public bool LeaderMaySleep(bool owesEffects)
     {

@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>Takes a snapshot from the leader (Raft figure 13). At most one is on its way, and at most one chunk of it is being written.</summary>
+/// <summary>Receives a snapshot from the leader (Raft figure 13), one snapshot and one chunk write at a time.</summary>
 internal sealed class SnapshotReceiver(ReplicaState state)
 {
     private SnapshotDescriptor? _receiving;
@@ -10,7 +10,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
     private long _received;
     private bool _isWriting;
 
-    /// <summary>Complete and written. It is handed out once no earlier entries are outstanding.</summary>
+    /// <summary>A fully written snapshot to install. It is handed to the driver once no earlier entries are pending.</summary>
     public SnapshotDescriptor? ToInstall { get; private set; }
 
     public void OnChunk(in RaftMessage message)
@@ -18,7 +18,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
         if (message.Snapshot is not { } snapshot || !IsWellFormed(message, snapshot)) return;
         if (state.Installing is not null) return;
 
-        // The guard before all other rules: what is committed here is never replaced by something older (trap 11).
+        // Check this first: an older snapshot must never replace committed entries (trap 11).
         if (snapshot.LastIndex <= state.CommitIndex)
         {
             Answer(message, snapshot.Length, done: true);
@@ -38,7 +38,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
         if (_isWriting) return;
         if (message.SnapshotOffset != _received)
         {
-            // A duplicate, a chunk from before a restart, or a leader that does not know how far we are: it resumes from here.
+            // The chunk is a duplicate, predates a restart, or comes from a leader that does not know our position. Report where to resume.
             Answer(message, _received, done: false);
             return;
         }
@@ -54,7 +54,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
         _received = chunk.EndOffset;
         if (_received == chunk.Snapshot.Length)
         {
-            // The log may have moved on while the chunks came in.
+            // The log may have advanced during the transfer.
             if (chunk.Snapshot.LastIndex > state.CommitIndex && !state.Log.Matches(chunk.Snapshot.LastIndex, chunk.Snapshot.LastTerm))
             {
                 state.Installing = ToInstall = chunk.Snapshot;
@@ -95,7 +95,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
     private bool IsSame(SnapshotDescriptor snapshot) => _receiving is { } receiving
         && receiving.LastIndex == snapshot.LastIndex && receiving.LastTerm == snapshot.LastTerm && receiving.Length == snapshot.Length;
 
-    /// <summary>A new snapshot, or the same one from another replica, whose bytes may differ: start over.</summary>
+    /// <summary>Starts a new transfer. The same snapshot from a different sender also starts over, because its bytes may differ.</summary>
     private void Begin(SnapshotDescriptor snapshot, in RaftMessage message)
     {
         _receiving = snapshot;

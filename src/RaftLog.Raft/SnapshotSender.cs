@@ -1,6 +1,6 @@
 namespace RaftLog.Raft;
 
-/// <summary>Ships a snapshot to a follower whose next entry is gone (Raft §7): a chunk at a time, throttled, resumed where it broke off.</summary>
+/// <summary>Sends a snapshot to a follower whose next entry has been trimmed (Raft §7). Transfers are chunked, throttled and resumable.</summary>
 internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
 {
     private long _budgetBytes = state.Options.SnapshotBytesPerTick;
@@ -8,7 +8,7 @@ internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
 
     public void TickBegins() => _budgetBytes = state.Options.SnapshotBytesPerTick;
 
-    /// <summary>An answer that does not come within an election timeout will not come: the same chunk goes again.</summary>
+    /// <summary>Allows a chunk to be resent if no response arrived within an election timeout.</summary>
     public void GiveUpOnLostChunk(Progress peer)
     {
         if (peer.SnapshotSentAt is { } sentAt && state.Now - sentAt >= state.Options.ElectionTimeoutTicks) peer.SnapshotSentAt = null;
@@ -20,7 +20,7 @@ internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
         {
             if (state.Snapshot is not { } newest || newest.LastIndex < state.Log.Boundary)
             {
-                // Asked for once a tick, not in every pump.
+                // Request a snapshot once per tick, not in every pump round.
                 state.SnapshotWanted |= _wantedAt != state.Now;
                 _wantedAt = state.Now;
                 return;
@@ -29,7 +29,7 @@ internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
             peer.BecomeSnapshot(newest);
         }
 
-        // A chunk is sent as long as some budget is left, so that a chunk larger than the budget is not stuck for ever.
+        // Send while any budget remains, so that a chunk larger than the budget is not blocked forever.
         if (peer.SnapshotSentAt is not null || _budgetBytes <= 0) return;
         var snapshot = peer.Snapshot!;
         var length = (int)Math.Min(state.Options.SnapshotChunkBytes, snapshot.Length - peer.SnapshotOffset);
@@ -55,7 +55,7 @@ internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
         if (message.Snapshot is not { } answered || answered.LastIndex != peer.Snapshot!.LastIndex) return;
         if (message.SnapshotOffset < 0 || message.SnapshotOffset > peer.Snapshot.Length) return;
 
-        // The follower says how far it is: ahead after a resumption, back at 0 when it had to start over.
+        // Continue from the follower's position, which may jump ahead after a resume or return to 0 after a restart.
         peer.SnapshotOffset = message.SnapshotOffset;
         peer.SnapshotSentAt = null;
     }

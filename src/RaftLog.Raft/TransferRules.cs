@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Hands leadership to a named voter (thesis §3.10): no more proposals, bring it up to date, tell it to campaign; after an election timeout
-/// without a successor, go on leading.
+/// Transfers leadership to a given voter (thesis §3.10): stops proposals, brings the target up to date and sends TimeoutNow. The transfer is aborted
+/// after an election timeout.
 /// </summary>
 internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
 {
@@ -13,7 +13,7 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
     private bool _isTold;
     private Term _releasedTerm = Term.None;
 
-    /// <summary>True once a voter of this term was told to campaign regardless of the leader: leases are off until the next term.</summary>
+    /// <summary>True once a TimeoutNow has been sent in this term. Leases are then disabled until the next term.</summary>
     public bool IsLoyaltyReleased => _releasedTerm == state.Term;
 
     public ProposeResult Transfer(NodeId node)
@@ -49,8 +49,10 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
         state.Send(state.To(target, RaftMessageKind.TimeoutNow) with { Sequence = leader.Clock.NextSequence() });
     }
 
-    /// <summary>The target will not lead. It was told to at a time when it might have, so leases stay off for the rest of the term.</summary>
-    /// <returns>False when it was not asked.</returns>
+    /// <summary>
+    /// Aborts a transfer that the target declined. The TimeoutNow was already sent, so leases stay disabled for the rest of the term.
+    /// </summary>
+    /// <returns>False if no TimeoutNow to that member is outstanding.</returns>
     public bool Declined(Member by)
     {
         if (!_isTold || _target != by) return false;
@@ -65,9 +67,9 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
     }
 
     /// <summary>
-    /// The target's campaign deposes this leader whether it succeeds or not, and only a leader can clear suspects. So a voter counts as clean
-    /// only once it has responded as clean, not as soon as this leader has decided that it is. A leader that cannot commit serves nothing, and
-    /// loses nothing by trying.
+    /// The target's campaign deposes this leader even if it fails, and only a leader can clear suspects. A voter therefore counts as clean only after
+    /// it has responded as clean, not as soon as this leader lifts the suspicion. A leader that has not committed in its term serves no requests, so
+    /// it may always try.
     /// </summary>
     private bool CanElectSuccessor() => !state.HasCommittedOwnTerm || ElectionQuorum.Evaluate(state.Membership.Current, StateOf) == QuorumResult.Complete;
 
@@ -75,7 +77,7 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
     {
         { IsSelf: true } => state.IsSuspect ? VoterState.Suspect : VoterState.Clean,
         null or { IsLost: true } or { AckedSequence: 0 } => VoterState.Unavailable,
-        { SaysItIsSuspect: true } or { HasLostTail: true } => VoterState.Refilling, // the worse of the two states that this may mean
+        { SaysItIsSuspect: true } or { HasLostTail: true } => VoterState.Refilling, // may be only suspect; assume the worse
         _ => VoterState.Clean,
     };
 }

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Payload bytes a leader has appended and not seen committed, or not got onto its own disk. One mark per entry in a ring that grows to the
-/// largest backlog and stays.
+/// Counts the payload bytes that a leader has appended and that are not yet both committed and locally durable. Uses a ring buffer with one slot per
+/// entry, which grows as needed and never shrinks.
 /// </summary>
 internal sealed class UncommittedBytes
 {
@@ -22,7 +22,7 @@ internal sealed class UncommittedBytes
         Total += bytes;
     }
 
-    /// <summary>What ends at or before <paramref name="index"/> does not count any more.</summary>
+    /// <summary>Stops counting the entries up to and including <paramref name="index"/>.</summary>
     public void Free(LogIndex index)
     {
         while (_count > 0 && _marks[_start].Last <= index)

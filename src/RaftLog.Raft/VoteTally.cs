@@ -1,6 +1,6 @@
 namespace RaftLog.Raft;
 
-/// <summary>The votes of one round, counted under the configuration in force. One response per replica; the first stands.</summary>
+/// <summary>The votes of one election round, counted under the active configuration. Only each replica's first response counts.</summary>
 internal sealed class VoteTally
 {
     private readonly List<(Member Voter, VoterState State)> _votes = [];

@@ -1,29 +1,31 @@
 namespace RaftLog.Raft;
 
-/// <summary>What one voter contributes to the election of a candidate (ADR 0028).</summary>
+/// <summary>The state of one voter in an election, which determines how its vote counts (ADR 0028).</summary>
 public enum VoterState
 {
     /// <summary>No vote: the voter is unreachable, has not responded, or rejects the candidate.</summary>
     Unavailable,
 
-    /// <summary>It has every entry that it ever acknowledged, and the candidate's log is at least as up to date.</summary>
+    /// <summary>The voter has every entry that it ever acknowledged, and the candidate's log is at least as up to date.</summary>
     Clean,
 
-    /// <summary>It may have lost entries that it acknowledged.</summary>
+    /// <summary>The voter may have lost acknowledged entries.</summary>
     Suspect,
 
-    /// <summary>It is suspect, and may have forgotten a membership change too.</summary>
+    /// <summary>The voter is suspect, and may also have lost a membership change.</summary>
     Outdated,
 
-    /// <summary>It lost its log and is being refilled, so its vote says nothing about the candidate's log.</summary>
+    /// <summary>The voter lost its log and is refilling, so its vote proves nothing about the candidate's log.</summary>
     Refilling,
 
-    /// <summary>It is being refilled, and already holds entries that the candidate lacks.</summary>
+    /// <summary>The voter is refilling, and already holds entries that the candidate lacks.</summary>
     RefillingAhead,
 
-    /// <summary>It is being refilled, and has checked the candidate's log against its own and against its <see cref="RestoredState.ElectionFloor"/>.</summary>
+    /// <summary>
+    /// The voter is refilling, and has checked the candidate's log against its own log and its <see cref="RestoredState.ElectionFloor"/>.
+    /// </summary>
     RefillingWithFloor,
 
-    /// <summary>It is a witness that knows of entries which the candidate lacks.</summary>
+    /// <summary>The voter is a witness that knows of entries that the candidate lacks.</summary>
     WitnessAhead,
 }

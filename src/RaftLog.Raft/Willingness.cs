@@ -1,14 +1,14 @@
 namespace RaftLog.Raft;
 
-/// <summary>How much a replica wants to lead. Its vote is not affected.</summary>
+/// <summary>A replica's eligibility for leadership. Does not affect its vote.</summary>
 public enum Willingness : byte
 {
-    /// <summary>As any other.</summary>
+    /// <summary>Fully eligible.</summary>
     Willing,
 
-    /// <summary>Only when nobody else will: it campaigns as with the lowest priority and refuses to be handed the leadership.</summary>
+    /// <summary>Eligible as a last resort: campaigns with the lowest priority and declines leadership transfers.</summary>
     Reluctant,
 
-    /// <summary>Not at all: it neither campaigns nor takes the leadership over. A leader goes on until another one leads.</summary>
+    /// <summary>Ineligible: never campaigns and declines transfers. A current leader keeps leading until it is replaced.</summary>
     Unwilling,
 }

@@ -3,16 +3,16 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// What a leader sends its witnesses, and so when they count (ADR 0012). As long as copies commit by themselves, that is now and then what is committed. When
-/// they do not keep up, a witness gets what its word alone is missing for: all that enough copies have on their disks.
+/// Decides which entries a leader sends to its witnesses (ADR 0012). While the full replicas can commit on their own, a witness only gets committed
+/// entries, periodically. When they fall behind, it also gets the entries that need only its acknowledgement to commit.
 /// </summary>
 /// <remarks>
-/// So a witness never knows of an entry that no copy has. The entries behind its last one were committed without it, and a copy that has them all can
-/// win its vote.
+/// A witness therefore never knows of an entry that no full replica has. Entries after the witness's log end were committed without it, and a full
+/// replica that has them all can win its vote.
 /// </remarks>
 internal sealed class WitnessFeed(ReplicaState state, PeerSet peers)
 {
-    /// <summary>So many at a time: a gap counts its indexes with 32 bits.</summary>
+    /// <summary>The maximum number of indexes per message, because a gap entry's index span is a 32-bit value.</summary>
     public const int IndexesMax = 1 << 30;
 
     private (LogIndex End, long Tick) _chased;
@@ -22,13 +22,13 @@ internal sealed class WitnessFeed(ReplicaState state, PeerSet peers)
     private long _fedAt;
     private bool _isDue;
 
-    /// <summary>How long copies may take before witnesses are asked.</summary>
+    /// <summary>The maximum lag of the full replicas before witnesses are used to commit.</summary>
     private int PatienceTicks => Math.Max(1, state.Options.ElectionTimeoutTicks / 2);
 
-    /// <summary>True when copies do not commit by themselves, or cannot, for want of live ones.</summary>
+    /// <summary>True if the full replicas are too slow, or too few are alive, to commit on their own.</summary>
     private bool IsNeeded => state.Now - _keptUpAt > PatienceTicks || !peers.HasEnoughCopies();
 
-    /// <summary>A leadership begins.</summary>
+    /// <summary>Resets the state for a new leader term.</summary>
     public void Start()
     {
         _end = state.Log.LastIndex;
@@ -39,7 +39,7 @@ internal sealed class WitnessFeed(ReplicaState state, PeerSet peers)
 
     public void Tick()
     {
-        // Under a steady load copies never hold the very end: they keep up when they reach, soon enough, what was the end a while ago.
+        // Under steady load replicas never reach the current log end, so lag is measured against an earlier sample.
         var held = peers.AckableByCopies();
         if (held >= _chased.End)
         {
@@ -49,14 +49,14 @@ internal sealed class WitnessFeed(ReplicaState state, PeerSet peers)
 
         if (_end != state.Log.LastIndex) (_end, _grewAt) = (state.Log.LastIndex, state.Now);
 
-        // Before a group sleeps, and often enough that retention does not overtake a witness of one that never does.
+        // Update witnesses before the group quiesces. In a busy group, update them often enough that retention does not trim their next entry.
         _isDue = state.Now - _fedAt >= state.Options.InSyncTicks;
         if (_isDue) _fedAt = state.Now;
         _isDue |= state.Now - _grewAt >= PatienceTicks;
     }
 
     /// <summary>
-    /// True when a copy lacks entries that a witness vouches for and too few copies have: if the others were lost, it would have to wait for them.
+    /// True if a full replica lacks entries whose commit relied on a witness. If the other full replicas failed, it could not take over.
     /// </summary>
     public bool IsAheadOf(Progress copy)
     {
@@ -68,18 +68,18 @@ internal sealed class WitnessFeed(ReplicaState state, PeerSet peers)
         return false;
     }
 
-    /// <summary>The end of what the witness may be sent now (inclusive).</summary>
+    /// <summary>Returns the last index that may be sent to the witness now.</summary>
     public LogIndex EndFor(Progress witness)
     {
         if (IsNeeded)
         {
-            // Raft §5.4.2: its word commits entries of this term only, and those before them with them.
+            // Raft §5.4.2: the witness's acknowledgement commits only entries of this term; earlier entries commit with them.
             var wanted = peers.AckableWithWitnesses();
             if (wanted > state.CommitIndex && state.Log.TermAt(wanted) == state.Term) return wanted;
             return state.CommitIndex;
         }
 
-        // One that is new, or is filled again, is to know soon what it has to.
+        // A new or refilling witness catches up without delay.
         var isFilled = !witness.IsVoter || witness.IsUnderSuspicion || witness.SaysItIsSuspect || witness.HasLostTail;
         return _isDue || isFilled ? state.CommitIndex : witness.Match;
     }

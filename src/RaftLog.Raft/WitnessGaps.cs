@@ -2,16 +2,14 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft;
 
-/// <summary>
-/// What a witness keeps of the entries it is sent, whoever sends them and however: for each run of equal terms one gap without records (ADR 0012).
-/// </summary>
+/// <summary>Converts received entries to the form that a witness stores: one gap entry, without records, per run of equal terms (ADR 0012).</summary>
 internal sealed class WitnessGaps
 {
     private LogEntry[] _gaps = [];
 
     /// <param name="entries">Well-formed entries.</param>
-    /// <param name="offset">Where the witness's log ends and begins: none of its entries has records.</param>
-    /// <returns>Valid until the next call.</returns>
+    /// <param name="offset">The witness's log end offset. It equals the start offset, because a witness has no records.</param>
+    /// <returns>The gap entries, valid until the next call.</returns>
     public ReadOnlySpan<LogEntry> Of(ReadOnlySpan<LogEntry> entries, Offset offset)
     {
         if (_gaps.Length < entries.Length) _gaps = new LogEntry[entries.Length];

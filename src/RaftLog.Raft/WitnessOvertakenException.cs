@@ -1,7 +1,7 @@
 namespace RaftLog.Raft;
 
 /// <summary>
-/// A witness knows of entries that its leader's log does not have. All copies have agreed on that leader, so no copy has them: there is nothing to keep, and
-/// the witness is to start again with an empty log, as <see cref="RestoredState.IsRefilling"/>.
+/// A witness has entries that its leader lacks. Every full replica voted for that leader, so none has those entries. The witness must restart with an
+/// empty log and <see cref="RestoredState.IsRefilling"/> set.
 /// </summary>
 public sealed class WitnessOvertakenException() : Exception("The witness knows of entries that are lost: no copy has them.");
