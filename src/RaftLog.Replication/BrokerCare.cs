@@ -6,12 +6,12 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// The broker's periodic work: room on the disk, the clock, retention, compaction, replicas that are still to be refilled. One timer starts a round, which runs
-/// on an I/O thread because it may block; a round that is still running is not overtaken.
+/// Runs the broker's periodic maintenance: disk space and clock checks, retention, compaction and reopening replicas. A timer starts each round on an
+/// I/O thread, because rounds may block. Rounds never overlap.
 /// </summary>
 internal sealed class BrokerCare : IIoJob, IDisposable
 {
-    /// <summary>An operator who shortens a retention to free a full disk should not wait for the usual interval.</summary>
+    /// <summary>The retention interval while the disk is full, so that lowering retention frees space promptly.</summary>
     private static readonly TimeSpan FullDiskRetentionInterval = TimeSpan.FromSeconds(5);
 
     private readonly ReplicationHost _host;
@@ -52,7 +52,7 @@ internal sealed class BrokerCare : IIoJob, IDisposable
         }
     }
 
-    /// <summary>Does a round now, for tests that have changed what it looks at; completes when it is done, and what retention trims is committed.</summary>
+    /// <summary>Runs a round immediately, for tests. Completes when the round has ended and its retention trims are committed.</summary>
     internal Task RunAsync()
     {
         var done = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -71,7 +71,7 @@ internal sealed class BrokerCare : IIoJob, IDisposable
         return isTaken ? done.Task.Unwrap() : Task.CompletedTask;
     }
 
-    /// <summary>Runs retention over all partitions; completes when what it trims is committed.</summary>
+    /// <summary>Runs retention on all partitions. Completes when the trims are committed.</summary>
     internal Task EnforceRetentionAsync() => Task.WhenAll(_host.Partitions.Select(static partition => partition.EnforceRetentionAsync()));
 
     private Task DoRound()
@@ -99,7 +99,7 @@ internal sealed class BrokerCare : IIoJob, IDisposable
         if (!_environment.Io.TryRun(this)) Volatile.Write(ref _isRunning, 0);
     }
 
-    /// <summary>Proof of what was flushed, and where recovery begins; nothing depends on its being written.</summary>
+    /// <summary>Writes the recovery checkpoint, which records the flushed positions where recovery starts. Best effort.</summary>
     private void WriteCheckpointWhenDue()
     {
         if (_environment.Checkpoint is not { } checkpoint) return;
@@ -112,7 +112,7 @@ internal sealed class BrokerCare : IIoJob, IDisposable
         }
         catch (DiskException)
         {
-            // Not reported here: a disk that refuses this also refuses the writes that matter, and those report it.
+            // Ignored: the same disk fault also fails log writes, which report it.
         }
     }
 
@@ -125,7 +125,7 @@ internal sealed class BrokerCare : IIoJob, IDisposable
         }
         catch (DiskException)
         {
-            // A fault of the disk is reported by writes. Not knowing the free space is no reason to refuse them.
+            // Writes report disk faults. Unknown free space is no reason to reject writes.
             return;
         }
 
@@ -142,7 +142,7 @@ internal sealed class BrokerCare : IIoJob, IDisposable
             else Log.DiskReserveReached(_logger, space.Free, freeMin);
         }
 
-        // Also while produces are rejected: a stalled follower has to catch up before it can apply the trim that frees more.
+        // Retry even while produces are rejected: a stalled follower must catch up before it can apply the trim that frees more space.
         if (space.Free >= freeMin / 4) _host.RetryAfterDiskFull();
     }
 

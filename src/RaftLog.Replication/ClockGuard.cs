@@ -1,29 +1,28 @@
 namespace RaftLog.Replication;
 
 /// <summary>
-/// Compares the wall clock with the monotonic one. A jump must not delete anything at once: it may be a mistake that somebody is about to put
-/// right. So ages are not judged until the clock is back, or has gone on evenly from where it jumped to for the settling time: then it is the new
-/// time, as after a correction or after the machine slept. After a leap far ahead that takes a day, since by a date that is wrong everything would be
-/// too old, and somebody has to have the time to notice. Not thread-safe.
+/// Detects wall-clock jumps by comparing with the monotonic clock, so that a wrong clock does not immediately delete data. Age-based deletion is
+/// suspended until the clock jumps back, or has run steadily for the settling time (as after a correction or a system suspend). After a large forward
+/// jump, which could expire all data, the settling time is a day so that an operator can notice. Not thread-safe.
 /// </summary>
 internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeSpan settlingTime)
 {
-    /// <summary>A clock that jumped ahead by more than this has to go on evenly for as long.</summary>
+    /// <summary>The threshold for a large forward jump, and also the minimum settling time after such a jump.</summary>
     private static readonly TimeSpan Leap = TimeSpan.FromDays(1);
 
     private Reading _trusted = Reading.Of(time);
 
-    /// <summary>Where the clock jumped to last; null while it is trusted.</summary>
+    /// <summary>The reading after the last jump; null while the clock is trusted.</summary>
     private Reading? _jumped;
 
-    /// <summary>How far the wall clock is ahead of where the monotonic one puts it.</summary>
+    /// <summary>The wall clock's lead over the time predicted by the monotonic clock.</summary>
     internal TimeSpan Deviation => _trusted.Deviation(time);
 
-    /// <summary>How long the clock has to go on evenly from where it jumped to last.</summary>
+    /// <summary>The time for which the clock must run steadily after the last jump.</summary>
     internal TimeSpan SettlingTime =>
         _jumped is { } jumped && _trusted.Deviation(time, jumped) > Leap && settlingTime < Leap ? Leap : settlingTime;
 
-    /// <summary>Looks at both clocks. True while the date may be gone by.</summary>
+    /// <summary>Samples both clocks. Returns true if the wall clock is trusted.</summary>
     internal bool Observe()
     {
         if (IsEven(_trusted))

@@ -4,16 +4,18 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;
 
-/// <summary>Closes the files of deleted partitions and throws them away, on an I/O thread. What fails holds up no other, and is tried again.</summary>
-/// <param name="environment">Where they lie.</param>
-/// <param name="logger">Told of what fails.</param>
-/// <param name="someAreGone">Called on an I/O thread whenever some are gone.</param>
+/// <summary>
+/// Closes and removes the files of deleted partitions on an I/O thread. A failed deletion is retried and does not block the others.
+/// </summary>
+/// <param name="environment">Provides the data directory and the state journal.</param>
+/// <param name="logger">Logs failures.</param>
+/// <param name="someAreGone">Called on an I/O thread after replicas have been removed.</param>
 internal sealed class Deletions(ReplicationEnvironment environment, ILogger logger, Action someAreGone)
 {
-    /// <summary>Partitions whose folders are renamed by one job: they share their syncs, and a disk is busy for some milliseconds.</summary>
+    /// <summary>The number of partition directories renamed per job. They share fsyncs, and a job occupies the disk for a few milliseconds.</summary>
     private const int DeletionsAtATime = 32;
 
-    // Also held while a job is at work, by it alone.
+    // A deletion job holds this lock for its whole run.
     private readonly Lock _deletingGate = new();
     private readonly Lock _leavingGate = new();
     private readonly Queue<LeavingReplica> _leaving = new();
@@ -22,7 +24,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     private bool _isDeleting;
     private bool _isStopped;
 
-    /// <summary>How many still have files in use.</summary>
+    /// <summary>The number of deleted replicas whose files have not been removed yet.</summary>
     internal int Count
     {
         get
@@ -31,7 +33,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         }
     }
 
-    /// <summary>Ends a replica's group; its files go with <see cref="GoOn"/>. One that is on its way already is passed over.</summary>
+    /// <summary>Stops a replica and queues its files for <see cref="GoOn"/>. Ignores a replica that is already queued.</summary>
     internal void Add(LeavingReplica replica)
     {
         lock (_leavingGate)
@@ -43,7 +45,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         replica.End();
     }
 
-    /// <summary>Continues, also with those that failed before: the disk may allow it by now.</summary>
+    /// <summary>Requeues failed deletions and resumes deleting.</summary>
     internal void Retry()
     {
         lock (_leavingGate)
@@ -55,7 +57,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         GoOn();
     }
 
-    /// <summary>Has an I/O thread go on with deletions, if there are any and none is at it.</summary>
+    /// <summary>Starts a deletion job on an I/O thread, unless the queue is empty or a job is running.</summary>
     internal void GoOn()
     {
         lock (_leavingGate)
@@ -64,12 +66,12 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
             _isDeleting = true;
         }
 
-        // Refused when too much is queued: the next round of care asks again.
+        // If the I/O queue is full, the next maintenance round retries.
         if (environment.Io.TryRun(new DelegateIoJob(DeleteSome))) return;
         lock (_leavingGate) _isDeleting = false;
     }
 
-    /// <summary>Nothing is thrown away any more; the next start goes on with it. Returns when no job is at work.</summary>
+    /// <summary>Waits for the running job and stops deleting. The remaining deletions resume at the next startup.</summary>
     internal void Stop()
     {
         lock (_deletingGate)
@@ -112,7 +114,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         GoOn();
     }
 
-    /// <summary>Throws away as many as possible, and returns those that are gone. A failure does not keep the others.</summary>
+    /// <summary>Removes as many replicas as possible and returns them. One failure does not block the others.</summary>
     private List<LeavingReplica> ThrowAway(List<LeavingReplica> replicas)
     {
         var failures = new List<(LeavingReplica Replica, Exception Exception)>();
@@ -122,7 +124,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
             environment.Checkpoint?.Forget(replica.Id, LogIndex.Zero);
         }));
 
-        // Moved together, they share their syncs. When that fails, try each alone, to find the one that cannot be moved.
+        // Move the directories together to share fsyncs. If that fails, move them one by one to isolate the failure.
         var moved = closed;
         if (closed.Count > 0 && !Succeeds(closed[0], [], () => environment.Directory.MoveToTrash([.. closed.Select(static replica => replica.Directory)])))
             moved = closed.FindAll(replica => Succeeds(replica, failures, () => environment.Directory.MoveToTrash(replica.Directory)));
@@ -131,7 +133,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         return gone;
     }
 
-    /// <summary>Each is tried again every second, and is worth one line.</summary>
+    /// <summary>Logs each replica's failure only once, although it is retried every second.</summary>
     private void ReportNew(List<(LeavingReplica Replica, Exception Exception)> failures)
     {
         var unreported = failures.FindAll(static failure => !failure.Replica.IsReported);
@@ -149,7 +151,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         }
         catch (Exception e)
         {
-            // Whatever it was: the replica is tried again, and must not hold up the others.
+            // On any exception the replica is retried later, and must not block the others.
             failures.Add((replica, e));
             return false;
         }

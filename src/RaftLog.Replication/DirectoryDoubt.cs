@@ -3,7 +3,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;
 
-/// <summary>A data directory that went back in time: its replicas have forgotten some of what they promised (ADR 0006). Any thread.</summary>
+/// <summary>
+/// Handles a data directory that was rolled back, so its replicas may have lost votes and acknowledged entries (ADR 0006). Thread-safe.
+/// </summary>
 public sealed class DirectoryDoubt
 {
     private readonly StateJournal _journal;
@@ -12,14 +14,14 @@ public sealed class DirectoryDoubt
     private Distrust? _latest;
     private volatile bool _isForgetful;
 
-    /// <param name="journal">Where the doubt is put on record.</param>
-    /// <param name="replaceLock">Held while a replica is closed and opened anew.</param>
-    /// <param name="replicas">Those that are open.</param>
+    /// <param name="journal">Persists the suspect flags.</param>
+    /// <param name="replaceLock">Held while a replica is closed and reopened.</param>
+    /// <param name="replicas">Lists the open replicas.</param>
     internal DirectoryDoubt(StateJournal journal, Lock replaceLock, Func<IEnumerable<RaftReplica>> replicas) =>
         (_journal, _replaceLock, _replicas) = (journal, replaceLock, replicas);
 
     /// <summary>
-    /// True while a replica that is not on record may be one that the directory has forgotten: it begins as a suspect. Set by
+    /// True while a replica without a journal record may have been lost in the rollback, and so must start as a suspect. Set by
     /// <see cref="DistrustAllAsync"/>.
     /// </summary>
     public bool IsForgetful
@@ -28,11 +30,11 @@ public sealed class DirectoryDoubt
         set => _isForgetful = value;
     }
 
-    /// <summary>For <see cref="CatchUp"/>; to be read before the record of a replica is.</summary>
+    /// <summary>The value to pass to <see cref="CatchUp"/>. Read it before reading the replica's journal record.</summary>
     internal Distrust? Latest => Volatile.Read(ref _latest);
 
-    /// <summary>Makes a suspect of every replica that has others to compare with, open or not. Completes when that is on record.</summary>
-    /// <exception cref="StateJournalFailedException">The journal takes nothing any more.</exception>
+    /// <summary>Marks every replica that has peers as suspect, whether open or not. Completes when the flags are durable.</summary>
+    /// <exception cref="StateJournalFailedException">The state journal no longer accepts writes.</exception>
     public Task DistrustAllAsync()
     {
         IsForgetful = true;
@@ -41,7 +43,7 @@ public sealed class DirectoryDoubt
         {
             foreach (var (group, _) in _journal.ListReplicas()) distrust.PutOnRecord(group);
 
-            // In this order: whoever opens a replica meanwhile has read that record, or finds this, or is found below.
+            // The order matters: a replica that opens concurrently either reads the updated record, sees _latest, or is found by the loop below.
             Volatile.Write(ref _latest, distrust);
             foreach (var replica in _replicas()) distrust.Post(replica);
         }
@@ -50,9 +52,9 @@ public sealed class DirectoryDoubt
         return distrust.OnRecord;
     }
 
-    /// <summary>A replica was opened, maybe while the directory fell into doubt, and right before the record said so.</summary>
-    /// <param name="replica">The replica, which others can find by now.</param>
-    /// <param name="before">What <see cref="Latest"/> was before its record was read.</param>
+    /// <summary>Marks a newly opened replica as suspect if a rollback was detected while it was opening.</summary>
+    /// <param name="replica">The replica, which must already be registered with the host.</param>
+    /// <param name="before">The value of <see cref="Latest"/> before the replica's journal record was read.</param>
     internal void CatchUp(RaftReplica replica, Distrust? before)
     {
         var distrust = Latest;

@@ -6,20 +6,20 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// Replicas that their groups have left behind. Their logs go; their terms and votes stay on record, since they still count among those that have not
-/// heard of it.
+/// Deletes the logs of replicas that were removed from their groups. Their terms and votes stay in the journal, because members that have not seen
+/// the removal still count them.
 /// </summary>
 internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
 {
-    /// <summary>True when nothing but the record is left.</summary>
+    /// <summary>True if only the replica's journal record remains.</summary>
     internal static bool IsEmptied(in JournaledReplica replica) =>
         (replica.Flags & (ReplicaFlags.Refilling | ReplicaFlags.HasLog)) == ReplicaFlags.Refilling;
 
     /// <summary>Closes a replica and moves its folder to the trash. Blocks.</summary>
-    /// <param name="key">Under what it is stored.</param>
-    /// <param name="open">The replica, which nobody finds any more; null when it is not open.</param>
-    /// <param name="directory">Its folder.</param>
-    /// <param name="reportedIn">The term of the leader that reported its leaving.</param>
+    /// <param name="key">The replica's key in the state journal.</param>
+    /// <param name="open">The replica, already unregistered from the host; null if it is not open.</param>
+    /// <param name="directory">The replica's directory.</param>
+    /// <param name="reportedIn">The term of the leader that reported the removal.</param>
     internal void ThrowOut(RaftGroupId key, RaftReplica? open, string directory, Term reportedIn)
     {
         open?.Close(keepsState: false);
@@ -31,8 +31,8 @@ internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
     }
 
     /// <summary>
-    /// What stays of a replica that has left its group. A leader of before, which does not know yet, must find it in the term that it has left in:
-    /// its acknowledgements would count there.
+    /// Returns the journal record to keep for a removed replica. Its term is at least the term of the removal, so that it rejects a stale leader that
+    /// would still count its acknowledgements.
     /// </summary>
     internal static JournaledReplica Emptied(in JournaledReplica replica, Term term)
     {
@@ -41,8 +41,8 @@ internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
     }
 
     /// <summary>
-    /// Marks the replica as refilling, durably, so that a start after a crash does not report its missing log as corruption. The journal still says that it
-    /// has a log, so that such a start finds a folder that was not moved yet.
+    /// Durably marks the replica as refilling, so that crash recovery does not report the missing log as corruption. The <c>HasLog</c> flag stays
+    /// set, so that recovery finds a directory that was not moved yet.
     /// </summary>
     private void RecordLossOfLog(RaftGroupId key)
     {
@@ -53,7 +53,7 @@ internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
         }
         catch (DiskException e) when (e.Failure == DiskFailure.Full)
         {
-            // Deleting the replica frees space. A crash before the journal catches up costs a false report of corruption, and no data.
+            // Continue, since deleting frees space. A crash before the journal is written causes a false corruption report, but no data loss.
         }
     }
 }

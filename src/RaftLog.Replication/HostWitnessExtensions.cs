@@ -3,10 +3,10 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication;
 
-/// <summary>Queries on the witnesses of a <see cref="ReplicationHost"/>, and the deletion that depends on one.</summary>
+/// <summary>Queries and conditional deletion for the witnesses of a <see cref="ReplicationHost"/>.</summary>
 public static class HostWitnessExtensions
 {
-    /// <summary>Witnesses that are not open and may have left something on the disk.</summary>
+    /// <summary>Lists the witnesses that are not open and may still have data on disk.</summary>
     public static IReadOnlyList<RaftGroupId> ListWitnessLeftovers(this ReplicationHost host)
     {
         ArgumentNullException.ThrowIfNull(host);
@@ -27,7 +27,7 @@ public static class HostWitnessExtensions
         return host.OpenWitnesses.IsSuspect(id);
     }
 
-    /// <summary>Describes the partition's replica and witness, as far as they are open here. Wakes no group.</summary>
+    /// <summary>Describes the partition's local replica and witness, if open. Does not wake the group.</summary>
     public static Task<ReplicaDescription[]> DescribeOpenAsync(this ReplicationHost host, RaftGroupId id)
     {
         ArgumentNullException.ThrowIfNull(host);
@@ -36,15 +36,16 @@ public static class HostWitnessExtensions
     }
 
     /// <summary>
-    /// Deletes a witness that a reported configuration lacks. A witness stores no configuration. If the reporting leader or a later one has sent it entries
-    /// beyond the reported configuration, it is a member of one that is not reported yet, and it stays. Blocks.
+    /// Deletes a witness that is absent from a reported configuration. The witness is kept if the reporting leader or a later leader has sent it
+    /// entries after that configuration. A witness stores no configurations, but those entries show that it belongs to a newer, unreported one.
+    /// Blocks.
     /// </summary>
     /// <param name="host">The broker.</param>
     /// <param name="id">The partition.</param>
-    /// <param name="name">Its name.</param>
-    /// <param name="reportedIn">The term of the leader that reported.</param>
+    /// <param name="name">The partition's name.</param>
+    /// <param name="reportedIn">The term of the leader that reported the configuration.</param>
     /// <param name="excludedAt">The index of the reported configuration; null to delete the witness regardless.</param>
-    /// <returns>False when it stays, or when there was none.</returns>
+    /// <returns>False if the witness is kept or does not exist.</returns>
     public static bool DeleteExcludedWitness(this ReplicationHost host, RaftGroupId id, TopicPartition name, Term reportedIn, LogIndex? excludedAt)
     {
         ArgumentNullException.ThrowIfNull(host);

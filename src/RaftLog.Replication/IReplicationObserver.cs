@@ -3,30 +3,30 @@ using RaftLog.Replication.Compaction;
 
 namespace RaftLog.Replication;
 
-/// <summary>Told what metrics count. Called from pumps, several at a time; must neither block nor throw.</summary>
+/// <summary>Receives replication events for metrics. Called concurrently from pumps; must not block or throw.</summary>
 public interface IReplicationObserver
 {
-    /// <summary>A replica of this broker learned of another leader than before, itself included.</summary>
+    /// <summary>A local replica learned of a new leader, possibly itself.</summary>
     void LeaderChanged(RaftGroupId group, NodeId leader, Term term);
 
-    /// <summary>An election in which a replica of this broker was a candidate is over.</summary>
+    /// <summary>An election with a local candidate has ended.</summary>
     void ElectionEnded(RaftGroupId group, bool isWon);
 
-    /// <summary>A batch that waited for it is committed; the time is from its append at this leader to the answer.</summary>
+    /// <summary>A batch that waited for its commit is committed. The latency runs from the leader's append to the response.</summary>
     void Committed(TimeSpan latency);
 
-    /// <summary>The last part of a snapshot has left for a follower whose next entry is gone.</summary>
+    /// <summary>The last chunk of a snapshot was sent to a follower.</summary>
     void SnapshotSent();
 
-    /// <summary>A snapshot has taken the place of a replica's log.</summary>
+    /// <summary>A snapshot has replaced a replica's log.</summary>
     void SnapshotReceived();
 
-    /// <summary>A pass of compaction over a log is complete.</summary>
+    /// <summary>A compaction pass has completed.</summary>
     void Compacted(in CompactionReport report)
     {
     }
 
-    /// <summary>A pass of compaction was given up, and will be tried again.</summary>
+    /// <summary>A compaction pass failed and will be retried.</summary>
     void CompactionFailed()
     {
     }

@@ -4,7 +4,7 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication;
 
-/// <summary>What a deleted partition still has on this broker: a group that ends, and files in use.</summary>
+/// <summary>A local replica of a deleted partition that has yet to be stopped and have its files removed.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "CloseFiles disposes of it, and each replica that leaves comes to that.")]
 internal sealed class LeavingReplica(RaftGroupId id, string directory, RaftReplica? replica)
 {
@@ -15,13 +15,13 @@ internal sealed class LeavingReplica(RaftGroupId id, string directory, RaftRepli
 
     internal string Directory => directory;
 
-    /// <summary>Somebody was told that it cannot be thrown away yet.</summary>
+    /// <summary>True once a deletion failure has been logged.</summary>
     internal bool IsReported { get; set; }
 
-    /// <summary>Ends the group on its pump, which may be this thread.</summary>
+    /// <summary>Stops the replica on its pump, which may run on this thread.</summary>
     internal void End() => replica?.Post(new CloseOperation(_isOver, keepsState: false));
 
-    /// <summary>Once the pump is over, nothing is appended any more. Does nothing when it has succeeded before.</summary>
+    /// <summary>Waits for the pump to stop appending, then closes the files. Idempotent.</summary>
     internal void CloseFiles()
     {
         if (_isClosed) return;

@@ -4,7 +4,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.Replication;
 
-/// <summary>What replication writes to the log. Event ids 2000-2999.</summary>
+/// <summary>Log messages for replication. Event ids 2000-2999.</summary>
 internal static partial class Log
 {
     [LoggerMessage(2000, LogLevel.Debug, "{Replica}: this broker is {Role} in term {Term}, the leader is {Leader}")]

@@ -52,7 +52,7 @@ public sealed class OfflineReplica : IDisposable
         _recovered.Configurations is [.., var last] && RaftConfiguration.TryRead(last.Bytes.Span, out var configuration) ? configuration : null;
 
     /// <summary>Replays the whole log, committed or not, into <paramref name="state"/>.</summary>
-    /// <returns>When the last entry was appended; null when the log holds only a snapshot, or nothing.</returns>
+    /// <returns>The append time of the last entry; null if the log is empty or holds only a snapshot.</returns>
     /// <exception cref="LogCorruptException">The log is corrupt.</exception>
     public DateTimeOffset? Replay(IReplicatedState state)
     {

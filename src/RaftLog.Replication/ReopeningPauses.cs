@@ -3,14 +3,14 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication;
 
-/// <summary>How long a replica that the disk has failed is left alone: 2 s at first, and twice as long each time, since a dying disk gives no rest.</summary>
+/// <summary>The backoff before reopening a replica after a disk failure. Starts at 2 s and doubles, because a dying disk keeps failing.</summary>
 internal sealed class ReopeningPauses(TimeProvider time)
 {
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentDictionary<RaftGroupId, (int Failures, long At)> _last = new();
 
-    /// <summary>The pause after one more failure. One that comes long after the last is the first again: the disk had recovered.</summary>
+    /// <summary>Records a failure and returns the delay. The backoff resets after a long period without failures.</summary>
     internal TimeSpan Next(RaftGroupId replica)
     {
         var now = time.GetTimestamp();

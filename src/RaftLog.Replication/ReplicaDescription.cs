@@ -4,44 +4,44 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication;
 
-/// <summary>What a replica has in its log, and what it is worth: by this the best one is found when a majority is lost for good.</summary>
+/// <summary>Describes a replica's log and health. Used to choose the best replica when a majority is permanently lost.</summary>
 /// <param name="Self">The replica.</param>
 public sealed record ReplicaDescription(Member Self)
 {
-    /// <summary>True while it leads its group, and a majority of the voters lives.</summary>
+    /// <summary>True if the replica is the leader and a majority of voters is alive.</summary>
     public bool IsLeader { get; init; }
 
-    /// <summary>True when its files cannot be used: nothing else is known then.</summary>
+    /// <summary>True if the replica's files are unusable. The other properties are then meaningless.</summary>
     public bool IsDamaged { get; init; }
 
-    /// <summary>True when it is closed until a survivor leads, whom it has to follow: it does not vote.</summary>
+    /// <summary>True if the replica is closed, and does not vote, until the survivor of an unclean election becomes leader.</summary>
     public bool IsClosed { get; init; }
 
-    /// <summary>True when it may have lost entries it acknowledged.</summary>
+    /// <summary>True if the replica may have lost acknowledged entries.</summary>
     public bool IsSuspect { get; init; }
 
-    /// <summary>True while its log, which was lost, is filled again.</summary>
+    /// <summary>True while a lost log is being refilled.</summary>
     public bool IsRefilling { get; init; }
 
-    /// <summary>True when its log lacks a membership change that the cluster's metadata has, so that it does not campaign.</summary>
+    /// <summary>True if the log lacks a membership change recorded in the cluster metadata, so the replica does not campaign.</summary>
     public bool HasMissedConfiguration { get; init; }
 
-    /// <summary>The highest term it has heard of.</summary>
+    /// <summary>The highest term the replica has seen.</summary>
     public Term Term { get; init; }
 
-    /// <summary>The term of its last entry.</summary>
+    /// <summary>The term of the last entry.</summary>
     public Term LastTerm { get; init; }
 
-    /// <summary>Its last entry.</summary>
+    /// <summary>The index of the last entry.</summary>
     public LogIndex LastIndex { get; init; }
 
-    /// <summary>Where its records end (exclusive).</summary>
+    /// <summary>The log end offset.</summary>
     public Offset EndOffset { get; init; }
 
-    /// <summary>The newest configuration it knows; null of one that is not open.</summary>
+    /// <summary>The newest configuration the replica knows; null if the replica is not open.</summary>
     public RaftConfiguration? Configuration { get; init; }
 
-    /// <summary>Of a replica that is open, on its pump.</summary>
+    /// <summary>Describes an open replica. Must run on its pump.</summary>
     internal static ReplicaDescription Of(RaftReplica replica)
     {
         var node = replica.Node;

@@ -2,12 +2,14 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication;
 
-/// <summary>What the folders of replicas are called in a data directory.</summary>
+/// <summary>Names the replica directories within a data directory.</summary>
 internal static class ReplicaFolders
 {
     private const string WitnessSuffix = ".witness";
 
-    /// <summary>The id makes the folder's name unique; the topic's is for people, and cut where file systems end names (255 bytes).</summary>
+    /// <summary>
+    /// The topic id makes the name unique. The topic name is for readability, and is truncated to fit the 255-byte file name limit.
+    /// </summary>
     internal static string Of(TopicPartition name, RaftGroupId id)
     {
         const int TopicCharactersMax = 200;
@@ -15,10 +17,10 @@ internal static class ReplicaFolders
         return $"{topic}-{name.Partition}.{id.TopicId.ToKafkaString()}";
     }
 
-    /// <summary>The folder of a witness, which no copy ever has.</summary>
+    /// <summary>Returns a witness's directory name, which never collides with a full replica's.</summary>
     internal static string OfWitness(TopicPartition name, RaftGroupId id) => Of(name, id) + WitnessSuffix;
 
-    /// <summary>What people call the replica in a folder: topic and partition.</summary>
+    /// <summary>Returns the display name (topic and partition) of the replica in a directory.</summary>
     internal static string NameOf(string directory)
     {
         if (directory.EndsWith(WitnessSuffix, StringComparison.Ordinal)) return $"{NameOf(directory[..^WitnessSuffix.Length])} (witness)";

@@ -7,7 +7,7 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication;
 
-/// <summary>What the replication layer of one broker runs on; nothing of it is static, so several brokers fit in a process.</summary>
+/// <summary>The dependencies of a broker's replication layer. None is static, so several brokers can run in one process.</summary>
 public sealed class ReplicationEnvironment
 {
     /// <summary>The node's data directory, opened.</summary>
@@ -16,48 +16,48 @@ public sealed class ReplicationEnvironment
     /// <summary>The node's state journal, opened.</summary>
     public required StateJournal Journal { get; init; }
 
-    /// <summary>Where flushes are run.</summary>
+    /// <summary>Runs flushes.</summary>
     public required IFlushScheduler Flusher { get; init; }
 
-    /// <summary>Where cold reads and deletes are run.</summary>
+    /// <summary>Runs cold reads and deletions.</summary>
     public required IIoScheduler Io { get; init; }
 
-    /// <summary>Where batch buffers come from.</summary>
+    /// <summary>The pool of batch buffers.</summary>
     public required PayloadPool Payloads { get; init; }
 
-    /// <summary>The bound on what tail reads keep in memory.</summary>
+    /// <summary>The memory limit for the log tail caches.</summary>
     public required TailCacheBudget TailBudget { get; init; }
 
-    /// <summary>How messages reach peers.</summary>
+    /// <summary>Sends messages to peers.</summary>
     public required IPeerTransport Transport { get; init; }
 
-    /// <summary>Chance, injected.</summary>
+    /// <summary>The source of randomness.</summary>
     public required IRandom Random { get; init; }
 
     /// <summary>The clocks, wall and monotonic.</summary>
     public required TimeProvider Time { get; init; }
 
-    /// <summary>The clocks by which records and producers grow old; <see cref="Time"/> when null.</summary>
+    /// <summary>The clock for record retention and producer expiration; <see cref="Time"/> if null.</summary>
     public TimeProvider? Calendar { get; init; }
 
-    /// <summary>Where log lines go.</summary>
+    /// <summary>The logger factory.</summary>
     public required ILoggerFactory Loggers { get; init; }
 
     /// <summary>
-    /// Up to where each log is known to have been durable, from <see cref="Checkpoint"/> as it was found at this start; empty when nothing is.
-    /// After an unclean stop it may be used only if <see cref="Checkpoint"/> was set in the run before.
+    /// The durable position of each log, as loaded from <see cref="Checkpoint"/> at startup; may be empty. After an unclean shutdown it is valid only
+    /// if <see cref="Checkpoint"/> was set in the previous run.
     /// </summary>
     public IReadOnlyDictionary<RaftGroupId, LogCheckpoint> Checkpoints { get; init; } = new Dictionary<RaftGroupId, LogCheckpoint>();
 
     /// <summary>
-    /// The node's record of how far logs are durable: rewritten every <see cref="ReplicationOptions.CheckpointInterval"/>, and told before
-    /// entries it vouches for are dropped. Null when there is none; then no file of an earlier run may be left either.
+    /// The checkpoint file of durable log positions. It is rewritten every <see cref="ReplicationOptions.CheckpointInterval"/>, and updated before
+    /// entries that it covers are dropped. If null, no checkpoint file from an earlier run may exist.
     /// </summary>
     public RecoveryCheckpoint? Checkpoint { get; init; }
 
-    /// <summary>Who counts what happens; null for nobody.</summary>
+    /// <summary>Receives events for metrics; may be null.</summary>
     public IReplicationObserver? Observer { get; init; }
 
-    /// <summary>Bounds and times.</summary>
+    /// <summary>The limits and timeouts.</summary>
     public ReplicationOptions Options { get; init; } = new();
 }

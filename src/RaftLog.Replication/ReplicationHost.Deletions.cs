@@ -3,20 +3,19 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication;
 
-/// <content>Replicas whose topics are deleted by a committed record.</content>
+/// <content>Deletes the replicas of topics whose deletion is committed.</content>
 /// <remarks>
-/// They go in two steps. At once the partition can no longer be found, takes no requests, and answers those that wait. Its files are closed and
-/// thrown away afterwards, a few partitions at a time, on an I/O thread that other work gets in between. What a crash leaves is still in the node's
-/// journal, and goes when it is asked for again.
+/// Deletion has two steps. First the partition is unregistered, rejects new requests and fails waiting requests. Then an I/O thread closes and
+/// removes its files, a few partitions per job. After a crash the state journal still lists the replica, so the deletion can be repeated.
 /// </remarks>
 public sealed partial class ReplicationHost
 {
     private readonly Deletions _deletions;
 
-    /// <summary>Replicas given to <see cref="DeletePartitions"/> are gone. Raised on an I/O thread; must not block.</summary>
+    /// <summary>Raised on an I/O thread when replicas passed to <see cref="DeletePartitions"/> are removed. Handlers must not block.</summary>
     public event Action? PartitionsDeleted;
 
-    /// <summary>How many deleted partitions still have files in use.</summary>
+    /// <summary>The number of deleted replicas whose files have not been removed yet.</summary>
     public int LeavingCount => _deletions.Count;
 
     /// <summary>Deletes one partition, see <see cref="DeletePartitions"/>.</summary>
@@ -26,8 +25,8 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>
-    /// Ends partitions whose topics are deleted by a committed record, open or left by an earlier run. When this returns nobody finds them;
-    /// their folders go to the trash soon after. What this node never had, and what is on its way already, is passed over.
+    /// Deletes the partitions of deleted topics, whether open or left by an earlier run. They are unregistered on return, and their directories move
+    /// to the trash soon after. Partitions that are unknown or already being deleted are skipped.
     /// </summary>
     public void DeletePartitions(IEnumerable<(RaftGroupId Id, TopicPartition Name)> partitions)
     {
@@ -45,7 +44,7 @@ public sealed partial class ReplicationHost
         _deletions.GoOn();
     }
 
-    /// <summary>Goes on with deletions, also with those that failed.</summary>
+    /// <summary>Resumes pending deletions and retries failed deletions.</summary>
     internal void RetryDeletions() => _deletions.Retry();
 
     private void ReportDeletions()

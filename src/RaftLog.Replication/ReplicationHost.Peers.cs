@@ -5,26 +5,23 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication;
 
-/// <content>The host among its peers: what the transport delivers, the ticks, and what one broker has to say to all its groups.</content>
+/// <content>Peer message delivery, ticks, and broker-wide notifications to all groups.</content>
 public sealed partial class ReplicationHost
 {
-    /// <summary>
-    /// Says who the other brokers of the cluster are: heartbeats go to them, and from then on their silence counts and idle groups sleep.
-    /// Any thread.
-    /// </summary>
+    /// <summary>Sets the cluster's other brokers, which enables node heartbeats, failure detection and quiescing. Thread-safe.</summary>
     public void SetPeers(IReadOnlyCollection<NodeId> peers)
     {
         ArgumentNullException.ThrowIfNull(peers);
         _watch.SetPeers(peers.Where(peer => peer != _environment.Directory.NodeId));
     }
 
-    /// <summary>A broker lives; any thread.</summary>
+    /// <summary>Handles a node heartbeat. Thread-safe.</summary>
     public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) => _watch.Heard(from, incarnation, digest);
 
-    /// <summary>A broker says one step of falling asleep; any thread.</summary>
+    /// <summary>Handles a message of the quiescence protocol. Thread-safe.</summary>
     public void SleepReceived(NodeId from, Guid incarnation, SleepStep step, in SleepTie tie)
     {
-        // Of a copy and a witness one at most is a member, and the other does nothing.
+        // If both a full replica and a witness are open, at most one is a member; the other ignores the message.
         if (Find(tie.Group) is { } copy) Take(copy, from, incarnation, step, tie);
         if (_witnesses.Find(tie.Group) is { } witness) Take(witness, from, incarnation, step, tie);
     }
@@ -36,13 +33,13 @@ public sealed partial class ReplicationHost
             case SleepStep.Offer: group.Sleep.Offered(from, incarnation, tie); break;
             case SleepStep.Agreed: group.Sleep.Agreed(from, tie); break;
             case SleepStep.Woke: group.Sleep.FollowerWoke(tie); break;
-            default: break; // A step of a later version: doing nothing keeps the group awake.
+            default: break; // Ignore a step from a later version; the group stays awake.
         }
     }
 
     /// <summary>
-    /// Messages to a peer were dropped, or its connection broke; any thread. Its groups' leaders send again when it answers, and when it stays
-    /// silent the groups it leads look for another leader.
+    /// Reports dropped messages or a broken connection to a peer. Local leaders resend when the peer responds. If it stays silent, the groups it
+    /// leads hold elections. Thread-safe.
     /// </summary>
     public void PeerUnreachable(NodeId peer)
     {
@@ -53,8 +50,8 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>
-    /// Gives a message from a peer to its group; any thread. One reference on each entry's payload and on
-    /// <see cref="RaftMessage.Chunk"/> is taken over, whatever the outcome.
+    /// Delivers a peer's message to its group. Always takes ownership of one reference to each entry's payload and to
+    /// <see cref="RaftMessage.Chunk"/>. Thread-safe.
     /// </summary>
     /// <returns>False when the group is not open here: the message is dropped.</returns>
     public bool Deliver(RaftGroupId group, in RaftMessage message, LogEntry[] entries)
@@ -73,10 +70,10 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>
-    /// Hands all leaderships to replicas that keep up, and refuses new ones until the host is disposed: before a stop. Reads and writes go on
-    /// meanwhile. A group whose only replica in sync is here stays.
+    /// Prepares for shutdown: transfers all leaderships to in-sync replicas, and declines new leaderships until the host is disposed. Reads and
+    /// writes continue. A group with no other in-sync replica keeps its leader.
     /// </summary>
-    /// <returns>How many groups are still led here.</returns>
+    /// <returns>The number of multi-replica groups that this broker still leads.</returns>
     public Task<int> DrainAsync(TimeSpan timeout)
     {
         var drain = new Drain(_environment.Time.GetTimestamp(), timeout);
@@ -86,7 +83,7 @@ public sealed partial class ReplicationHost
         return drain.Completion.Task;
     }
 
-    /// <summary>On the tick timer; a tick that is still at work is not overtaken by the next.</summary>
+    /// <summary>Runs on the tick timer. Skips the tick if the previous tick is still running.</summary>
     private void Tick()
     {
         if (Interlocked.Exchange(ref _isTicking, 1) != 0) return;
@@ -118,7 +115,7 @@ public sealed partial class ReplicationHost
         }
     }
 
-    /// <summary>Groups of one replica cannot be handed to anybody.</summary>
+    /// <summary>Excludes single-replica groups, whose leadership cannot be transferred.</summary>
     private int CountLedWithOthers() => AllReplicas().Count(group => group.IsLedWithOthers);
 
     private void TellLeadersOfLiveness()
@@ -129,7 +126,7 @@ public sealed partial class ReplicationHost
         }
     }
 
-    /// <summary>Followers look for another leader; leaders, also those that sleep, no longer count on what they know of the broker's replicas.</summary>
+    /// <summary>The lost broker's followers start elections. Local leaders, even if quiesced, mark that broker's replicas as lost.</summary>
     private void TellReplicasOfLoss(NodeId broker)
     {
         foreach (var replica in AllReplicas().Where(static replica => replica.IsLedWithOthers)) replica.Members.BrokerLost(broker);

@@ -7,10 +7,10 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;
 
-/// <content>Replicas that have stopped, and are opened anew while the broker runs.</content>
+/// <content>Reopens stopped replicas while the broker runs.</content>
 /// <remarks>
-/// One that is damaged and has others starts with an empty log, which its leader fills. One whose log the disk has failed, or did not give back, comes back as
-/// by a restart, from what can be written once more, after a pause.
+/// A corrupt replica that has peers reopens with an empty log, which its leader refills. After a disk write or read failure, a replica reopens with
+/// backoff and recovers as on a restart, keeping the data that can be rewritten.
 /// </remarks>
 public sealed partial class ReplicationHost
 {
@@ -18,7 +18,7 @@ public sealed partial class ReplicationHost
     private readonly ReopeningPauses _pauses;
     private int _isReopening;
 
-    /// <summary>Opens what is due, on an I/O thread of its own: writing a segment again takes a while.</summary>
+    /// <summary>Reopens the replicas that are due, in a separate I/O job because rewriting a segment is slow.</summary>
     internal void ReopenWhatIsDue()
     {
         if (_owed.IsEmpty || Interlocked.Exchange(ref _isReopening, 1) != 0) return;
@@ -95,7 +95,7 @@ public sealed partial class ReplicationHost
         replica.Replace(_reopenings[replica.Id](damage, damage is null ? replica.Replica.Care.LastOpenLog : null));
     }
 
-    /// <param name="Damage">Null when the disk has failed the log.</param>
-    /// <param name="DueAt">By the monotonic clock.</param>
+    /// <param name="Damage">The corruption; null after a disk failure.</param>
+    /// <param name="DueAt">A monotonic timestamp.</param>
     private readonly record struct OwedReopening(LogDamage? Damage, long DueAt);
 }

@@ -15,12 +15,8 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication;
 
-/// <summary>
-/// All Raft groups of one broker: opens and closes them, gives them their ticks, looks after retention, disk space and the clock.
-/// </summary>
-/// <remarks>
-/// Lookups and what the transport delivers may come from any thread. Opening and closing block on the disk, so they belong on threads that may.
-/// </remarks>
+/// <summary>Hosts all Raft groups of a broker: opens, closes and ticks them, enforces retention, and monitors disk space and the clock.</summary>
+/// <remarks>Lookups and message delivery are thread-safe. Opening and closing do disk I/O, so call them only on threads that may block.</remarks>
 public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
 {
     private readonly ReplicationEnvironment _environment;
@@ -93,25 +89,25 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <summary>Deadlines of parked requests.</summary>
     public DeadlineWheel Deadlines { get; }
 
-    /// <summary>Whether the replicas here are to be trusted with their votes.</summary>
+    /// <summary>Marks replicas as suspect after a data directory rollback.</summary>
     public DirectoryDoubt Doubt { get; }
 
-    /// <summary>Partitions that go on from one replica because their majority is lost for good.</summary>
+    /// <summary>Recovers partitions from one replica after a permanent loss of the majority.</summary>
     public Survivors Survivors { get; }
 
     /// <summary>Compacts the logs.</summary>
     public Cleaner Cleaner => _services.Cleaner;
 
-    /// <summary>Looks at the disk, the clock and what is too old at once, and not within a second; for tests that have changed one of them.</summary>
+    /// <summary>Runs the periodic disk, clock and retention checks immediately. For tests.</summary>
     public Task CareNowAsync() => _care.RunAsync();
 
     /// <summary>The open partitions, in no particular order.</summary>
     public IEnumerable<Partition> Partitions => _partitions.Select(p => p.Value);
 
-    /// <summary>The groups that hold state machines of our own.</summary>
+    /// <summary>The replicas of internal state machines.</summary>
     public IEnumerable<StateMachineReplica> StateMachineReplicas => _stateMachineReplicas.Select(g => g.Value);
 
-    /// <summary>Room on the data directory's file system, as of the last look; null before the first.</summary>
+    /// <summary>The space on the data directory's file system at the last check; null before the first check.</summary>
     public DiskSpace? Space
     {
         get
@@ -126,8 +122,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     }
 
     /// <summary>
-    /// There are reports where there were none: take them with <see cref="TakeReports"/>. Raised on any thread, pumps' included; handlers must
-    /// not block.
+    /// Raised when reports become available from <see cref="TakeReports"/>. May be raised on any thread, including a pump's; handlers must not block.
     /// </summary>
     public event Action? ReportsPending
     {
@@ -136,40 +131,40 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     }
 
     /// <summary>
-    /// False after the wall clock has jumped, or the machine slept, until the clock is back or has gone on evenly for a while
-    /// (<see cref="ReplicationOptions.ClockSettlingTime"/>): nothing is to be deleted for its age.
+    /// False after a wall-clock jump or system suspend, until the clock jumps back or runs steadily for
+    /// <see cref="ReplicationOptions.ClockSettlingTime"/>. Nothing may be deleted by age while this is false.
     /// </summary>
     public bool IsClockTrusted => _services.IsClockTrusted;
 
-    /// <summary>How often retention looks for segments that may go; at first what the options say. Any thread.</summary>
+    /// <summary>The interval between retention checks, initialized from the options. Thread-safe.</summary>
     public TimeSpan RetentionInterval
     {
         get => new(Volatile.Read(ref _retentionInterval));
         set => Volatile.Write(ref _retentionInterval, value.Ticks);
     }
 
-    /// <summary>How many of the open groups sleep: they are not ticked and send nothing.</summary>
+    /// <summary>The number of quiesced groups, which get no ticks and send no messages.</summary>
     public int SleepingCount => _watch.SleepingCount;
 
-    /// <summary>How many of the partitions led here are being moved to other brokers.</summary>
+    /// <summary>The number of locally led partitions that are being reassigned.</summary>
     public int MovesUnderWay => _services.Moves;
 
-    /// <summary>How many entries of the partitions led here the replicas on each other broker lack, as of the last tick.</summary>
+    /// <summary>Each follower broker's total lag in entries for locally led partitions, as of the last tick.</summary>
     public IReadOnlyList<(NodeId Follower, long Entries)> FollowerLags => _services.Lags.List();
 
-    /// <summary>How many groups are ticked.</summary>
+    /// <summary>The number of groups that get ticks.</summary>
     public int AwakeCount => _services.Awake.Count;
 
-    /// <summary>The other brokers that are heard, in the order of their numbers.</summary>
+    /// <summary>The other brokers whose heartbeats are current, sorted by id.</summary>
     public IReadOnlyList<NodeId> AlivePeers => _watch.Alive;
 
     /// <summary>
-    /// True once <see cref="Stop"/> has made everything durable. Otherwise the stop is none that replicas which acknowledge from memory may be
-    /// trusted after: the mark of a clean stop must not be left.
+    /// True once <see cref="Stop"/> has made all logs durable. Otherwise the clean-shutdown marker must not be written, because replicas that
+    /// acknowledge from memory may have lost entries.
     /// </summary>
     public bool IsStoppedDurably => _isStopped && !_hasLeftUnsynced;
 
-    /// <summary>False while produces are refused because the disk has less room than the reserve.</summary>
+    /// <summary>False while produces are rejected because of low disk space.</summary>
     public bool AcceptsProduces => !_services.IsOutOfDiskSpace;
 
     /// <summary>Finds an open partition by name.</summary>
@@ -179,27 +174,27 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public bool TryGet(RaftGroupId id, [NotNullWhen(true)] out Partition? partition) => _partitions.TryGetValue(id, out partition);
 
     /// <summary>
-    /// Notes that a produced batch is about to be refused with an error that clients retry because its partition is not open (yet). What was
-    /// sent behind it is refused alike once the partition is open. Look for the partition again afterwards: it may have been opened meanwhile.
+    /// Records that a batch is about to get a retriable error because its partition is not open. Once the partition opens, the producer's later
+    /// batches are rejected until the retry arrives. Look the partition up again afterwards, since it may have just opened.
     /// </summary>
     /// <param name="id">The partition.</param>
-    /// <param name="producerId">Negative for a producer that is not idempotent: nothing is noted.</param>
-    /// <param name="producerEpoch">Its epoch.</param>
+    /// <param name="producerId">Negative for a non-idempotent producer, which is ignored.</param>
+    /// <param name="producerEpoch">The producer epoch.</param>
     /// <param name="baseSequence">The batch's first sequence number.</param>
     public void NoteRefusal(RaftGroupId id, long producerId, short producerEpoch, int baseSequence) =>
         _services.Unopened.Add(id, producerId, producerEpoch, baseSequence);
 
-    /// <summary>Opens this broker's replica of a partition, creating it when the journal says that it was never here. Blocks.</summary>
+    /// <summary>Opens this broker's replica of a partition, creating it if the journal has no record of it. Blocks.</summary>
     /// <param name="id">Topic id and partition.</param>
-    /// <param name="name">Its name.</param>
+    /// <param name="name">The partition's name.</param>
     /// <param name="voters">
-    /// The voters it was created with, also when others have taken their places since: they are in force until the log says otherwise. On this
-    /// broker the replica's uuid is that of the data directory. The first of them campaigns at once when the partition is new.
+    /// The partition's initial voters, even if they were since replaced; they apply until the log has a newer configuration. The local replica's UUID
+    /// is that of the data directory. In a new partition, the first voter campaigns immediately.
     /// </param>
     /// <param name="settings">The topic's configuration.</param>
-    /// <param name="reported">The members that a leader has reported, for a log that is damaged and cannot say who they are; null when nobody has.</param>
-    /// <param name="reportedIndex">The entry that made them members: a log that knows of a later change is believed; null when that is not known.</param>
-    /// <param name="electionFloor">The epoch of the leader that reported, with that index; see <see cref="RestoredState.ElectionFloor"/>.</param>
+    /// <param name="reported">The membership reported by a leader, or null. Used if a corrupt log cannot provide it.</param>
+    /// <param name="reportedIndex">That configuration's log index; null if unknown. A newer configuration in the log takes precedence.</param>
+    /// <param name="electionFloor">The reporting leader's epoch and that index; see <see cref="RestoredState.ElectionFloor"/>.</param>
     public Partition OpenPartition(
         RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters, PartitionSettings settings, RaftConfiguration? reported = null,
         LogIndex? reportedIndex = null, LogPosition? electionFloor = null)
@@ -233,20 +228,20 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         return replica;
     }
 
-    /// <summary>Adds what the partitions led here have to tell the controller since the last call; false when that is nothing. Any thread.</summary>
+    /// <summary>Adds the leader reports for the controller queued since the last call. Returns false if there are none. Thread-safe.</summary>
     public bool TakeReports(List<PartitionReport> reports)
     {
         ArgumentNullException.ThrowIfNull(reports);
         return _services.Reports.Take(reports);
     }
 
-    /// <summary>Has every partition led here report again: there is a new controller. Any thread.</summary>
+    /// <summary>Makes every locally led partition report again, for a new controller. Thread-safe.</summary>
     public void ReportAll()
     {
         foreach (var (_, partition) in _partitions) partition.ReportAgain();
     }
 
-    /// <summary>Takes over a topic's altered configuration.</summary>
+    /// <summary>Applies a topic's changed configuration.</summary>
     public static void Configure(Partition partition, PartitionSettings settings)
     {
         ArgumentNullException.ThrowIfNull(partition);
@@ -256,29 +251,25 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     }
 
     /// <summary>
-    /// Says how many bytes per second this broker's leaders may send, all together, to new replicas that are behind; null for what the options say.
-    /// Moves under way follow it. Any thread.
+    /// Sets the total bytes per second that local leaders may send to lagging new replicas; null restores the configured value. Also applies to
+    /// reassignments in progress. Thread-safe.
     /// </summary>
     public void LimitCatchUp(long? bytesPerSecond) =>
         _services.CatchUpBytesPerTick = _environment.Options.PerTick(bytesPerSecond ?? _environment.Options.CatchUpBytesPerSecond);
 
-    /// <summary>
-    /// Says how long partitions remember an idempotent producer they hear nothing of (<c>producer.id.expiration.ms</c>), instead of what the options say.
-    /// Any thread.
-    /// </summary>
+    /// <summary>Overrides the idle time after which producer state expires (<c>producer.id.expiration.ms</c>). Thread-safe.</summary>
     public void ExpireProducersAfter(TimeSpan silence) => _producerLimits.ExpirationMs = (long)silence.TotalMilliseconds;
 
     /// <summary>
-    /// Closes a partition and moves its folder to the trash, because the group's leader reported a committed configuration without this replica.
-    /// The replica is not forgotten: what it voted and acknowledged still counts among those that have not heard of its leaving. Should it come
-    /// back, it is refilling until a leader has filled it. Blocks.
+    /// Closes a partition and moves its directory to the trash, because the leader reported a committed configuration without this replica. The
+    /// journal record is kept, since members that have not seen the removal still count this replica's votes and acknowledgements. If the replica
+    /// rejoins, it starts as a refilling replica. Blocks.
     /// </summary>
     /// <param name="id">The partition.</param>
-    /// <param name="reportedIn">The term of the leader that reported.</param>
-    /// <param name="excludedAt">Where that configuration is in the group's log.</param>
+    /// <param name="reportedIn">The term of the leader that reported the configuration.</param>
+    /// <param name="excludedAt">The log index of that configuration.</param>
     /// <returns>
-    /// False when nothing was done: the replica is not open, or knows of a later configuration that has it again, in which it may have
-    /// acknowledged entries already.
+    /// False if nothing was deleted: the replica is not open, or it is a member of a later configuration and may already have acknowledged entries.
     /// </returns>
     public bool DeleteExcluded(RaftGroupId id, Term reportedIn, LogIndex excludedAt)
     {
@@ -289,31 +280,29 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         return true;
     }
 
-    /// <summary>
-    /// The groups that this node has ever made a replica or a witness of and whose topics it has not seen deleted, open or not, moved away or not.
-    /// </summary>
+    /// <summary>Lists every group that has had a local replica or witness, even if closed or reassigned away, until its topic is deleted.</summary>
     public IEnumerable<RaftGroupId> ListReplicas() =>
         _environment.Journal.ListReplicas().Select(static r => r.Key.IsForWitness ? r.Key.ForWitness : r.Key).Distinct();
 
-    /// <summary>Copies that are not open and may have left something on the disk.</summary>
+    /// <summary>Lists the full replicas that are not open and may still have data on disk.</summary>
     public IReadOnlyList<RaftGroupId> ListLeftovers() => [.. _environment.Journal.ListReplicas()
         .Where(r => !r.Key.IsForWitness && !ExcludedReplicas.IsEmptied(r.Value) && !_partitions.ContainsKey(r.Key) && !_stateMachineReplicas.ContainsKey(r.Key))
         .Select(static r => r.Key)];
 
-    /// <summary>Frees what deleted replicas still take, also those of an earlier process that did not get to it; blocks nobody.</summary>
+    /// <summary>Empties the trash in the background, including replicas left by an earlier process.</summary>
     public void PurgeTrashSoon() => _environment.Io.TryRun(new DelegateIoJob(() => _environment.Directory.PurgeTrash()));
 
-    /// <summary>Runs retention over all partitions now, as the host does from time to time; completes when what it trims is committed.</summary>
+    /// <summary>Runs the periodic retention check on all partitions now. Completes when the trims are committed.</summary>
     public Task EnforceRetentionAsync() => _care.EnforceRetentionAsync();
 
-    /// <summary>Closes every group; what was appended is flushed first. Call once nothing is produced any more. Blocks.</summary>
-    /// <returns>Where each log ends, of those whose every byte is durable.</returns>
+    /// <summary>Flushes and closes every group. Call after produces have stopped. Blocks.</summary>
+    /// <returns>The end position of each log that is fully durable.</returns>
     public IReadOnlyDictionary<RaftGroupId, LogCheckpoint> Stop()
     {
         var checkpoints = new ConcurrentDictionary<RaftGroupId, LogCheckpoint>();
         if (_isStopped) return checkpoints;
 
-        // A replica that is just being opened anew is closed with the others.
+        // Wait for a replica that is being reopened, so that it is closed with the others.
         lock (_replaceLock) _isStopped = true;
         _ticks.Dispose();
         _care.Dispose();
@@ -338,22 +327,22 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         Deadlines.Dispose();
     }
 
-    /// <summary>Lets logs sync in the background what was acknowledged from memory.</summary>
+    /// <summary>Triggers background fsyncs of entries acknowledged from memory.</summary>
     internal void TickLogs(long nowMs)
     {
         foreach (var partition in Partitions) partition.Replica.Store.Tick(nowMs);
     }
 
-    /// <summary>Counts the producers that are remembered, so that partitions forget some earlier when there are too many.</summary>
+    /// <summary>Checks the broker-wide producer limit, above which partitions evict producers early.</summary>
     internal void CountProducers() => _producerLimits.IsCrowded = Partitions.Sum(static partition => (long)partition.ProducerCount) > ProducerLimits.BrokerMax;
 
-    /// <summary>While draining or refusing writes, leaders hand over, also those of sleeping groups.</summary>
+    /// <summary>Makes all leaders, even if quiesced, consider a transfer. Used when draining or when the disk is full.</summary>
     internal void ReconsiderLeading()
     {
         foreach (var replica in AllReplicas()) replica.Handover.Reconsider();
     }
 
-    /// <summary>What each log reports as durable at the moment it is enumerated.</summary>
+    /// <summary>Lazily enumerates each log's current durable position.</summary>
     internal IEnumerable<(RaftGroupId Group, LogCheckpoint Entry)> TakeCheckpoints()
     {
         foreach (var replica in AllReplicas())
@@ -362,7 +351,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         }
     }
 
-    /// <summary>True when some log is durable further than the file says.</summary>
+    /// <summary>True if any log's durable position differs from the checkpoint file.</summary>
     internal bool HaveLogsGrown(RecoveryCheckpoint checkpoint) =>
         TakeCheckpoints().Any(log => !checkpoint.TryGet(log.Group, out var known) || known != log.Entry);
 

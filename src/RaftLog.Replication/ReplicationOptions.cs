@@ -3,94 +3,99 @@ using RaftLog.Replication.Compaction;
 
 namespace RaftLog.Replication;
 
-/// <summary>Bounds and times of the replication layer.</summary>
+/// <summary>The limits and timeouts of the replication layer.</summary>
 public sealed record ReplicationOptions
 {
-    /// <summary>One tick of Raft's abstract time.</summary>
+    /// <summary>The duration of one Raft tick.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Silence after which a follower campaigns; randomized up to twice this.</summary>
+    /// <summary>The time without leader contact after which a follower campaigns; randomized up to twice this value.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(600);
 
     /// <summary>Interval of heartbeats.</summary>
     public TimeSpan Heartbeat { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// A group with nothing to do for this long falls asleep: it is not ticked and sends nothing until somebody needs it.
-    /// <see cref="Timeout.InfiniteTimeSpan"/> keeps all groups awake.
+    /// The idle time after which a group quiesces: it gets no ticks and sends nothing until it is needed. <see cref="Timeout.InfiniteTimeSpan"/>
+    /// keeps all groups awake.
     /// </summary>
     public TimeSpan SleepAfter { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// A follower that has not held, for this long, what its leader's log ended with is reported as out of sync
-    /// (<c>replica.lag.time.max.ms</c>).
-    /// </summary>
+    /// <summary>A follower that has not caught up to the leader's log end for this long leaves the ISR (<c>replica.lag.time.max.ms</c>).</summary>
     public TimeSpan ReplicaLagMax { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often a leader looks whether another replica is preferred as leader; the first time after a random part of it.</summary>
+    /// <summary>The interval between preferred-leader checks. The first check runs after a random fraction of the interval.</summary>
     public TimeSpan LeaderRebalanceInterval { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a broker must run without a restart or missed heartbeats before it gets its preferred leaderships back.</summary>
+    /// <summary>The time that a broker must run without a restart or missed heartbeats before it regains its preferred leaderships.</summary>
     public TimeSpan PreferredLeaderDelay { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long <see cref="Partitions.Partition.DeferPreferredLeader"/> holds a leadership at most. It covers a rebalance that waits for a dead member's
-    /// session, which is 45 s by default.
+    /// The maximum time that <see cref="Partitions.Partition.DeferPreferredLeader"/> delays a transfer. It covers a consumer group rebalance that
+    /// waits for a dead member's session timeout (45 s by default).
     /// </summary>
     public TimeSpan PreferredLeaderDeferralMax { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Bytes per second that this broker's leaders send, all together, to new replicas that are behind; see <see cref="ReplicationHost.LimitCatchUp"/>.</summary>
+    /// <summary>
+    /// The total bytes per second that local leaders may send to lagging new replicas; see <see cref="ReplicationHost.LimitCatchUp"/>.
+    /// </summary>
     public long CatchUpBytesPerSecond { get; init; } = 100_000_000;
 
-    /// <summary>Leaders of this broker that hand over at the same time at most.</summary>
+    /// <summary>The maximum number of concurrent leadership transfers on this broker.</summary>
     public int HandoversMax { get; init; } = 64;
 
-    /// <summary>How much snapshot state this broker's leaders hold in memory to send, all together, in bytes; one is always held.</summary>
+    /// <summary>The broker's memory limit for outgoing snapshots, in bytes. One snapshot of any size is always allowed.</summary>
     public long OutgoingSnapshotBytesMax { get; init; } = 64 << 20;
 
-    /// <summary>Bytes a leader may have appended that are not committed, or not on its own disk, per group; produces beyond wait.</summary>
+    /// <summary>The per-group limit on a leader's bytes that are uncommitted or not on its disk. Further produces wait.</summary>
     public long UncommittedBytesMax { get; init; } = 64 << 20;
 
-    /// <summary>The same for all groups of the broker together. An idle group may still append one batch, a large one only up to twice this.</summary>
+    /// <summary>
+    /// The broker-wide limit on those bytes. An idle group may still append one batch; a large batch only while the total is below twice this limit.
+    /// </summary>
     public long UncommittedBytesTotalMax { get; init; } = 256 << 20;
 
-    /// <summary>Bytes that all replicas may hold unwritten before followers drop records, with the same exception. The leader sends them again.</summary>
+    /// <summary>
+    /// The broker-wide limit on unwritten bytes, with the same exception for idle groups. Above it, followers drop records, which the leader resends.
+    /// </summary>
     public long UnwrittenBytesTotalMax { get; init; } = 1 << 30;
 
     /// <summary>
-    /// How many bytes are appended to a group at most before its state is saved again: what a start reads of each log after a kill, and more or less
-    /// what a truncation does.
+    /// The number of appended bytes after which a group's state is saved again. This bounds the replay after a crash and, roughly, after a
+    /// truncation.
     /// </summary>
     public long StateIntervalBytes { get; init; } = 64 << 20;
 
-    /// <summary>How often retention looks for segments that may go.</summary>
+    /// <summary>The interval between retention checks.</summary>
     public TimeSpan RetentionInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>What is spent on compaction, until <see cref="Compaction.Cleaner.Options"/> says otherwise.</summary>
+    /// <summary>The initial value of <see cref="Compaction.Cleaner.Options"/>.</summary>
     public CleanerOptions Cleaner { get; init; } = new();
 
-    /// <summary>How often free disk space, the clock and checkpoints are looked after.</summary>
+    /// <summary>The interval between maintenance rounds (disk space, clock and checkpoints).</summary>
     public TimeSpan CareInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often the node's checkpoint is rewritten when logs have grown.</summary>
+    /// <summary>The interval at which the checkpoint is rewritten if logs have grown.</summary>
     public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Below this much free disk produces are refused (at most 5 % of the file system).</summary>
+    /// <summary>The free disk space below which produces are rejected, capped at 5 % of the file system.</summary>
     public long FreeDiskBytesMin { get; init; } = 1L << 30;
 
-    /// <summary>How long a partition remembers an idempotent producer it hears nothing of (<c>producer.id.expiration.ms</c>).</summary>
+    /// <summary>The idle time after which an idempotent producer's state expires (<c>producer.id.expiration.ms</c>).</summary>
     public TimeSpan ProducerExpiration { get; init; } = TimeSpan.FromDays(1);
 
-    /// <summary>How many aborted transactions a partition keeps in memory and in a snapshot: 2 MiB. Older ones are found in the log.</summary>
+    /// <summary>
+    /// The number of aborted transactions that a partition keeps in memory and in snapshots (2 MiB). Older ones are read from the log.
+    /// </summary>
     internal int AbortedTransactionsMax { get; init; } = 65_536;
 
-    /// <summary>Alters what the core is given, for simulations with small windows.</summary>
+    /// <summary>Adjusts the Raft core's options, for simulations with small windows.</summary>
     internal Func<RaftOptions, RaftOptions> TuneRaft { get; init; } = static options => options;
 
-    /// <summary>False closes one group after the other on the thread that stops, in simulations, where order is everything.</summary>
+    /// <summary>If false, groups are closed sequentially on the calling thread, which keeps simulations deterministic.</summary>
     internal bool ClosesInParallel { get; init; } = true;
 
-    /// <summary>How many rounds over what was posted one thread makes before it hands a group to the thread pool, which a simulation must never do.</summary>
+    /// <summary>The number of pump rounds that a thread runs before handing the group to the thread pool. Simulations must never reach it.</summary>
     internal int DrainRoundsMax { get; init; } = 4;
 
     internal long PerTick(long bytesPerSecond) => Math.Max(1, (long)(bytesPerSecond * TickInterval.TotalSeconds));
@@ -99,12 +104,15 @@ public sealed record ReplicationOptions
 
     internal int HeartbeatTicks => Math.Clamp((int)(Heartbeat / TickInterval), 1, ElectionTimeoutTicks - 1);
 
-    /// <summary>A broker whose connection broke and that is silent for two heartbeats more is gone.</summary>
+    /// <summary>After a broken connection, a broker is considered dead if it stays silent for two heartbeat intervals.</summary>
     internal int BrokenSilenceTicks => Math.Min(2 * HeartbeatTicks, ElectionTimeoutTicks);
 
-    /// <summary>How far the wall clock may move against the monotonic one before nothing is deleted by age for a while.</summary>
+    /// <summary>The deviation of the wall clock from the monotonic clock above which age-based deletion is suspended.</summary>
     public TimeSpan ClockDeviationMax { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>How long the wall clock must go on evenly after a jump before things are deleted by age again; a day at least when it jumped ahead by more than a day.</summary>
+    /// <summary>
+    /// The time that the wall clock must run steadily after a jump before age-based deletion resumes. At least a day after a forward jump of more
+    /// than a day.
+    /// </summary>
     public TimeSpan ClockSettlingTime { get; init; } = TimeSpan.FromMinutes(10);
 }

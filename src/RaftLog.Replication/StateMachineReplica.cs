@@ -7,12 +7,11 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// This broker's replica of a group that replicates a state machine of our own (the cluster's metadata) instead of record batches. A witness is one as
-/// well, without a state.
+/// This broker's replica of a group that replicates an internal state machine (the cluster metadata) instead of record batches. Witnesses also use
+/// this class, with an empty state.
 /// </summary>
 /// <remarks>
-/// A replica that turns out to be damaged is opened anew with an empty log, which its leader fills: whoever holds this object holds the new
-/// one from then on.
+/// A corrupt replica is reopened with an empty log, which its leader refills. This object stays valid and refers to the reopened replica.
 /// </remarks>
 public sealed class StateMachineReplica
 {
@@ -33,29 +32,28 @@ public sealed class StateMachineReplica
         _status = _opening.Current();
     }
 
-    /// <summary>Which group this is.</summary>
+    /// <summary>The group's id.</summary>
     public RaftGroupId Id { get; }
 
-    /// <summary>What is known of the group now.</summary>
+    /// <summary>The replica's current status.</summary>
     public StateMachineReplicaStatus Status => Volatile.Read(ref _status);
 
-    /// <summary>Completes when this replica first leads with an entry of its own term committed; fails when the group stops before.</summary>
+    /// <summary>Completes when this replica first becomes leader and commits in its term. Fails if the replica stops first.</summary>
     public Task Serving => _serving.Task;
 
-    /// <summary>What is wrong with this replica's log; null when nothing is.</summary>
+    /// <summary>The corruption in this replica's log, or null.</summary>
     public LogDamage? Damage => Replica.Store.Damage;
 
     internal RaftReplica Replica => Volatile.Read(ref _opening).Replica;
 
-    /// <summary>Changes who votes and who learns, when this replica leads; any thread. Accepted means begun.</summary>
+    /// <summary>Proposes a membership change on the leader. <c>Accepted</c> means that the change has started. Thread-safe.</summary>
     public Task<ProposeResult> ChangeConfigurationAsync(RaftConfigurationChange change) => Replica.Members.ChangeAsync(change);
 
-    /// <summary>Hands the leadership to another voter, when this replica has it; any thread. Accepted means begun.</summary>
+    /// <summary>Transfers leadership to another voter. <c>Accepted</c> means that the transfer has started. Thread-safe.</summary>
     public Task<ProposeResult> TransferLeadershipAsync(NodeId target) => Replica.Handover.TransferAsync(target);
 
     /// <summary>
-    /// Whether this replica leads. A quorum is asked after this call, because a leader that was cut off or paused may not know yet that another
-    /// leads.
+    /// Confirms with a quorum that this replica is still the leader. A partitioned or paused leader may not know that it was replaced.
     /// </summary>
     public async Task<bool> ConfirmLeadingAsync()
     {
@@ -64,16 +62,16 @@ public sealed class StateMachineReplica
         return Status is { CanServe: true } after && after.Term == before.Term;
     }
 
-    /// <summary>Runs a decision against the state machine, in the order of submission.</summary>
+    /// <summary>Runs a command against the state machine, in submission order.</summary>
     public void Submit(ReplicatedCommand decision) => Replica.Decisions.Submit(decision);
 
-    /// <summary>How far each member has come, as its leader knows it; empty when this replica does not lead.</summary>
+    /// <summary>Returns the progress of each member; empty on a non-leader.</summary>
     public Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() => Replica.Members.DescribeAsync();
 
-    /// <summary>Stops voting, leading and following, and closes the log. Blocks; not for pumps.</summary>
+    /// <summary>Stops the replica and closes its log. Blocks, so it must not run on a pump.</summary>
     public void Close() => Replica.Close(keepsState: false);
 
-    /// <summary>Has a replica that was opened anew take the place of one that has stopped. Blocks; not for pumps.</summary>
+    /// <summary>Replaces the stopped replica with a reopened instance. Blocks, so it must not run on a pump.</summary>
     internal void Replace(RecoveredReplica recovered)
     {
         var fresh = new Opening(this, recovered);
@@ -81,7 +79,7 @@ public sealed class StateMachineReplica
         fresh.Replica.Start();
     }
 
-    /// <summary>The replica as it was opened once.</summary>
+    /// <summary>One opened instance of the replica.</summary>
     private sealed class Opening : IReplicaListener
     {
         private readonly StateMachineReplica _owner;
@@ -117,12 +115,12 @@ public sealed class StateMachineReplica
 
         void IReplicaListener.DiskFilled()
         {
-            // Decisions are the group's own to answer.
+            // RaftReplica fails pending commands itself.
         }
 
         void IReplicaListener.RoundEnded()
         {
-            // One that was replaced has nothing to say any more.
+            // A replaced instance must not publish its status.
             if (Volatile.Read(ref _owner._opening) != this) return;
             var current = Current();
             if (current != _owner._status) Volatile.Write(ref _owner._status, current);
@@ -145,7 +143,7 @@ public sealed class StateMachineReplica
             ChangesVoters = Replica.Node.Configuration.IsJoint || Replica.Node.ConfigurationIndex > Replica.Node.CommitIndex,
         };
 
-        /// <summary>A snapshot stands before each segment, so old segments add nothing but a way back for slow followers.</summary>
+        /// <summary>Deletes old segments. Each segment starts with a snapshot, so old segments only help slow followers catch up.</summary>
         private void TrimLog()
         {
             var segments = Replica.Store.SegmentBoundaries;

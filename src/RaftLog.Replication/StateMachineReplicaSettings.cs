@@ -1,11 +1,13 @@
 namespace RaftLog.Replication;
 
-/// <summary>How the log of a <see cref="StateMachineReplica"/> is kept.</summary>
+/// <summary>The log settings of a <see cref="StateMachineReplica"/>.</summary>
 public sealed record StateMachineReplicaSettings
 {
-    /// <summary>A segment's size at which the next one is started, with a snapshot of the state before it.</summary>
+    /// <summary>The size at which a segment is rolled. Each new segment starts with a snapshot.</summary>
     public int SegmentBytes { get; init; } = 4 << 20;
 
-    /// <summary>How many segments are kept, the active one included; older ones go as soon as the snapshot after them is committed.</summary>
+    /// <summary>
+    /// The number of segments to keep, including the active segment. Older segments are deleted once the following snapshot is committed.
+    /// </summary>
     public int SegmentsKept { get; init; } = 2;
 }

@@ -4,14 +4,14 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication;
 
-/// <summary>What any thread may know of a <see cref="StateMachineReplica"/>, taken at one moment.</summary>
-/// <param name="Health">Whether it can be used.</param>
+/// <summary>A snapshot of a <see cref="StateMachineReplica"/>'s status, readable from any thread.</summary>
+/// <param name="Health">The replica's health.</param>
 /// <param name="CanServe">True for a leader that has committed an entry of its own term.</param>
-/// <param name="Leader">The leader it knows of.</param>
-/// <param name="Term">The term in force.</param>
+/// <param name="Leader">The known leader.</param>
+/// <param name="Term">The current term.</param>
 /// <param name="CommitIndex">The last committed index (inclusive).</param>
 /// <param name="LastIndex">The last appended index (inclusive).</param>
-/// <param name="Configuration">Who votes and who learns.</param>
+/// <param name="Configuration">The voters and learners.</param>
 public sealed record StateMachineReplicaStatus(
     PartitionHealth Health,
     bool CanServe,
@@ -21,12 +21,12 @@ public sealed record StateMachineReplicaStatus(
     LogIndex LastIndex,
     RaftConfiguration Configuration)
 {
-    /// <summary>True while a change of the voters is not committed: until then the former ones are needed, too.</summary>
+    /// <summary>True while a voter change is uncommitted, so the former voters are still needed.</summary>
     public bool ChangesVoters { get; init; }
 
-    /// <summary>True while this replica is suspect or refilling, so that its vote makes no majority.</summary>
+    /// <summary>True while this replica is suspect or refilling, so its vote does not count toward a majority.</summary>
     public bool IsSuspect { get; init; }
 
-    /// <summary>True while a damaged log stays as it is until another replica leads, which then sends everything again.</summary>
+    /// <summary>True while a corrupt log is left untouched until another replica leads and can refill it.</summary>
     public bool AwaitsLeader { get; init; }
 }

@@ -9,12 +9,12 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// Partitions whose majority is lost for good, and which go on from one replica because a person decided so (ADR 0013). The metadata say which one, and from
-/// which term on; every broker follows that before it opens its replica. Members block.
+/// Executes an operator's unclean election: a partition that permanently lost its majority continues from one replica, the survivor (ADR 0013). The
+/// metadata names the survivor and its term, and every broker applies that decision before opening its replica. Methods block.
 /// </summary>
 /// <remarks>
-/// A replica has followed once the term in the journal has reached the survivor's. So each step may be repeated, and a crash between any two leaves a
-/// replica that is not opened before it has followed.
+/// A replica has applied the decision once its journal term reaches the survivor's term. Each step is therefore idempotent, and after a crash the
+/// replica stays closed until the steps have been completed.
 /// </remarks>
 public sealed class Survivors
 {
@@ -26,13 +26,13 @@ public sealed class Survivors
     internal Survivors(ReplicationHost host, ReplicationEnvironment environment, Lock replaceLock, ILogger logger) =>
         (_host, _environment, _replaceLock, _logger) = (host, environment, replaceLock, logger);
 
-    /// <summary>True when this broker's replica has not followed the survivor of <paramref name="term"/> yet: it must not be opened.</summary>
+    /// <summary>True if the local replica has not applied the unclean election of <paramref name="term"/>, and so must not be opened.</summary>
     public bool IsOutdated(RaftGroupId id, Term term) => _environment.Journal.TryGet(id, out var replica) && replica.Term < term;
 
-    /// <summary>What this broker's copy and its witness have in their logs; nothing of what was emptied and is not open.</summary>
+    /// <summary>Describes the logs of the local replica and witness. Omits a closed replica whose log was deleted.</summary>
     /// <param name="id">The partition.</param>
-    /// <param name="name">Its name.</param>
-    /// <param name="survivedIn">The term of the last survivor, whom a closed replica may still have to follow.</param>
+    /// <param name="name">The partition's name.</param>
+    /// <param name="survivedIn">The term of the last unclean election, which a closed replica may not have applied yet.</param>
     public IReadOnlyList<ReplicaDescription> Describe(RaftGroupId id, TopicPartition name, Term survivedIn)
     {
         ReplicaDescription?[] found = [DescribeCopy(id, name, survivedIn), _host.FindWitness(id)?.Members.DescribeLogAsync().GetAwaiter().GetResult()];
@@ -47,7 +47,7 @@ public sealed class Survivors
             if (!_environment.Journal.TryGet(id, out var replica) || ExcludedReplicas.IsEmptied(replica)) return null;
             var self = new Member(_environment.Directory.NodeId, replica.ReplicaUuid);
 
-            // Others may be opened at this moment, or could not be.
+            // A closed replica that is not outdated is either being opened right now or failed to open.
             if (replica.Term >= survivedIn) return new ReplicaDescription(self) { IsDamaged = true, Term = replica.Term };
             var log = OpenLog(id, name, checkpoint: null);
             log.Close();
@@ -66,12 +66,12 @@ public sealed class Survivors
     }
 
     /// <summary>
-    /// This broker's replica is the survivor: closes it, and makes it the only voter by an entry of <paramref name="term"/> at the end of its log. Opened
-    /// again, it elects itself by the ordinary rules.
+    /// Makes the local replica the survivor: closes it and appends a configuration entry in <paramref name="term"/> with this replica as the only
+    /// voter. When reopened, it elects itself under the normal rules.
     /// </summary>
-    /// <returns>False when that was done before.</returns>
-    /// <exception cref="LogCorruptException">The log is damaged. Another replica has to go on.</exception>
-    /// <exception cref="StorageFailedException">The disk refused it.</exception>
+    /// <returns>False if this was already done or the replica is unknown.</returns>
+    /// <exception cref="LogCorruptException">The log is corrupt, so another survivor must be chosen.</exception>
+    /// <exception cref="StorageFailedException">A disk operation failed.</exception>
     public bool GoOnAlone(RaftGroupId id, TopicPartition name, Term term)
     {
         lock (_replaceLock)
@@ -89,7 +89,7 @@ public sealed class Survivors
 
             Log.GoesOnAlone(_logger, name, term, log.EndOffset);
 
-            // The entry comes before the term is on record. After a crash in between the replica refuses to start until it gets here again.
+            // Write the entry before saving the term. After a crash in between, the replica cannot start until this method runs again.
             var alone = new SoleVoter(_environment.Directory.NodeId, replica, term);
             alone.WriteLog(log, _environment.Payloads, _environment.Time.GetUtcNow());
             _environment.Journal.Save(id, alone.Journaled);
@@ -98,22 +98,22 @@ public sealed class Survivors
     }
 
     /// <summary>
-    /// Another broker's replica is the survivor, or what is here is an old disk of the survivor's own broker: closes this one, which must neither vote nor
-    /// serve any more, and sets its log aside once the survivor leads. Until then it stays as it is. Should the survivor be lost too, this log may be the
-    /// next best.
+    /// Applies an unclean election to a replica that is not the survivor, including an old disk of the survivor's broker. Closes the replica so that
+    /// it neither votes nor serves, and quarantines its log once the survivor has led. Until then the log is kept, because it may be the next best if
+    /// the survivor is also lost.
     /// </summary>
     /// <param name="id">The partition.</param>
-    /// <param name="name">Its name.</param>
-    /// <param name="term">The survivor's.</param>
-    /// <param name="isLed">Whether the survivor has led since.</param>
-    /// <param name="isWanted">Whether this broker is to have a replica: one that was never here begins in the survivor's term.</param>
+    /// <param name="name">The partition's name.</param>
+    /// <param name="term">The survivor's term.</param>
+    /// <param name="isLed">True if the survivor has become leader since the election.</param>
+    /// <param name="isWanted">True if this broker is assigned a replica. A new replica starts in the survivor's term.</param>
     public void Follow(RaftGroupId id, TopicPartition name, Term term, bool isLed, bool isWanted)
     {
         lock (_replaceLock)
         {
             if (!_environment.Journal.TryGet(id, out var replica))
             {
-                // One that is not on record may have been forgotten, with all that it acknowledged.
+                // A rollback may have erased this replica's journal record and acknowledged entries.
                 var flags = _host.Doubt.IsForgetful ? ReplicaFlags.Suspect : ReplicaFlags.None;
                 if (isWanted) _environment.Journal.Save(id, new JournaledReplica(term, NodeId.None, _environment.Directory.NodeUuid, flags));
                 return;

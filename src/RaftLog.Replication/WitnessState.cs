@@ -4,14 +4,14 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication;
 
-/// <summary>The state of a witness: nothing, since its log has no records (ADR 0012).</summary>
+/// <summary>The empty state machine of a witness, whose log has no records (ADR 0012).</summary>
 internal sealed class WitnessState : IReplicatedState
 {
     public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload) => Invariant.Check(entry.Kind == EntryKind.Gap);
 
     public void Committed(LogIndex index)
     {
-        // Nobody reads a witness.
+        // A witness serves no reads.
     }
 
     public void WriteSnapshot(IBufferWriter<byte> output)
@@ -21,6 +21,6 @@ internal sealed class WitnessState : IReplicatedState
 
     public void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
     {
-        // A leader's snapshot has its partition's state, of which a witness needs nothing.
+        // A witness does not need the partition state in a leader's snapshot.
     }
 }

@@ -8,8 +8,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// The witnesses open on this broker (ADR 0012). Each is stored apart from any copy of the same partition, with a folder, a term and a vote of its own.
-/// So a broker may open one while the remains of a copy wait to be thrown away, and the other way round.
+/// The open witnesses of this broker (ADR 0012). A witness has a directory, term and vote separate from any full replica of the same partition. A
+/// broker can therefore open either while the other's files await deletion.
 /// </summary>
 internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationServices services, DirectoryDoubt doubt, ILogger logger)
 {
@@ -25,7 +25,7 @@ internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationS
 
     internal bool IsSuspect(RaftGroupId id) => _open.TryGetValue(id, out var witness) && witness.Replica.Status.IsSuspect;
 
-    /// <summary>Blocks; false when it is open already.</summary>
+    /// <summary>Opens a witness. Returns false if it is already open. Blocks.</summary>
     internal bool Open(RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters)
     {
         if (_open.ContainsKey(id)) return false;
@@ -42,7 +42,7 @@ internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationS
                 .Open(id, ReplicaFolders.OfWitness(name, id), voters, SmallLog, state, acksFromMemory: false, damage);
     }
 
-    /// <summary>Has one that has stopped opened anew. Blocks.</summary>
+    /// <summary>Reopens a stopped witness. Blocks.</summary>
     internal void Reopen(RaftReplica stopped, LogDamage? damage)
     {
         if (!_open.TryGetValue(stopped.Id, out var witness) || witness.Replica.Replica != stopped) return;
@@ -50,10 +50,10 @@ internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationS
         witness.Replica.Replace(witness.Recover(damage, damage is null ? stopped.Care.LastOpenLog : null));
     }
 
-    /// <summary>Nobody finds it from here on; null when it is not open.</summary>
+    /// <summary>Unregisters and returns a witness, or returns null if it is not open.</summary>
     internal RaftReplica? TakeOut(RaftGroupId id) => _open.TryRemove(id, out var witness) ? witness.Replica.Replica : null;
 
-    /// <summary>Those that are not open and may have left something on the disk.</summary>
+    /// <summary>Lists the witnesses that are not open and may still have data on disk.</summary>
     internal IReadOnlyList<RaftGroupId> ListLeftovers() => [.. environment.Journal.ListReplicas()
         .Where(r => r.Key.IsForWitness && !ExcludedReplicas.IsEmptied(r.Value) && !_open.ContainsKey(r.Key.ForWitness))
         .Select(static r => r.Key.ForWitness)];

@@ -8,15 +8,15 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Compaction;
 
 /// <summary>
-/// Compacts the logs of one broker (ADR 0022): one pass at a time, the partitions in turn. It has no thread: each step is a short job for the
-/// I/O workers, so that reads get in between. Any thread.
+/// Compacts a broker's logs, one pass and one partition at a time (ADR 0022). Each step runs as a short job on the I/O workers, so that reads can
+/// interleave. Thread-safe.
 /// </summary>
 public sealed class Cleaner : IIoJob
 {
-    /// <summary>The pause after a pass that failed is a second, and doubles so many times.</summary>
+    /// <summary>The backoff after a failed pass starts at one second and doubles at most this many times.</summary>
     private const int PauseDoublingsMax = 9;
 
-    /// <summary>A throttled pass looks at the options this often, so that a limit that was set too low can be taken back.</summary>
+    /// <summary>A throttled pass rereads the options this often, so that a raised rate limit takes effect promptly.</summary>
     private const double NapSecondsMax = 1;
 
     private readonly ReplicationEnvironment _environment;
@@ -25,7 +25,7 @@ public sealed class Cleaner : IIoJob
     private volatile CleanerOptions _options;
     private long _lastLook;
 
-    // Guards the three below, and is held for a few instructions.
+    // Guards the next three fields. Held only briefly.
     private readonly Lock _queueLock = new();
     private readonly Queue<PartitionCompaction> _queue = new();
     private readonly HashSet<PartitionCompaction> _queued = [];
@@ -34,7 +34,7 @@ public sealed class Cleaner : IIoJob
     // Guards the rest, and is held during a step.
     private readonly Lock _stepLock = new();
 
-    // Weak, so that a broker with nothing to compact gets the memory back, and there are never two maps.
+    // A weak reference, so that an idle cleaner's memory is reclaimed and two maps never coexist.
     private WeakReference<KeyMap>? _keys;
     private Work? _work;
     private ITimer? _nap;
@@ -49,19 +49,19 @@ public sealed class Cleaner : IIoJob
         _lastPayment = environment.Time.GetTimestamp();
     }
 
-    /// <summary>What may be spent. The size of the key map counts from the next pass on, the rest at once.</summary>
+    /// <summary>The cleaner's resource limits. A new key map size applies to the next pass; other changes apply immediately.</summary>
     public CleanerOptions Options
     {
         get => _options;
         set => _options = value;
     }
 
-    /// <summary>How many replicas here have a committed order that they have not carried out.</summary>
+    /// <summary>The number of local replicas that have not finished executing a committed <c>CompactionOrder</c>.</summary>
     public int PendingCount => _partitions().Count(static partition => partition.Compaction.IsPending);
 
     private TimeProvider Calendar => _environment.Calendar ?? _environment.Time;
 
-    /// <summary>Has the leaders here look for something to compact now, as they do from time to time.</summary>
+    /// <summary>Makes the local leaders run their periodic check for compaction work now.</summary>
     public void LookNow() => Look(mayOrder: true);
 
     void IIoJob.Run()
@@ -78,7 +78,7 @@ public sealed class Cleaner : IIoJob
         Schedule();
     }
 
-    /// <summary>In each round of <see cref="BrokerCare"/>.</summary>
+    /// <summary>Called in each <see cref="BrokerCare"/> round.</summary>
     internal void Care()
     {
         var isDue = Calendar.GetElapsedTime(_lastLook) >= _options.Interval;
@@ -86,7 +86,7 @@ public sealed class Cleaner : IIoJob
         Look(isDue);
     }
 
-    /// <summary>Queues a replica for a pass. It asks again in each round of care for as long as it needs one.</summary>
+    /// <summary>Queues a replica for a pass. The replica calls this again in each maintenance round while it needs a pass.</summary>
     internal void Add(PartitionCompaction replica)
     {
         lock (_queueLock)
@@ -99,7 +99,7 @@ public sealed class Cleaner : IIoJob
         Schedule();
     }
 
-    /// <summary>Ends the pass under way, and begins no other. Blocks.</summary>
+    /// <summary>Aborts the current pass and prevents new passes. Blocks.</summary>
     internal void Stop()
     {
         lock (_stepLock)
@@ -131,7 +131,7 @@ public sealed class Cleaner : IIoJob
         }
     }
 
-    /// <summary>True when more was read and written than the time since allows: a timer goes on.</summary>
+    /// <summary>Returns true if the I/O rate limit is exceeded. A timer then resumes the pass.</summary>
     private bool TryNap()
     {
         var (time, rate) = (_environment.Time, _options.BytesPerSecond);
@@ -161,7 +161,7 @@ public sealed class Cleaner : IIoJob
         {
             GiveUp(owner, e.Message);
         }
-#pragma warning disable CA1031 // The cleaner's one seam: what breaks with one log must not keep the others from being compacted.
+#pragma warning disable CA1031 // A failure in one log must not prevent compaction of the others.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -210,7 +210,7 @@ public sealed class Cleaner : IIoJob
     {
         EndWork();
 
-        // The files of a replica that was deleted meanwhile are gone, and that is no failure.
+        // Missing files are not a failure if the replica was deleted during the pass.
         if (owner.Partition.Status.Health == PartitionHealth.Closed) return;
         owner.Failures = (owner.Failures.Count + 1, _environment.Time.GetTimestamp());
         _environment.Observer?.CompactionFailed();

@@ -1,20 +1,22 @@
 namespace RaftLog.Replication.Compaction;
 
-/// <summary>What a broker spends on compaction. Nothing here has a say in which records stay.</summary>
+/// <summary>A broker's resource limits for compaction. They do not affect which records are kept.</summary>
 public sealed record CleanerOptions
 {
-    /// <summary>How often leaders look whether there is something to compact; at most every <see cref="ReplicationOptions.CareInterval"/>.</summary>
+    /// <summary>
+    /// The interval at which leaders check for compaction work; effectively at least <see cref="ReplicationOptions.CareInterval"/>.
+    /// </summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>The most memory for keys, in bytes; a key takes 23. More keys take more passes.</summary>
+    /// <summary>The maximum size of the key map, in bytes. Each key takes 23 bytes; keys that do not fit need further passes.</summary>
     public int KeyMapBytes { get; init; } = 128 << 20;
 
-    /// <summary>The most bytes that are read and written in a second, together; above 0.</summary>
+    /// <summary>The combined read and write rate limit; must be positive.</summary>
     public double BytesPerSecond { get; init; } = double.MaxValue;
 
-    /// <summary>How many bytes are read, about, before others get the I/O thread.</summary>
+    /// <summary>The approximate number of bytes to read before yielding the I/O thread.</summary>
     public int StepBytes { get; init; } = 4 << 20;
 
-    /// <summary>True while this broker neither orders nor carries out any compaction.</summary>
+    /// <summary>If true, this broker neither proposes nor runs compaction.</summary>
     public bool IsPaused { get; init; }
 }

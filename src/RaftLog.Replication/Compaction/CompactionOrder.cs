@@ -6,29 +6,32 @@ using RaftLog.Records;
 namespace RaftLog.Replication.Compaction;
 
 /// <summary>
-/// The command that says what a log is to look like (ADR 0022). It holds all that the outcome depends on beside the log, and all that is still
-/// needed of earlier orders: a replica carries out only the last one.
+/// A compaction order: the replicated command that defines the result of compacting a log (ADR 0022). The result depends only on the log and this
+/// command. Each order supersedes earlier orders, so a replica executes only the latest.
 /// <code>
-/// | type=2 | version=1 | end | horizon | count | marks: end, time | count | remembered: distance from the one before |
+/// | type=2 | version=1 | end | horizon | count | marks: end, time | count | remembered: delta from the previous offset |
 /// </code>
-/// Behind the first two bytes, each number is a zig-zag varlong.
+/// After the first two bytes, each number is a zig-zag varlong.
 /// </summary>
-/// <param name="End">Below it, records go that are aborted, or superseded by one below it. No transaction that began below it is open.</param>
-/// <param name="Horizon">Below it, tombstones and markers go too.</param>
-/// <param name="Marks">Where the horizon will be, ascending.</param>
-/// <param name="Remembered">The base offsets of the batches by which the partition knows its producers, ascending: their headers stay.</param>
+/// <param name="End">
+/// The exclusive end of the range to compact. Records that are aborted, or superseded within the range, are removed. No open transaction starts in
+/// the range.
+/// </param>
+/// <param name="Horizon">The offset below which tombstones and markers are also removed.</param>
+/// <param name="Marks">The future positions of the horizon, ascending.</param>
+/// <param name="Remembered">The base offsets of the batches that the producer state refers to, ascending. Their headers are kept.</param>
 internal sealed record CompactionOrder(Offset End, Offset Horizon, ImmutableArray<CleanMark> Marks, ImmutableArray<Offset> Remembered)
 {
     private const byte Type = 2;
     private const byte Version = 1;
 
-    /// <summary>What holds for a log that was never compacted.</summary>
+    /// <summary>The initial value for a log that was never compacted.</summary>
     internal static CompactionOrder None { get; } = new(Offset.Zero, Offset.Zero, [], []);
 
-    /// <summary>True when a partition's command is one of these.</summary>
+    /// <summary>True if the partition command is a compaction order.</summary>
     internal static bool IsOne(ReadOnlySpan<byte> command) => command is [Type, ..];
 
-    /// <exception cref="InvalidDataException">The command is of a later version of RaftLog; the replica stops rather than skip it.</exception>
+    /// <exception cref="InvalidDataException">A later version of RaftLog wrote the command. The replica stops rather than skip it.</exception>
     internal static CompactionOrder Read(ReadOnlySpan<byte> command)
     {
         if (command is not [Type, Version, .. var rest]) throw Unreadable();

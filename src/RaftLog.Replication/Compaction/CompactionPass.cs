@@ -3,12 +3,12 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Compaction;
 
-/// <summary>Takes a <see cref="Sieve"/> through a log's files, in steps. Blocks.</summary>
+/// <summary>Runs a <see cref="Sieve"/> over a log's segments, step by step. Blocks.</summary>
 /// <param name="log">The log.</param>
-/// <param name="sieve">Says what stays.</param>
-/// <param name="rewritableEnd">All entries before it are committed, and durable in closed segments.</param>
-/// <param name="generation">The log's, when that was so.</param>
-/// <param name="mergeSpanMs">How much of their records' time segments may span that are merged.</param>
+/// <param name="sieve">Decides which records to keep.</param>
+/// <param name="rewritableEnd">All entries before this index are committed, and durable in closed segments.</param>
+/// <param name="generation">The log generation when <c>rewritableEnd</c> was computed.</param>
+/// <param name="mergeSpanMs">The maximum time span of the records in a merged segment.</param>
 /// <param name="corruptionFound">Receives the corruption that the pass skips.</param>
 internal sealed class CompactionPass(PartitionLog log, Sieve sieve, LogIndex rewritableEnd, long generation, long mergeSpanMs, Action<LogDamage> corruptionFound)
     : IDisposable
@@ -23,9 +23,9 @@ internal sealed class CompactionPass(PartitionLog log, Sieve sieve, LogIndex rew
 
     internal long BytesWritten => _rewrite?.BytesWritten ?? 0;
 
-    /// <summary>Reads about <paramref name="bytesMax"/> more.</summary>
-    /// <exception cref="StorageFailedException">The disk refused.</exception>
-    /// <exception cref="LogCorruptException">The log is refused as a whole, or has an entry of a later format.</exception>
+    /// <summary>Processes about <paramref name="bytesMax"/> more bytes.</summary>
+    /// <exception cref="StorageFailedException">A disk operation failed.</exception>
+    /// <exception cref="LogCorruptException">The whole log is unusable, or it has an entry in a newer format.</exception>
     internal RewriteStatus Step(int bytesMax)
     {
         if (_rewrite is not null)
@@ -39,14 +39,14 @@ internal sealed class CompactionPass(PartitionLog log, Sieve sieve, LogIndex rew
         if (sieve.WantsMore && _next < rewritableEnd) return RewriteStatus.More;
         sieve.EndLearning();
 
-        // There is nothing to judge when all was trimmed, which fulfils the order, or when the log was closed, which does not.
+        // An empty scan means that the range was trimmed, which fulfills the order, or that the log was closed, which does not.
         var first = log.SegmentBoundaries[0];
         if (sieve.EndIndex <= first.FirstIndex && sieve.Outcome.End > first.BaseOffset) return RewriteStatus.Overtaken;
         _rewrite = log.Rewriter.Begin(first.FirstIndex, sieve.EndIndex, sieve.Judge, mergeSpanMs, SkipSegment);
         return RewriteStatus.More;
     }
 
-    /// <summary>Deletes what is unfinished.</summary>
+    /// <summary>Deletes incomplete output files.</summary>
     public void Dispose() => _rewrite?.Dispose();
 
     private void SkipSegment(LogDamage damage)

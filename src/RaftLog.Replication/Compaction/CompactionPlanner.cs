@@ -4,27 +4,27 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Compaction;
 
-/// <summary>When a log is compacted, and how far: what a leader decides from one look at it. Pure.</summary>
-/// <param name="settings">The topic's.</param>
-/// <param name="segments">The leader's, oldest first; the last one is written to.</param>
-/// <param name="lastStableOffset">Nothing from here on is touched.</param>
-/// <param name="nowMs">The wall clock; null while it is not trusted, and then nothing is old.</param>
+/// <summary>Decides on the leader when to compact a log and up to which offset. Pure.</summary>
+/// <param name="settings">The topic's compaction settings.</param>
+/// <param name="segments">The leader's segments, oldest first; the last is the active segment.</param>
+/// <param name="lastStableOffset">Records at or after this offset are not compacted.</param>
+/// <param name="nowMs">The wall clock. Null while it is untrusted, in which case nothing expires.</param>
 internal readonly struct CompactionPlanner(CompactionSettings settings, SegmentBoundary[] segments, Offset lastStableOffset, long? nowMs)
 {
-    /// <summary>With so many, a tombstone stays about a sixteenth longer than it has to at worst.</summary>
+    /// <summary>With this many marks, a tombstone is kept at most about one sixteenth longer than necessary.</summary>
     internal const int MarksMax = 32;
 
-    /// <summary>True when tombstones or markers wait whose time does not run yet: it matters how far the other replicas are.</summary>
+    /// <summary>True if some tombstones or markers have not started their retention period, which depends on the other replicas' progress.</summary>
     internal static bool WantsMark(CompactionOrder last, CompactionProgress progress) => progress.Expiring?.Last >= MarkedEnd(last);
 
-    /// <summary>True when the segment that is written to has to be closed, since nothing may come that would.</summary>
+    /// <summary>True if the active segment must be rolled because of its age. An idle partition has no append to trigger the roll.</summary>
     internal bool WantsRoll(Offset logEndOffset, long segmentMs) =>
         logEndOffset > segments[^1].BaseOffset && HasPassed(Math.Min(segmentMs, settings.MaxLagMs), segments[^1].CreatedTimeMs);
 
-    /// <summary>The next order, which still remembers the batches that the last one did; null when none is due.</summary>
-    /// <param name="last">The last order, which the leader has carried out.</param>
-    /// <param name="progress">What came of it.</param>
-    /// <param name="cleanedByAll">How far every replica is known to have compacted its log.</param>
+    /// <summary>Returns the next order, with <c>Remembered</c> copied from the last order, or null if none is due.</summary>
+    /// <param name="last">The last order, which the leader has executed.</param>
+    /// <param name="progress">The result of that order.</param>
+    /// <param name="cleanedByAll">The offset up to which every replica is known to have compacted.</param>
     internal CompactionOrder? Next(CompactionOrder last, CompactionProgress progress, Offset cleanedByAll)
     {
         var marks = last.Marks;
@@ -38,15 +38,17 @@ internal readonly struct CompactionPlanner(CompactionSettings settings, SegmentB
         return last with { End = end, Horizon = horizon, Marks = marks.RemoveAll(mark => mark.End <= horizon) };
     }
 
-    /// <summary>How far all replicas had compacted their logs when an order was given.</summary>
+    /// <summary>Returns the offset up to which all replicas had compacted when the order was issued.</summary>
     internal static Offset MarkedEnd(CompactionOrder order) => order.Marks.IsEmpty ? order.Horizon : order.Marks[^1].End;
 
-    /// <summary>Leaves out the mark whose neighbours are closest in time. What lay below it waits for the next one.</summary>
+    /// <summary>
+    /// If there are too many marks, drops the mark whose neighbors are closest in time. Its tombstones then expire with the next mark.
+    /// </summary>
     private static ImmutableArray<CleanMark> Thinned(ImmutableArray<CleanMark> marks) => marks.Length <= MarksMax
         ? marks
         : marks.RemoveAt(Enumerable.Range(1, marks.Length - 2).MinBy(i => marks[i + 1].TimeMs - marks[i - 1].TimeMs));
 
-    /// <summary>The end of the closed segments that are stable and old enough, when compacting them is worth it or overdue.</summary>
+    /// <summary>Returns the end of the closed segments that are stable and old enough, if the dirty ratio or the maximum lag is reached.</summary>
     private Offset DueEnd(Offset cleanEnd)
     {
         var (end, bytes, dirtyBytes, isOverdue) = (cleanEnd, 0.0, 0.0, false);
@@ -60,7 +62,7 @@ internal readonly struct CompactionPlanner(CompactionSettings settings, SegmentB
                 end = next.BaseOffset;
                 isOverdue |= HasPassed(settings.MaxLagMs, segment.CreatedTimeMs);
 
-                // An earlier leader's segments ended elsewhere.
+                // Prorate: cleanEnd may fall inside this segment, because an earlier leader had different segment boundaries.
                 dirtyBytes += segment.Bytes * Math.Min(1, (double)(end - cleanEnd) / (end - segment.BaseOffset));
             }
 
@@ -78,7 +80,7 @@ internal readonly struct CompactionPlanner(CompactionSettings settings, SegmentB
             if (HasPassed(settings.DeleteRetentionMs, mark.TimeMs)) horizon = mark.End;
         }
 
-        // The last record stays, whatever it is: some clients reach the end of a log only by reading a record there.
+        // Always keep the last record: some clients detect the log end only by reading a record there.
         return Offset.Min(horizon, lastStableOffset - 1);
     }
 

@@ -3,13 +3,13 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Compaction;
 
-/// <summary>How far one replica has durably carried out its partition's orders.</summary>
+/// <summary>One replica's durable progress in executing its partition's compaction orders.</summary>
 /// <remarks>
-/// Noted beside the log: <c>u8 version (1), i64 end, i64 horizon, i64 next index, i64 first expiring, i64 last expiring</c>, little-endian.
-/// Without the note, the replica compacts its log from the start again.
+/// Stored in a file next to the log: <c>u8 version (1), i64 end, i64 horizon, i64 next index, i64 first expiring, i64 last expiring</c>,
+/// little-endian. If the file is missing, the replica compacts its log from the start again.
 /// </remarks>
-/// <param name="End">Below it, each key occurs once and no record is aborted.</param>
-/// <param name="Horizon">Below it, there is no tombstone.</param>
+/// <param name="End">Below this offset, each key occurs once and no aborted record remains.</param>
+/// <param name="Horizon">Below this offset, no tombstone remains.</param>
 public sealed record CompactionProgress(Offset End, Offset Horizon)
 {
     private const byte Version = 1;
@@ -17,10 +17,12 @@ public sealed record CompactionProgress(Offset End, Offset Horizon)
 
     internal static CompactionProgress None { get; } = new(Offset.Zero, Offset.Zero);
 
-    /// <summary>No entry before it has a record from <see cref="End"/> on.</summary>
+    /// <summary>The index where the next scan starts. Earlier entries have no records at or after <see cref="End"/>.</summary>
     internal LogIndex NextIndex { get; init; }
 
-    /// <summary>The first and the last of the tombstones and markers that wait only for the horizon; null when none does.</summary>
+    /// <summary>
+    /// The offsets of the first and last tombstone or marker that is kept only until the horizon passes it; null if there are none.
+    /// </summary>
     internal (Offset First, Offset Last)? Expiring { get; init; }
 
     /// <summary>
@@ -32,7 +34,7 @@ public sealed record CompactionProgress(Offset End, Offset Horizon)
     /// <summary>The progress that holds for every segment.</summary>
     internal CompactionProgress Complete => BeforeCorruption ?? this;
 
-    /// <summary>What a note says; <see cref="None"/> when it is none that this version knows.</summary>
+    /// <summary>Parses stored progress. Returns <see cref="None"/> for an unknown format.</summary>
     internal static CompactionProgress Read(ReadOnlySpan<byte> note)
     {
         if (note.Length != Length || note[0] != Version) return None;
@@ -54,6 +56,6 @@ public sealed record CompactionProgress(Offset End, Offset Horizon)
         return note;
     }
 
-    /// <summary>True when nothing is left to do for an order. One that ends earlier than an order carried out before is out of date.</summary>
+    /// <summary>True if the order needs no more work. An order that ends before <c>End</c> is obsolete.</summary>
     internal bool Fulfils(CompactionOrder order) => End > order.End || (End == order.End && Horizon >= order.Horizon);
 }

@@ -3,14 +3,12 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Compaction;
 
-/// <summary>
-/// The latest offset of each key in a stretch of a log, within a bound on memory: when it is full, the stretch ends. Not thread-safe.
-/// </summary>
+/// <summary>Maps each key in a log range to its latest offset, in bounded memory. The range ends when the map is full. Not thread-safe.</summary>
 /// <remarks>
-/// A key is known by its hash under a secret that is new for each stretch: 32 bits choose its slot, and the other 96 are kept there. No answer
-/// depends on the secret, nor does the moment at which the map is full, so simulations repeat.
-/// A sixteenth of the memory has one bit for each of the first offsets, which is set when a later record has the same key. These records need
-/// not be hashed a second time, and a batch of which nothing stays is not even decompressed.
+/// Keys are identified by a keyed hash, with a new secret for each range: 32 bits select the slot, which stores the other 96. Neither lookup results
+/// nor capacity depend on the secret, so simulations are deterministic.
+/// One sixteenth of the memory is a bitmap that marks superseded records among the range's first offsets. These records need not be hashed again, and
+/// a fully superseded batch is not even decompressed.
 /// </remarks>
 internal sealed class KeyMap
 {
@@ -19,11 +17,11 @@ internal sealed class KeyMap
     private const int PageBits = 13;
     private const int PageSlots = 1 << PageBits;
 
-    // Keys are entered a few at a time, so that the processor waits for all their slots at once.
+    // Keys are inserted in small batches, so that their CPU cache misses overlap.
     private readonly (int Home, Slot Slot)[] _waiting = new (int, Slot)[32];
     private int _waitingCount;
 
-    // In pages, so that a map that needs more than the last one leaves no garbage.
+    // Paged, so that growing the map creates no garbage.
     private Slot[][] _pages = [];
     private ulong[] _superseded = [];
     private SipHash _hash;
@@ -32,12 +30,12 @@ internal sealed class KeyMap
     private int _slots;
     private int _count;
 
-    /// <summary>The memory in use for this stretch, in bytes.</summary>
+    /// <summary>The memory in use for this range, in bytes.</summary>
     internal long Bytes => ((long)_slots * SlotBytes) + (_markedOffsets / 8);
 
     private int KeysMax => _slots / 4 * 3;
 
-    /// <summary>Forgets everything, for a stretch from <paramref name="start"/> up to <paramref name="end"/> (exclusive) at most.</summary>
+    /// <summary>Clears the map for a range from <paramref name="start"/> up to at most <paramref name="end"/> (exclusive).</summary>
     internal void Reset(Offset start, Offset end, int bytesMax)
     {
         var offsets = Math.Min(end - start, uint.MaxValue);
@@ -56,7 +54,7 @@ internal sealed class KeyMap
         }
     }
 
-    /// <summary>Takes in the next record of the stretch; false when there is no room for it.</summary>
+    /// <summary>Adds the next record of the range. Returns false if the map is full.</summary>
     internal bool TryAdd(ReadOnlySpan<byte> key, Offset offset)
     {
         if (_waitingCount == _waiting.Length || _count + _waitingCount >= KeysMax) Complete();
@@ -65,7 +63,7 @@ internal sealed class KeyMap
         return true;
     }
 
-    /// <summary>Makes all that was added count; to be called before the first question.</summary>
+    /// <summary>Inserts the buffered keys. Must be called before the first lookup.</summary>
     internal void Complete()
     {
         var waiting = _waiting.AsSpan(0, _waitingCount);
@@ -82,7 +80,7 @@ internal sealed class KeyMap
         _waitingCount = 0;
     }
 
-    /// <summary>True when the stretch has a later record with this key. The record may lie before the stretch; one within it has been added.</summary>
+    /// <summary>True if the range has a later record with this key. The given record must either precede the range or have been added.</summary>
     internal bool IsSuperseded(ReadOnlySpan<byte> key, Offset offset)
     {
         var at = offset - _start;
@@ -93,7 +91,7 @@ internal sealed class KeyMap
         return position != 0 && position - 1L > at;
     }
 
-    /// <summary>How many records from <paramref name="from"/> up to <paramref name="end"/> (exclusive) are known to be superseded without their keys.</summary>
+    /// <summary>Counts the records from <paramref name="from"/> to <paramref name="end"/> (exclusive) that the bitmap marks as superseded.</summary>
     internal int CountSuperseded(Offset from, Offset end)
     {
         var count = 0;
@@ -113,7 +111,7 @@ internal sealed class KeyMap
         return ((int)(((high >> 32) * (ulong)_slots) >> 32), new Slot(low, (uint)high, position));
     }
 
-    /// <summary>The slot that has the key, or else the free one that it would get.</summary>
+    /// <summary>Returns the key's slot, or the free slot where the key belongs.</summary>
     private ref Slot Find(int home, in Slot key)
     {
         for (var i = home; ; i = i + 1 == _slots ? 0 : i + 1)
@@ -130,7 +128,7 @@ internal sealed class KeyMap
         internal readonly ulong HashLow = hashLow;
         internal readonly uint HashHigh = hashHigh;
 
-        /// <summary>1 for the first offset of the stretch; 0 in a free slot.</summary>
+        /// <summary>The 1-based offset within the range; 0 in a free slot.</summary>
         internal readonly uint Position = position;
     }
 }

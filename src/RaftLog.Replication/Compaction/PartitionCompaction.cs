@@ -6,12 +6,12 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Compaction;
 
 /// <summary>
-/// One replica's part in compaction: as the leader it gives orders, and in any role it hands committed ones to the <see cref="Cleaner"/>. For the
-/// pump only, unless a member says otherwise. A sleeping group wakes only for an order.
+/// Drives compaction for one replica. The leader proposes compaction orders, and every replica passes committed orders to the <see cref="Cleaner"/>.
+/// Used only on the pump unless noted. A quiesced group wakes only when an order is proposed.
 /// </summary>
 internal sealed class PartitionCompaction : IDeferred
 {
-    /// <summary>Retention deletes whole segments, so one that is merged of several spans at most this part of its time.</summary>
+    /// <summary>Retention deletes whole segments, so a merged segment spans at most the retention time divided by this number.</summary>
     private const int RetentionParts = 8;
 
     private readonly RaftReplica _replica;
@@ -22,7 +22,7 @@ internal sealed class PartitionCompaction : IDeferred
     private volatile CompactionProgress _progress;
     private volatile Assignment? _assignment;
 
-    /// <summary>Blocks when the partition was ever compacted.</summary>
+    /// <summary>Blocks on a disk read if the partition has ever been compacted.</summary>
     internal PartitionCompaction(Partition partition, RaftReplica replica, PartitionState state, ReplicationServices services)
     {
         (Partition, _replica, _log, _state, _services) = (partition, replica, replica.Store, state, services);
@@ -32,19 +32,19 @@ internal sealed class PartitionCompaction : IDeferred
 
     internal Partition Partition { get; }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Thread-safe.</summary>
     internal CompactionProgress Progress => _progress;
 
-    /// <summary>That of the order in force. Any thread.</summary>
+    /// <summary>The horizon of the last committed order. Thread-safe.</summary>
     internal Offset Horizon => _order.Horizon;
 
-    /// <summary>True while a committed order is not carried out here. Any thread.</summary>
+    /// <summary>True until this replica has executed the last committed order. Thread-safe.</summary>
     internal bool IsPending => !_progress.Fulfils(_order);
 
-    /// <summary>How many passes have failed in a row, and when the last one did; the cleaner's own.</summary>
+    /// <summary>The number of consecutive failed passes and the time of the last failure. Used only by the cleaner.</summary>
     internal (int Count, long Timestamp) Failures { get; set; }
 
-    /// <summary>Goes on with what is pending, or else has a leader decide on a new order. Any thread.</summary>
+    /// <summary>Resumes pending work or, on a leader, checks whether a new order is due. Thread-safe.</summary>
     internal void Look(bool mayOrder)
     {
         if (_services.Cleaner.Options.IsPaused) return;
@@ -52,7 +52,7 @@ internal sealed class PartitionCompaction : IDeferred
         if (!IsPending && mayOrder && Partition.Settings.Compaction is not null && Partition.Status.CanServe) _replica.Decisions.Submit(new OrderDecision(this));
     }
 
-    /// <summary>More is committed than before.</summary>
+    /// <summary>Called when the commit index advances.</summary>
     internal void Committed()
     {
         if (ReferenceEquals(_order, _state.Compaction.InForce)) return;
@@ -60,7 +60,7 @@ internal sealed class PartitionCompaction : IDeferred
         _replica.Post(new AssignOperation(this));
     }
 
-    /// <summary>The next pass; null when there is nothing to do. For the cleaner.</summary>
+    /// <summary>Creates the next pass, or returns null if there is no work. Called by the cleaner.</summary>
     internal CompactionPass? BeginPass(KeyMap keys, int keyMapBytes)
     {
         var before = _progress;
@@ -74,7 +74,7 @@ internal sealed class PartitionCompaction : IDeferred
         return new CompactionPass(_log, sieve, rewritableEnd, generation, mergeSpanMs, _replica.DamageFound);
     }
 
-    /// <summary>A pass is durable. For the cleaner.</summary>
+    /// <summary>Called by the cleaner when the result of a pass is durable.</summary>
     internal void PassEnded(CompactionProgress progress)
     {
         _progress = progress;
@@ -83,7 +83,7 @@ internal sealed class PartitionCompaction : IDeferred
 
     void IDeferred.Deliver() => _services.Cleaner.Add(this);
 
-    /// <summary>Hands the order to the cleaner once all that it names is durable in closed segments here.</summary>
+    /// <summary>Passes the order to the cleaner once its whole range is durable in closed local segments.</summary>
     private void Assign()
     {
         var progress = _progress;
@@ -92,11 +92,11 @@ internal sealed class PartitionCompaction : IDeferred
         // A skipped segment may hold values of deleted keys, so their tombstones have to wait for it.
         _replica.Cleaned.End = progress.Complete.End;
 
-        // The horizon and not the end: a fetch under way may have read aborted records just before they went.
+        // Use the horizon, not the end: an in-flight fetch may have read aborted records just before they were removed.
         Partition.ForgetAborted(progress.Complete.Horizon);
         if (progress.Fulfils(_order) || _replica.Health != PartitionHealth.Healthy || Partition.Status.LastStableOffset < _order.End) return;
 
-        // Each replica has segments of its own, so the order may end within the one that is written to.
+        // Segment boundaries differ between replicas, so the order may end inside the active segment.
         var segments = _log.SegmentBoundaries;
         if (!Array.Exists(segments, segment => segment.HasSnapshot && segment.BaseOffset >= _order.End)) _replica.Roll();
         var rewritableEnd = _log.Rewriter.RewritableEnd(_replica.CommitIndex);
@@ -110,13 +110,13 @@ internal sealed class PartitionCompaction : IDeferred
         var (settings, progress) = (Partition.Settings, _progress);
         if (settings.Compaction is not { } compaction || _state.Compaction.HasUncommitted || !progress.Fulfils(_order)) return null;
 
-        // A trim into an open transaction lifts the last stable offset to the log's start.
+        // A trim into an open transaction raises the last stable offset to the log start offset.
         var stableEnd = Offset.Min(Partition.Status.LastStableOffset, _state.Producers.FirstOpenOffset ?? _log.EndOffset);
         if (Planner().WantsRoll(_log.EndOffset, settings.SegmentMs)) _replica.Roll();
         var cleanedByAll = CompactionPlanner.WantsMark(_order, progress) ? _replica.Cleaned.ByAll() : Offset.Zero;
         var next = Planner().Next(_order, progress, cleanedByAll);
 
-        // An order that only adds a mark is carried out by nobody who has done the last one, and so must ask for the same.
+        // Replicas that executed the last order skip an order that only adds a mark, so that order must keep the same batches.
         if (next is null || progress.Fulfils(next)) return next;
         var remembered = new List<Offset>();
         _state.Producers.ListRememberedOffsets(remembered);
@@ -140,7 +140,7 @@ internal sealed class PartitionCompaction : IDeferred
     {
         protected internal override Payload? Decide(long nowMs) => compaction.Decide(nowMs) is { } order ? compaction._services.Payloads.Copy(order.ToBytes()) : null;
 
-        /// <summary>However it ended, the next look decides anew.</summary>
+        /// <summary>Ignores the outcome, because the next check decides again.</summary>
         protected internal override void Completed(CommandOutcome outcome)
         {
         }

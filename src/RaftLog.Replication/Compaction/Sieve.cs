@@ -6,12 +6,12 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Compaction;
 
 /// <summary>
-/// What stays in one pass over a log. It first learns the keys of the entries that are new, as many as the map takes, and then judges
-/// all entries from the log's start up to there, in order. It knows no files.
+/// Decides which records one compaction pass keeps. It first adds the keys of uncompacted entries to the key map until the map is full, then filters
+/// all entries from the log start to that point, in order. Performs no I/O.
 /// </summary>
 internal sealed class Sieve : IRecordSelector
 {
-    /// <summary>Batches were validated under a lower bound when they came in.</summary>
+    /// <summary>Higher than the limit that batches were validated against when produced.</summary>
     private const int DecompressedBytesMax = 128 << 20;
 
     private readonly CompactionOrder _order;
@@ -19,7 +19,7 @@ internal sealed class Sieve : IRecordSelector
     private readonly KeyMap _keys;
     private readonly BatchFilter _filter = new(DecompressedBytesMax);
 
-    // The producers of which a record stays since their last marker.
+    // The producers with a retained record since their last marker.
     private readonly HashSet<long> _awaitingMarker = [];
     private readonly CompactionProgress _before;
     private readonly Offset _horizon;
@@ -28,17 +28,17 @@ internal sealed class Sieve : IRecordSelector
     private LogIndex _nextIndex;
     private (Offset First, Offset Last)? _expiring;
 
-    /// <param name="order">What is to be done.</param>
-    /// <param name="before">What earlier passes have done.</param>
-    /// <param name="aborted">The aborted transactions that have records between the ends of the two.</param>
-    /// <param name="keys">An empty map for that stretch.</param>
+    /// <param name="order">The compaction order to execute.</param>
+    /// <param name="before">The progress of earlier passes.</param>
+    /// <param name="aborted">The aborted transactions with records between <c>before.End</c> and <c>order.End</c>.</param>
+    /// <param name="keys">An empty map for that range.</param>
     internal Sieve(CompactionOrder order, CompactionProgress before, AbortedTransactions aborted, KeyMap keys)
     {
         (_order, _aborted, _keys) = (order, aborted, keys);
         (_before, _end, _nextIndex, EndIndex) = (before, order.End, before.NextIndex, before.NextIndex);
 
-        // A tombstone or an abort marker never goes in the same pass as the records it ends, so no crash and no reader finds them without it.
-        // An old commit marker does go with the last record of its transaction, which is superseded by then (ADR 0022).
+        // A tombstone or abort marker is never removed in the same pass as the records it cancels, so neither a crash nor a concurrent read can
+        // expose those records. An expired commit marker is removed with the last record of its transaction, which is superseded by then (ADR 0022).
         _horizon = Offset.Min(order.Horizon, before.End);
     }
 
@@ -48,16 +48,16 @@ internal sealed class Sieve : IRecordSelector
     /// <summary>False once <see cref="Learn"/> has declined an entry.</summary>
     internal bool WantsMore { get; private set; } = true;
 
-    /// <summary>The exclusive end of the entries to judge.</summary>
+    /// <summary>The exclusive end of the entries to filter.</summary>
     internal LogIndex EndIndex { get; private set; }
 
-    /// <summary>How many records were judged to go.</summary>
+    /// <summary>The number of records removed.</summary>
     internal long RecordsRemoved { get; private set; }
 
-    /// <summary>By how many bytes the entries judged get shorter.</summary>
+    /// <summary>The number of payload bytes removed.</summary>
     internal long BytesRemoved { get; private set; }
 
-    /// <summary>Where the replica stands once all verdicts are durable.</summary>
+    /// <summary>The replica's progress once the rewritten segments are durable.</summary>
     internal CompactionProgress Outcome => new(_end, _horizon)
     {
         NextIndex = _nextIndex,
@@ -65,10 +65,10 @@ internal sealed class Sieve : IRecordSelector
         BeforeCorruption = HasUnknownRecords ? _before.Complete : _before.BeforeCorruption,
     };
 
-    /// <summary>True if some records could not be judged. Markers then stay, because those records may belong to their transactions.</summary>
+    /// <summary>True if some records could not be evaluated. Markers are then kept, because those records may belong to their transactions.</summary>
     private bool HasUnknownRecords => _hasSkipped || Undecided.Length > 0;
 
-    /// <summary>Takes in the keys of the next entry; false when the order ends before it, or the map is full.</summary>
+    /// <summary>Adds the keys of the next entry to the map. Returns false at the end of the order's range, or if the map is full.</summary>
     internal bool Learn(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         if (entry.BaseOffset >= _end) return WantsMore = false;
@@ -86,19 +86,19 @@ internal sealed class Sieve : IRecordSelector
         return true;
     }
 
-    /// <summary>The entries of a corrupt segment stay without a verdict.</summary>
+    /// <summary>Records that a corrupt segment is left unfiltered.</summary>
     internal void SkipSegment() => _hasSkipped = true;
 
-    /// <summary>Comes between the last <see cref="Learn"/> and the first <see cref="Judge"/>.</summary>
+    /// <summary>Must be called between the last <see cref="Learn"/> and the first <see cref="Judge"/>.</summary>
     internal void EndLearning() => _keys.Complete();
 
-    /// <summary>The verdict on the next batch or command.</summary>
+    /// <summary>Decides whether to keep, drop or replace the next batch or command.</summary>
     internal EntryVerdict Judge(in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement)
     {
         replacement = default;
         if (entry.BaseOffset >= _end) return EntryVerdict.Keep;
 
-        // An order lies behind its own end, so those met here are earlier ones.
+        // An order is stored after the range it covers, so any order found here is obsolete.
         if (entry.Kind != EntryKind.Data) return CompactionOrder.IsOne(payload) ? EntryVerdict.Drop : EntryVerdict.Keep;
 
         var header = new RecordBatchHeader(payload);
@@ -112,7 +112,7 @@ internal sealed class Sieve : IRecordSelector
 
     bool IRecordSelector.Keeps(Offset offset, scoped in RecordView record)
     {
-        // Records without keys are from before the topic was compacted. Nothing supersedes them.
+        // Records without keys predate compaction being enabled on the topic. Nothing supersedes them.
         if (offset >= _end || !record.HasKey) return true;
         return !_keys.IsSuperseded(record.Key.Span, offset) && !(record.Value.IsNull && Expires(offset));
     }
@@ -155,7 +155,7 @@ internal sealed class Sieve : IRecordSelector
             }
         }
 
-        // A replica that is filled from this log learns its producers' sequence numbers from the headers.
+        // A replica that is refilled from this log restores producer sequence numbers from these headers.
         if (!_order.Remembers(header.BaseOffset)) return EntryVerdict.Drop;
         if (header.RecordsCount == 0) return EntryVerdict.Keep;
         replacement = _filter.Empty(batch);
@@ -174,7 +174,7 @@ internal sealed class Sieve : IRecordSelector
         return false;
     }
 
-    /// <summary>True when the time of a tombstone or marker is over; otherwise notes that it waits.</summary>
+    /// <summary>True if a tombstone or marker has expired. Otherwise records it as awaiting expiry.</summary>
     private bool Expires(Offset offset)
     {
         if (offset < _horizon && offset < _before.Complete.End) return true;

@@ -5,10 +5,7 @@ using System.Security.Cryptography;
 
 namespace RaftLog.Replication.Compaction;
 
-/// <summary>
-/// SipHash-2-4 with 128 bits of output (Aumasson and Bernstein, 2012). Without the secret, nobody finds two inputs with the same hash
-/// but by chance.
-/// </summary>
+/// <summary>SipHash-2-4 with 128-bit output (Aumasson and Bernstein, 2012). Collisions cannot be crafted without the secret.</summary>
 internal readonly struct SipHash(ReadOnlySpan<byte> secret)
 {
     private const int SecretBytes = 16;

@@ -6,8 +6,8 @@ namespace RaftLog.Replication.Partitions;
 
 /// <summary>The newest aborted transactions whose records a log may still hold, in the order of their markers (KP-54). <see cref="AbortedScan"/> finds the older ones.</summary>
 /// <remarks>
-/// Immutable, so that a reader judges its batches by what was known before it read them, whatever is trimmed or compacted meanwhile. Successive
-/// histories share one array, and so only the newest may be added to.
+/// Immutable, so that a reader can filter its batches with the history taken before the read, despite concurrent trims or compaction. Successive
+/// versions share one array, so only the newest version may be added to.
 /// </remarks>
 internal sealed class AbortedHistory
 {
@@ -25,12 +25,12 @@ internal sealed class AbortedHistory
     /// <summary>Transactions that end before this offset were evicted, though their records may still be read. Zero when there are none.</summary>
     internal Offset CompleteFrom { get; }
 
-    /// <summary>What <see cref="WriteTo"/> writes, in bytes.</summary>
+    /// <summary>The number of bytes that <see cref="WriteTo"/> writes.</summary>
     internal long SnapshotBytes => (long)Count * RowBytes;
 
     private ReadOnlySpan<Row> Rows => _rows.AsSpan(_start, Count);
 
-    /// <param name="aborted">It ends behind all that are here.</param>
+    /// <param name="aborted">Must end after every transaction in the history.</param>
     /// <param name="stableAfter">No transaction that ends later begins before this offset.</param>
     internal AbortedHistory Add(in AbortedTransaction aborted, Offset stableAfter)
     {
@@ -39,23 +39,26 @@ internal sealed class AbortedHistory
         return new AbortedHistory(rows, start, Count + 1, CompleteFrom);
     }
 
-    /// <summary>A history of these transactions alone, for one read.</summary>
+    /// <summary>Creates a history of only these transactions, for a single read.</summary>
     internal static AbortedHistory Of(IEnumerable<AbortedTransaction> transactions)
     {
         Row[] rows = [.. transactions.OrderBy(static each => each.LastOffset.Value).Select(static each => new Row(each, Offset.Zero))];
         return new AbortedHistory(rows, 0, rows.Length, Offset.Zero);
     }
 
-    /// <summary>Without those that end before <paramref name="offset"/>, below which no aborted record is readable.</summary>
+    /// <summary>Drops the transactions that end before <paramref name="offset"/>, below which no aborted record is readable.</summary>
     internal AbortedHistory From(Offset offset) => Cut(offset, CompleteFrom > offset ? CompleteFrom : Offset.Zero);
 
-    /// <summary>Without those that end before <paramref name="offset"/>, whose records stay readable.</summary>
+    /// <summary>Evicts the transactions that end before <paramref name="offset"/>, although their records stay readable.</summary>
     internal AbortedHistory EvictBefore(Offset offset) => Cut(offset, Offset.Max(CompleteFrom, offset));
 
     /// <summary>Evicts all but the newest <paramref name="countMax"/>.</summary>
     internal AbortedHistory KeepNewest(int countMax) => Count <= countMax ? this : EvictBefore(Rows[Count - countMax - 1].Aborted.LastOffset + 1);
 
-    /// <summary>Those that reach into the offsets from <paramref name="from"/> (inclusive, at least <see cref="CompleteFrom"/>) to <paramref name="end"/> (exclusive).</summary>
+    /// <summary>
+    /// Returns the transactions that overlap the offsets <paramref name="from"/> (inclusive, at least <see cref="CompleteFrom"/>) to
+    /// <paramref name="end"/> (exclusive).
+    /// </summary>
     internal AbortedTransactions Between(Offset from, Offset end)
     {
         Invariant.Check(from >= CompleteFrom);
@@ -69,7 +72,7 @@ internal sealed class AbortedHistory
         return found is null ? AbortedTransactions.None : new AbortedTransactions(found);
     }
 
-    /// <summary>For each: <c>i64 producer id, i64 first offset, i64 last offset, i64 stable after</c>, little-endian.</summary>
+    /// <summary>Writes each transaction as <c>i64 producer id, i64 first offset, i64 last offset, i64 stable after</c>, little-endian.</summary>
     internal void WriteTo(IBufferWriter<byte> output)
     {
         foreach (ref readonly var row in Rows)

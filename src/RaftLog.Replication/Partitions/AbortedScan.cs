@@ -6,28 +6,30 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Finds the aborted transactions that the <see cref="AbortedHistory"/> has evicted, by reading the log: a batch has the outcome of its producer's next
-/// marker. Any thread but the pump; blocks.
+/// Scans the log for aborted transactions that the <see cref="AbortedHistory"/> has evicted. The producer's next marker determines a batch's outcome.
+/// Thread-safe, but blocks, so it must not run on the pump.
 /// </summary>
 internal sealed class AbortedScan(Partition partition, PartitionLog log)
 {
     private const int ReadBytes = 256 << 10;
     private const int RememberedMax = 1024;
 
-    /// <summary>Transactions that outlasted a scanned range, by producer. Without them each fetch within a long transaction would read up to its marker.</summary>
+    /// <summary>
+    /// Caches transactions that extend past a scanned range, by producer. Otherwise each fetch within a long transaction would scan up to its marker.
+    /// </summary>
     private readonly ConcurrentDictionary<long, Outcome> _remembered = [];
 
     private Offset FirstOffset => log.FirstOffset;
 
     /// <summary>
-    /// Finds the aborted transactions that reach into a range of stable offsets. The result does not cover offsets that retention removes meanwhile.
+    /// Finds the aborted transactions that overlap a range of stable offsets. The result omits offsets that retention removes during the scan.
     /// </summary>
     /// <param name="status">Taken before the range's batches were read.</param>
     /// <param name="from">The range's start (inclusive).</param>
     /// <param name="end">The range's end (exclusive).</param>
     /// <param name="horizon">The compaction horizon. Below it there are no aborted records, and markers may be gone.</param>
     /// <param name="batches">The range's batches if the caller has read them. They are not read again, since compaction may have removed the aborted ones by now.</param>
-    /// <exception cref="StorageFailedException">The disk refused a read.</exception>
+    /// <exception cref="StorageFailedException">A disk read failed.</exception>
     internal Result Run(in PartitionStatus status, Offset from, Offset end, Offset horizon, BatchLease? batches = null)
     {
         var history = status.Aborted ?? AbortedHistory.Empty;
@@ -44,7 +46,7 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
         var status => status,
     };
 
-    /// <summary>Null when compaction accounts for the offsets that are missing.</summary>
+    /// <summary>Reports missing offsets as corruption. Returns null if compaction accounts for them.</summary>
     private LogDamage? FindLoss(Offset from, Offset end) => end <= from || end <= partition.Status.CompactionEnd
         ? null
         : new LogDamage(DamageKind.Missing, log.Directory, 0, LogIndex.Zero, $"offsets {from} to {end - 1} are missing, and may have held the marker of a transaction")
@@ -59,7 +61,9 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
         _remembered[producerId] = outcome;
     }
 
-    /// <param name="Aborted">The aborted transactions. One that began before the range has its first offset within the range.</param>
+    /// <param name="Aborted">
+    /// The aborted transactions. If a transaction began before the range, its reported first offset lies within the range.
+    /// </param>
     /// <param name="DecidedEnd">The list is complete below this offset: the range's end, unless there is a loss.</param>
     /// <param name="Loss">Corrupt or missing offsets that may have held the marker of a transaction in the range; null for none.</param>
     internal readonly record struct Result(List<AbortedTransaction> Aborted, Offset DecidedEnd, LogDamage? Loss);
@@ -76,7 +80,7 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
 
         internal List<AbortedTransaction> Found { get; } = [];
 
-        /// <summary>The first offset of each transaction in the range whose marker is still to come, by producer.</summary>
+        /// <summary>The first offset of each transaction in the range whose marker has not been read yet, by producer.</summary>
         internal Dictionary<long, Offset> Open { get; } = [];
 
         internal LogDamage? Loss { get; private set; }
@@ -119,7 +123,7 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
             var header = new RecordBatchHeader(batch);
             if (header.LastOffset < Next) return;
 
-            // An empty batch stands for offsets that were removed.
+            // An empty batch is a placeholder for removed offsets.
             SkipTo(header.RecordsCount > 0 ? header.BaseOffset : header.LastOffset + 1);
             if (Loss is not null || header.RecordsCount == 0) return;
             Next = header.LastOffset + 1;
@@ -154,7 +158,7 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
             {
                 if (!scan._remembered.TryGetValue(producerId, out var known) || first < known.From || first >= known.End) continue;
 
-                // The history has evicted more since, perhaps this very transaction.
+                // The history has evicted more since this was cached, possibly including this transaction.
                 if (known.IsAborted is null && known.End < limit) continue;
                 Open.Remove(producerId);
                 if (known.IsAborted == true && known.End < limit) Found.Add(new AbortedTransaction(producerId, first, known.End));

@@ -4,7 +4,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>The aborted transactions that reach into a range of offsets, by producer and then by offset. Immutable.</summary>
+/// <summary>The aborted transactions that overlap an offset range, sorted by producer and then by offset. Immutable.</summary>
 [SuppressMessage("Naming", "CA1710", Justification = "Kafka's name for this list.")]
 public sealed class AbortedTransactions : IReadOnlyList<AbortedTransaction>
 {
@@ -13,14 +13,14 @@ public sealed class AbortedTransactions : IReadOnlyList<AbortedTransaction>
 
     private readonly List<AbortedTransaction> _sorted;
 
-    /// <summary>Takes them in any order. Those of one producer do not overlap.</summary>
+    /// <summary>Accepts transactions in any order. A producer's transactions must not overlap.</summary>
     public AbortedTransactions(IEnumerable<AbortedTransaction> transactions)
     {
         _sorted = [.. transactions];
         _sorted.Sort(Order);
     }
 
-    /// <summary>Nothing was aborted.</summary>
+    /// <summary>The empty list.</summary>
     public static AbortedTransactions None { get; } = new([]);
 
     /// <inheritdoc/>
@@ -29,7 +29,7 @@ public sealed class AbortedTransactions : IReadOnlyList<AbortedTransaction>
     /// <inheritdoc/>
     public AbortedTransaction this[int index] => _sorted[index];
 
-    /// <summary>True when the producer's batch or marker at <paramref name="offset"/> belongs to one of them.</summary>
+    /// <summary>True if the producer's batch or marker at <paramref name="offset"/> belongs to an aborted transaction.</summary>
     public bool Contains(long producerId, Offset offset) => IndexOf(producerId, offset) >= 0;
 
     /// <inheritdoc/>
@@ -37,7 +37,7 @@ public sealed class AbortedTransactions : IReadOnlyList<AbortedTransaction>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>Which of them it belongs to; -1 for none.</summary>
+    /// <summary>Returns the index of the producer's transaction that contains the offset, or -1.</summary>
     internal int IndexOf(long producerId, Offset offset)
     {
         var index = _sorted.BinarySearch(new AbortedTransaction(producerId, offset, offset), Order);

@@ -10,6 +10,6 @@ namespace RaftLog.Replication.Partitions;
 /// <param name="Problem">The check that failed.</param>
 public sealed record CorruptRange(Offset FirstOffset, Offset EndOffset, CorruptRangeStatus Status, string Path, string Problem)
 {
-    /// <summary>The brokers that may have the entries, and could not be asked or could not send them yet.</summary>
+    /// <summary>The brokers that may have the entries but were unreachable or could not send them yet.</summary>
     public IReadOnlyList<NodeId> AwaitedBrokers { get; init; } = [];
 }

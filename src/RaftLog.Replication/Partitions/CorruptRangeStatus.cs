@@ -3,7 +3,7 @@ namespace RaftLog.Replication.Partitions;
 /// <summary>The state of the repair of a <see cref="CorruptRange"/>.</summary>
 public enum CorruptRangeStatus
 {
-    /// <summary>The other replicas are being asked, or one of them has the entries.</summary>
+    /// <summary>The entries are being requested from other replicas, or a replica is known to have them.</summary>
     Repairing,
 
     /// <summary>No replica has sent the entries, and <see cref="CorruptRange.AwaitedBrokers"/> may have them.</summary>

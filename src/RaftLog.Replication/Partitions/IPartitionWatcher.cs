@@ -1,15 +1,13 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>A long poll that waits for a partition to move.</summary>
+/// <summary>A long poll that waits for a partition to change.</summary>
 public interface IPartitionWatcher
 {
     /// <summary>
     /// The high watermark rose, leadership changed, the log start moved or the partition closed. Called outside the group's pump; must not
     /// block. May be called once more after <see cref="Partition.Unwatch"/> when the two race.
     /// </summary>
-    /// <param name="partition">Which.</param>
-    /// <param name="isOnlyOne">
-    /// Nobody else watches it: a few microseconds of work may be done right here, where a wake-up would cost more than the work.
-    /// </param>
+    /// <param name="partition">The partition that changed.</param>
+    /// <param name="isOnlyOne">True for the only watcher, which may do a few microseconds of work inline to avoid a costlier thread wake-up.</param>
     void PartitionMoved(Partition partition, bool isOnlyOne);
 }

@@ -1,22 +1,22 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Who waits for produced batches; one request usually waits for several, told apart by slot.</summary>
+/// <summary>Receives the outcomes of produced batches. The slot identifies each batch within a request.</summary>
 public interface IProduceObserver
 {
     /// <summary>
-    /// Told once per batch, on whichever thread completed it and outside the group's pump. It must not block, or it would hold up the group.
+    /// Called once per batch, on the completing thread and outside the group's pump. Must not block, because that would stall the group.
     /// </summary>
     void Produced(int slot, in ProduceOutcome outcome);
 
-    /// <summary>False when nobody waits for the batch any more: one that has not been appended yet is dropped then. Any thread.</summary>
+    /// <summary>Returns false if the request was abandoned; the batch is then dropped unless already appended. Must be thread-safe.</summary>
     bool IsAwaited(int slot) => true;
 
     /// <summary>
-    /// The batch waits because too much is under way: its producer is to send nothing more until this is taken back, which happens before
-    /// <see cref="Produced"/>. On the group's pump: it must not block, nor call the partition.
+    /// Signals backpressure: the producer must send no more batches while this batch is paused. The pause ends before <see cref="Produced"/> is
+    /// called. Runs on the group's pump, so it must not block or call the partition.
     /// </summary>
     void Paused(int slot, bool isPaused)
     {
-        // Who has bounds of its own need not care.
+        // Observers that limit their own in-flight batches can ignore this.
     }
 }

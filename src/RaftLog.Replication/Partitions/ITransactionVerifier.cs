@@ -1,9 +1,9 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Asks a transaction's coordinator whether a partition belongs to it (KIP-890).</summary>
+/// <summary>Verifies with the coordinator that a partition is part of a transaction (KIP-890).</summary>
 public interface ITransactionVerifier
 {
-    /// <summary>True when each transaction has an epoch of its own, so that its sequence numbers begin at 0 in every partition (KP-52).</summary>
+    /// <summary>True if each transaction has a new producer epoch, so its sequence numbers start at 0 in every partition (KP-52).</summary>
     bool IsProtocolV2 => false;
 
     /// <summary>

@@ -4,8 +4,8 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Says whether a batch of an idempotent producer is the next one: by what the log holds of the producer, and by what this replica has refused and
-/// may get again. For the pump only.
+/// Checks that an idempotent producer's batch is next in sequence, using the producer state and the rejected batches that the client may retry. Used
+/// only on the pump.
 /// </summary>
 internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable producers, ReplicationServices services)
 {
@@ -14,23 +14,25 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     private RefusedBatches? _refused;
     private long _leadsSince;
 
-    /// <summary>False while no other replica can have led since this one was opened. A reassignment may leave a lone voter that has just taken over.</summary>
+    /// <summary>
+    /// True if another replica may have been leader since this replica was opened. Even a sole voter may just have taken over in a reassignment.
+    /// </summary>
     private bool _hasHadOthers = !replica.Node.IsLoneVoter();
 
-    /// <summary>Fetched at the first produce: until this replica could be found, others refused in its name.</summary>
+    /// <summary>Loaded at the first produce, to include the batches that the broker rejected before this replica was open.</summary>
     private RefusedBatches RefusedHere => _refused ??= services.Unopened.Take(replica.Id);
 
-    /// <summary>Judges a batch that is about to be appended.</summary>
-    /// <param name="batch">Its producer has an id.</param>
+    /// <summary>Checks a batch that is about to be appended.</summary>
+    /// <param name="batch">A batch with a producer id.</param>
     /// <param name="nowMs">The leader's wall clock.</param>
-    /// <param name="original">For <see cref="ProducerCheck.Duplicate"/>: what was appended.</param>
-    /// <param name="shared">For <see cref="ProducerCheck.BehindRefused"/>: what the batch before it was answered.</param>
+    /// <param name="original">For <see cref="ProducerCheck.Duplicate"/>: the original batch.</param>
+    /// <param name="shared">For <see cref="ProducerCheck.BehindRefused"/>: the error returned for the preceding batch.</param>
     internal ProducerCheck Check(in ProducedBatch batch, long nowMs, out RememberedBatch original, out ProduceStatus shared)
     {
         (original, shared) = (default, ProduceStatus.Ok);
         if (batch.Marker is { } marker)
         {
-            // Whatever has ended its transaction is committed once all that is appended now is.
+            // A duplicate marker waits for the current log end to commit, which covers the entry that ended its transaction.
             original = new RememberedBatch(-1, -1, RememberedProducer.NoOffset, replica.Node.LastIndex, replica.Node.Term, -1);
             return marker.Check(producers.Find(batch.ProducerId));
         }
@@ -50,7 +52,7 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
             : check;
     }
 
-    /// <summary>Notes an answer that the client retries.</summary>
+    /// <summary>Records a rejection that the client will retry.</summary>
     internal void Refused(in ProducedBatch batch, ProduceStatus status)
     {
         if (batch.BaseSequence >= 0) RefusedHere.Add(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, status);
@@ -62,19 +64,20 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
         _hasHadOthers |= !replica.Node.IsLoneVoter();
     }
 
-    /// <summary>The batch before it may have been refused on its way here, for its size, and come again in pieces.</summary>
+    /// <summary>
+    /// Detects a missing first batch, which may have been rejected as too large before reaching the partition and will be split and resent.
+    /// </summary>
     private bool LacksItsBeginning(in ProducedBatch batch, long nowMs) =>
         batch is { Verifier.IsProtocolV2: true, BaseSequence: not 0 } && !producers.Knows(batch.ProducerId, nowMs);
 
     /// <summary>
-    /// True for a batch before which something is missing that may still be on its way, because this replica has just begun to lead. A client
-    /// that moves to a new leader may send what is new there before it takes up what the old leader refused: librdkafka counts a refused request
-    /// as ended before it has queued its records again.
+    /// True if a sequence gap may still be filled, because this replica has only just become leader. A client may send new batches to a new leader
+    /// before it retries the batches that the old leader rejected: librdkafka counts a rejected request as finished before it requeues the records.
     /// </summary>
     /// <remarks>
-    /// Where nothing is known of the producer it may well begin in the middle: it goes on counting when its topic is deleted and made again. The
-    /// first leader that a partition ever has takes it at once, since nobody has led before it and refused anything. A later one refuses the first
-    /// batch once. When it comes again with nothing before it, nothing is missing: a client repeats in order.
+    /// An unknown producer may validly start at a nonzero sequence, because it keeps counting when its topic is deleted and recreated. A partition's
+    /// first leader accepts such a batch immediately, since no earlier leader can have rejected a predecessor. A later leader rejects the batch once.
+    /// Clients retry in order, so if the same batch arrives first again, nothing is missing.
     /// </remarks>
     private bool IsAheadOfItsPredecessor(in ProducedBatch batch, bool isRepeated, long nowMs)
     {

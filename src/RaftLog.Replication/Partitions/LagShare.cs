@@ -5,8 +5,8 @@ using RaftLog.Replication.Peers;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// What one partition has put into the broker's sums of what followers lack. Counted at a tick, so that a scrape asks nobody and wakes nothing. For the
-/// pump only.
+/// One partition's contribution to the broker's follower lag totals. Updated on each tick, so that a metrics scrape need not query or wake any group.
+/// Used only on the pump.
 /// </summary>
 internal sealed class LagShare(RaftReplica replica, FollowerLags sums)
 {
@@ -28,10 +28,10 @@ internal sealed class LagShare(RaftReplica replica, FollowerLags sums)
             Set(peer.Member.Node, end - peer.AckableIndex);
         }
 
-        if (_lags.Count > followers) Clear(); // somebody has left; the next tick counts the others
+        if (_lags.Count > followers) Clear(); // a follower was removed; the next tick recounts the rest
     }
 
-    /// <summary>Takes it all out again.</summary>
+    /// <summary>Removes this partition's contribution from the totals.</summary>
     internal void Clear()
     {
         foreach (var (follower, entries) in _lags) sums.Add(follower, -entries);

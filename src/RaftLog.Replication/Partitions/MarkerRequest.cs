@@ -3,10 +3,10 @@ using RaftLog.Records;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>A marker on its way into a partition. Coordinators repeat markers, and a copy may arrive at any later time (KP-50).</summary>
+/// <summary>A request to append a transaction marker. Coordinators retry markers, so a duplicate may arrive at any later time (KP-50).</summary>
 internal sealed record MarkerRequest(TransactionMarker Marker, MarkerKind Kind)
 {
-    /// <summary>The coordinator epoch with which an operator's marker is written: it is no decision that later ones are compared with.</summary>
+    /// <summary>The coordinator epoch written in an operator's marker, so that later markers are not compared with that marker.</summary>
     internal const int NoCoordinator = -1;
 
     internal ProducedBatch ToBatch(PayloadPool payloads, Term? onlyInTerm) => new()
@@ -22,8 +22,8 @@ internal sealed record MarkerRequest(TransactionMarker Marker, MarkerKind Kind)
     };
 
     /// <summary>
-    /// Judges it by what the log holds of its producer. A coordinator's marker is appended also where no transaction is open: it fences a first batch
-    /// that is still on its way.
+    /// Checks the marker against the producer state. A coordinator's marker is appended even if no transaction is open, to fence a delayed first
+    /// batch.
     /// </summary>
     internal ProducerCheck Check(RememberedProducer? producer)
     {
@@ -33,13 +33,16 @@ internal sealed record MarkerRequest(TransactionMarker Marker, MarkerKind Kind)
         return Marker.ProducerEpoch == producer.Epoch ? ProducerCheck.Accept : ProducerCheck.Fenced;
     }
 
-    /// <summary>True when the transaction that it is meant for is over here. A producer's epoch never rises while it has one open.</summary>
+    /// <summary>
+    /// True if the marker's transaction has already ended in this partition. A producer's epoch never rises during an open transaction.
+    /// </summary>
     private bool HasEnded(RememberedProducer producer)
     {
         if (Marker.ProducerEpoch != producer.Epoch) return Marker.ProducerEpoch < producer.Epoch;
         if (Kind == MarkerKind.RaisesEpoch) return true;
 
-        // A new coordinator has a clock of its own. What it repeats ends nothing: it lets no transaction begin before that is appended.
+        // Timestamps from different coordinators are not comparable. A new coordinator's duplicate marker is harmless, because it starts no
+        // transaction until that marker is appended.
         return producer.LastMarker is { } last
             && (last.ProducerEpoch, last.CoordinatorEpoch) == (Marker.ProducerEpoch, Marker.CoordinatorEpoch)
             && Marker.TimestampMs <= last.TimestampMs;

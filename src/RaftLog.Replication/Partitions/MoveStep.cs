@@ -3,8 +3,8 @@ using RaftLog.Raft;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>The next thing a leader does to bring its group's members to those wanted.</summary>
-/// <param name="Kind">What.</param>
+/// <summary>The leader's next step in a reassignment.</summary>
+/// <param name="Kind">The type of step.</param>
 /// <param name="Change">For <see cref="MoveStepKind.Change"/>: the change to propose.</param>
 internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationChange? Change = null)
 {
@@ -12,17 +12,17 @@ internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationCha
     internal IReadOnlyList<Member>? AwaitedVoters { get; init; }
 
     /// <summary>
-    /// Decides on the next step from a configuration that is committed and not joint. Learners come first; voters enter and leave in one joint
-    /// change once every newcomer has caught up; a leader that is to go hands over before its successor removes it.
+    /// Chooses the next step from a committed, non-joint configuration. New members join as learners. Once all have caught up, voters are added and
+    /// removed in one joint change. A departing leader transfers leadership, and its successor removes it.
     /// </summary>
     /// <remarks>
-    /// A witness (ADR 0012) holds no records, so it is there in a moment, while copies may take hours. A new witness therefore comes before they do. A copy
-    /// whose broker is to hold the witness stays until the copies that replace it are there.
+    /// A new witness is added first, because it stores no records (ADR 0012) and catches up at once, while full replicas may take hours. If the
+    /// witness is assigned to a broker with a full replica, that replica stays until its replacements have caught up.
     /// </remarks>
-    /// <param name="current">The configuration in force.</param>
-    /// <param name="target">The voters wanted; null to stop, which takes the learners out again.</param>
+    /// <param name="current">The active configuration.</param>
+    /// <param name="target">The target voters; null cancels the reassignment and removes the learners.</param>
     /// <param name="self">The leader.</param>
-    /// <param name="isCaughtUp">Whether a learner keeps up.</param>
+    /// <param name="isCaughtUp">Whether a learner has caught up.</param>
     /// <param name="isHealthy">Whether the new voters may depend on a member; null for all. A step that would leave them without a quorum waits.</param>
     /// <param name="isUnreachable">Whether a member is known to be down; null for none.</param>
     internal static MoveStep Next(
@@ -47,7 +47,7 @@ internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationCha
 
         if (BringWitness(current, target, isCaughtUp) is { } first) return first;
 
-        // A member under an earlier uuid is a wiped disk's, or a witness where a copy is to be: it goes before it is added as what it is now.
+        // Remove a member with an outdated UUID (a wiped disk, or a witness becoming a full replica) before adding it with its new UUID.
         var wrong = current.AllMembers()
             .Where(m => target.Any(t => t.Node == m.Node && t != m && !IsDemotion(m, t)) || (current.Learners.Contains(m) && !target.Contains(m)))
             .Where(m => m != self)
@@ -56,7 +56,7 @@ internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationCha
         var newcomers = target.Where(t => current.Find(t.Node) is null).ToList();
         if (newcomers.Count > 0) return Propose(addLearners: newcomers);
 
-        // A leader that is to come back under another uuid leaves first.
+        // A leader that will rejoin with a different UUID must leave first.
         var entering = target.Where(t => !current.Voters.Contains(t) && current.Find(t.Node) == t).ToList();
         if (!entering.TrueForAll(m => isCaughtUp(m))) return new(MoveStepKind.CatchUp);
         var leaving = current.Voters.Where(v => v != self && !target.Contains(v)).Select(v => v.Node).ToList();
@@ -64,10 +64,10 @@ internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationCha
         return target.Contains(self) ? new(MoveStepKind.Done) : new(MoveStepKind.HandOver);
     }
 
-    /// <summary>The step that brings a new witness, and takes the old one out; null when there is none to bring, or not yet.</summary>
+    /// <summary>Returns the next step in adding a new witness and removing the old witness; null if none is needed or possible yet.</summary>
     private static MoveStep? BringWitness(RaftConfiguration current, IReadOnlyList<Member> target, Func<Member, bool> isCaughtUp)
     {
-        // An odd number of copies needs no witness, and would be an even number of voters with it.
+        // An odd number of full replicas needs no witness, and adding one would make the voter count even.
         if (current.Voters.Count(static v => !v.IsWitness) % 2 == 1) return null;
         foreach (var witness in target)
         {
@@ -83,8 +83,8 @@ internal readonly record struct MoveStep(MoveStepKind Kind, RaftConfigurationCha
     }
 
     /// <summary>
-    /// Removes members. If the remaining voters would have no quorum, unreachable voters that are to leave anyway are removed too. With two copies and a
-    /// witness that is the case as soon as one copy is lost.
+    /// Removes members. If the remaining voters would have no quorum, also removes unreachable voters that are not in the target. With two full
+    /// replicas and a witness, this applies as soon as one full replica is lost.
     /// </summary>
     private static MoveStep Remove(RaftConfiguration current, IReadOnlyList<Member> target, List<Member> leaving, Func<Member, bool> isUnreachable)
     {

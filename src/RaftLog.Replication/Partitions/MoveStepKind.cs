@@ -1,17 +1,17 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>What a leader does next for a move.</summary>
+/// <summary>The type of a reassignment step.</summary>
 internal enum MoveStepKind : byte
 {
-    /// <summary>Nothing: the members are those wanted.</summary>
+    /// <summary>The members match the target.</summary>
     Done,
 
-    /// <summary>It proposes a change of the configuration.</summary>
+    /// <summary>Propose a configuration change.</summary>
     Change,
 
-    /// <summary>It waits for learners to catch up.</summary>
+    /// <summary>Wait for learners to catch up.</summary>
     CatchUp,
 
-    /// <summary>It hands the leadership to one that stays.</summary>
+    /// <summary>Transfer leadership to a remaining voter.</summary>
     HandOver,
 }

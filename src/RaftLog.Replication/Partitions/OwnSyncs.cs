@@ -2,14 +2,14 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>When a leader's own copy of the batches that wait for their commit began to count. For the pump only.</summary>
+/// <summary>Records when batches that await their commit became acknowledgeable in the leader's local log. Used only on the pump.</summary>
 internal sealed class OwnSyncs(TimeProvider time)
 {
     private Queue<(LogIndex Index, long At)>? _syncs;
     private LogIndex _ackable;
 
-    /// <param name="ackable">How far the own copy counts now.</param>
-    /// <param name="awaited">The last entry that a batch waits for; null when none does.</param>
+    /// <param name="ackable">The highest locally acknowledgeable index.</param>
+    /// <param name="awaited">The last index that a batch is waiting for; null if none.</param>
     internal void RoundEnded(LogIndex ackable, LogIndex? awaited)
     {
         if (awaited is not { } last) _syncs?.Clear();
@@ -17,7 +17,7 @@ internal sealed class OwnSyncs(TimeProvider time)
         _ackable = ackable;
     }
 
-    /// <summary>The timestamp at which an entry began to count; null when it did not before this round. Entries are asked for in their order.</summary>
+    /// <summary>Returns when the entry became acknowledgeable, or null if not before this round. Must be called in index order.</summary>
     internal long? TakeUpTo(LogIndex index)
     {
         while (_syncs is not null && _syncs.TryPeek(out var sync))

@@ -10,12 +10,12 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// This broker's replica of one topic partition: a Raft group whose log holds record batches. What handlers see of it; every member
-/// may be called from any thread unless it says otherwise.
+/// This broker's replica of one topic partition: a Raft group whose log holds record batches. This is the API for request handlers. Members are
+/// thread-safe unless noted.
 /// </summary>
 /// <remarks>
-/// Each duty has an owner that keeps its state. Here is what they are asked for from outside, and the order in which they hear of what happens in the
-/// group.
+/// A facade: each responsibility has a helper class that owns its state. This class forwards calls to the helpers and defines the order in which they
+/// receive replica events.
 /// </remarks>
 public sealed class Partition : IReplicaListener
 {
@@ -75,56 +75,55 @@ public sealed class Partition : IReplicaListener
     /// <summary>The partition's name.</summary>
     public TopicPartition Name { get; }
 
-    /// <summary>What is known of the partition now; the fields belong together.</summary>
+    /// <summary>A consistent snapshot of the partition's current status.</summary>
     public PartitionStatus Status => _status.Read();
 
-    /// <summary>The topic's configuration as far as partitions act on it.</summary>
+    /// <summary>The topic settings that apply to partitions.</summary>
     public PartitionSettings Settings
     {
         get => Volatile.Read(ref _settings);
         internal set => Volatile.Write(ref _settings, value);
     }
 
-    /// <summary>Completes when this replica first knows a leader it can name, or cannot be used at all.</summary>
+    /// <summary>Completes when this replica can serve as leader, learns of another leader, or becomes unusable.</summary>
     public Task Settled => _settled.Task;
 
-    /// <summary>How many segment files the log has.</summary>
+    /// <summary>The number of segment files in the log.</summary>
     public int SegmentCount => _log.SegmentBoundaries.Length;
 
-    /// <summary>Bytes on disk, snapshots and indexes included as far as they are known.</summary>
+    /// <summary>The size on disk, including snapshots and indexes of known size.</summary>
     public long SizeInBytes => _log.Bytes;
 
     /// <summary>
-    /// True while this replica may have lost what it acknowledged, and is being filled again by its leader; it does not count as a clean vote
-    /// until then.
+    /// True while this replica may have lost acknowledged entries and its leader is refilling it. Until then it votes as a suspect.
     /// </summary>
     public bool IsRefilling => Volatile.Read(ref _isRefilling);
 
-    /// <summary>A place where this replica's log does not read back, though it is in use; null when none is known.</summary>
+    /// <summary>Known corruption in this replica's open log, or null.</summary>
     public LogDamage? Damage => Replica.Care.Damage;
 
     /// <summary>
-    /// What the controller should know; null while this replica does not lead with an entry of its own term committed, which is when it knows
-    /// the newest committed configuration for certain.
+    /// The leader's report for the controller. Null unless this replica is the leader and has committed an entry in its term, because only then is
+    /// the newest committed configuration certain.
     /// </summary>
     public PartitionReport? Report => _reporter.Report;
 
     /// <summary>
-    /// The voters that keep up, as the leader sees them; 0 when this replica does not lead. acks=all is refused at once while there are fewer
-    /// than <see cref="InSyncReplicasMin"/>.
+    /// The ISR size as seen by the leader; 0 on a non-leader. Produces with acks=all are rejected immediately while it is below
+    /// <see cref="InSyncReplicasMin"/>.
     /// </summary>
     public int InSyncCount => _reporter.InSyncCount;
 
     /// <summary>
-    /// What <c>min.insync.replicas</c> comes to here: no more than the partition has replicas, or a topic with one replica could never take
-    /// acks=all where the default is two.
+    /// The effective <c>min.insync.replicas</c>, capped at the replica count. Otherwise a default of two would reject every acks=all produce to a
+    /// single-replica topic.
     /// </summary>
     public int InSyncReplicasMin => Math.Min(Settings.MinInSyncReplicas, _reporter.ReplicaCount);
 
     /// <summary>True when a witness is suspect, or does not respond to this leader. Valid while there is a <see cref="Report"/>.</summary>
     public bool HasUnhealthyWitness => _reporter.HasUnhealthyWitness;
 
-    /// <summary>True while this replica leads, and refuses acks=all because too few are in sync.</summary>
+    /// <summary>True if this replica is the leader and rejects acks=all because the ISR is too small.</summary>
     public bool LacksInSyncReplicas => Status.CanServe && InSyncCount < InSyncReplicasMin;
 
     /// <summary>
@@ -133,15 +132,15 @@ public sealed class Partition : IReplicaListener
     /// </summary>
     public DiskFailure? StorageShortage => Replica.Backlog.StallCause?.Failure ?? (_services.IsOutOfDiskSpace ? DiskFailure.Full : null);
 
-    /// <summary>How far this replica has compacted its log.</summary>
+    /// <summary>This replica's compaction progress.</summary>
     public CompactionProgress CompactionProgress => Compaction.Progress;
 
-    /// <summary>Below it, tombstones and markers may go at any moment. What they ended was gone before it moved there.</summary>
+    /// <summary>The offset below which tombstones and markers may be removed at any time. The records they canceled are already gone.</summary>
     public Offset CompactionHorizon => Compaction.Horizon;
 
     internal PartitionCompaction Compaction { get; }
 
-    /// <summary>How many idempotent producers are remembered, as of the last round of the pump.</summary>
+    /// <summary>The number of tracked idempotent producers, as of the last pump round.</summary>
     internal int ProducerCount => _producers.Count;
 
     internal IReadOnlyList<Member> InitialVoters { get; }
@@ -151,25 +150,25 @@ public sealed class Partition : IReplicaListener
     /// <summary>The first readable offset, as of now; pump only.</summary>
     internal Offset LogStartOffset => Offset.Max(_state.LogStartOffset, _log.FirstOffset);
 
-    /// <summary>
-    /// Appends a validated batch. Batches posted by one thread are appended in that order. The batch's payload reference is taken over.
-    /// </summary>
-    /// <param name="batch">What <c>BatchValidator</c> accepted.</param>
-    /// <param name="acks">When to answer.</param>
-    /// <param name="observer">Told once how it ended; may be null only for <see cref="AckLevel.None"/>.</param>
+    /// <summary>Appends a validated batch and takes ownership of its payload reference. Batches posted by one thread are appended in order.</summary>
+    /// <param name="batch">A batch that <c>BatchValidator</c> accepted.</param>
+    /// <param name="acks">The required acknowledgement level.</param>
+    /// <param name="observer">Receives the outcome once. May be null only for <see cref="AckLevel.None"/>.</param>
     /// <param name="slot">Handed back to the observer.</param>
     public void Produce(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot) => _produces.Post(batch, acks, observer, slot);
 
-    /// <summary>Ends a producer's transaction here, in order with <see cref="Produce"/>. May be repeated at any time: it takes effect once.</summary>
-    /// <param name="marker">What was decided.</param>
-    /// <param name="kind">How it names its transaction.</param>
-    /// <param name="observer">Hears Ok when the transaction's end is committed; as a duplicate, without an offset, when nothing had to be appended.</param>
+    /// <summary>Ends a producer's transaction in this partition, in order with <see cref="Produce"/>. Idempotent.</summary>
+    /// <param name="marker">The commit or abort marker.</param>
+    /// <param name="kind">Determines how the marker is matched to its transaction.</param>
+    /// <param name="observer">
+    /// Receives Ok once the transaction's end is committed. If no marker was needed, the outcome is a duplicate without an offset.
+    /// </param>
     /// <param name="slot">Handed back to the observer.</param>
     /// <param name="onlyInTerm">See <see cref="ProducedBatch.OnlyInTerm"/>.</param>
     public void AppendMarker(in TransactionMarker marker, MarkerKind kind, IProduceObserver observer, int slot, Term? onlyInTerm = null) =>
         _produces.Post(new MarkerRequest(marker, kind), onlyInTerm, observer, slot);
 
-    /// <summary>As <see cref="AppendMarker"/>.</summary>
+    /// <summary>The task-based form of <see cref="AppendMarker"/>.</summary>
     public Task<ProduceOutcome> AppendMarkerAsync(TransactionMarker marker, MarkerKind kind)
     {
         var outcome = new AwaitedProduce();
@@ -178,41 +177,44 @@ public sealed class Partition : IReplicaListener
     }
 
     /// <summary>
-    /// The aborted transactions that reach into a range of stable offsets; <paramref name="end"/> is exclusive. Blocks if the oldest have to be found in the log.
+    /// Returns the aborted transactions that overlap a range of stable offsets; <paramref name="end"/> is exclusive. Blocks if evicted transactions
+    /// must be read from the log.
     /// </summary>
-    /// <exception cref="StorageFailedException">The disk refused a read.</exception>
+    /// <exception cref="StorageFailedException">A disk read failed.</exception>
     /// <exception cref="LogCorruptException">The outcome of a transaction is lost.</exception>
     public AbortedTransactions AbortedBetween(Offset from, Offset end) => _reader.AbortedBetween(from, end);
 
-    /// <summary>Says that compaction has removed this replica's aborted records below <paramref name="before"/>, from disk and memory, for good.</summary>
+    /// <summary>
+    /// Reports that compaction has permanently removed this replica's aborted records below <paramref name="before"/> from disk and memory.
+    /// </summary>
     public void ForgetAborted(Offset before) => _producers.ForgetAborted(before);
 
     /// <summary>
-    /// Reads whole batches from <paramref name="from"/> (inclusive) up to what the reader may see. Never blocks: answers
-    /// <see cref="ReadStatus.NotInMemory"/> when the batches are on disk only.
+    /// Reads whole batches from <paramref name="from"/> up to the high watermark or last stable offset. Never blocks: returns
+    /// <see cref="ReadStatus.NotInMemory"/> if the batches are only on disk.
     /// </summary>
-    /// <param name="from">An offset; one inside a batch reads that batch (KP-29).</param>
+    /// <param name="from">The start offset. An offset inside a batch returns that whole batch (KP-29).</param>
     /// <param name="bytesMax">Soft limit in bytes.</param>
     /// <param name="atLeastOne">True to return the first batch even if it is larger than the limit (KIP-74).</param>
     /// <param name="onlyStable">True for read_committed.</param>
     public PartitionRead Read(Offset from, int bytesMax, bool atLeastOne, bool onlyStable) => _reader.Read(from, bytesMax, atLeastOne, onlyStable);
 
-    /// <summary>The same from disk. Blocks.</summary>
+    /// <summary>Like <c>Read</c>, but reads from disk. Blocks.</summary>
     public PartitionRead ReadFromDisk(Offset from, int bytesMax, bool atLeastOne, bool onlyStable) =>
         _reader.ReadFromDisk(from, bytesMax, atLeastOne, onlyStable);
 
-    /// <summary>Where an epoch ended (KIP-320); the log end for the current one (KP-19).</summary>
+    /// <summary>Returns the end offset of a leader epoch (KIP-320), or the log end offset for the current epoch (KP-19).</summary>
     public EpochEnd EndOfEpoch(Term epoch) => _log.Epochs.EndOf(epoch, Status.LogEndOffset);
 
-    /// <summary>The epoch of the batch that holds <paramref name="offset"/>; the current one at the log end.</summary>
+    /// <summary>Returns the leader epoch of the batch that contains <paramref name="offset"/>, or the current epoch at the log end.</summary>
     public Term EpochAt(Offset offset) => _log.Epochs.At(offset);
 
     /// <summary>
     /// The first record at or after <paramref name="timestampMs"/> below the high watermark (or last stable offset); null when there is
     /// none. Blocks.
     /// </summary>
-    /// <exception cref="StorageFailedException">The disk refused a read.</exception>
-    /// <exception cref="LogCorruptException">What was read is not what was written.</exception>
+    /// <exception cref="StorageFailedException">A disk read failed.</exception>
+    /// <exception cref="LogCorruptException">The log is corrupt.</exception>
     public TimestampLookup? FindByTimestamp(long timestampMs, bool onlyStable = false)
     {
         var status = Status;
@@ -220,52 +222,55 @@ public sealed class Partition : IReplicaListener
     }
 
     /// <summary>
-    /// The record with the largest timestamp below <paramref name="end"/> (exclusive), the first of several (KIP-734); null when there is none.
-    /// Blocks.
+    /// Finds the first record with the largest timestamp below offset <paramref name="end"/> (KIP-734). Returns null if there is none. Blocks.
     /// </summary>
-    /// <exception cref="StorageFailedException">The disk refused a read.</exception>
-    /// <exception cref="LogCorruptException">What was read is not what was written.</exception>
+    /// <exception cref="StorageFailedException">A disk read failed.</exception>
+    /// <exception cref="LogCorruptException">The log is corrupt.</exception>
     public TimestampLookup? FindMaxTimestamp(Offset end) => new TimestampSearch(_log, Status.LogStartOffset, end).FindMax();
 
-    /// <summary>The idempotent producers this partition remembers (DescribeProducers), as of a moment on the pump.</summary>
+    /// <summary>Lists the tracked idempotent producers, for DescribeProducers. Runs on the pump.</summary>
     public Task<IReadOnlyList<ProducerDescription>> DescribeProducersAsync() => _producers.DescribeAsync();
 
-    /// <summary>Has <paramref name="watcher"/> told when the partition moves. Check <see cref="Status"/> again afterwards: it may just have.</summary>
+    /// <summary>
+    /// Subscribes <paramref name="watcher"/> to partition changes. Recheck <see cref="Status"/> afterwards, so as not to miss a concurrent change.
+    /// </summary>
     public void Watch(IPartitionWatcher watcher) => _watchers.Add(watcher);
 
     /// <summary>Undoes <see cref="Watch"/>.</summary>
     public void Unwatch(IPartitionWatcher watcher) => _watchers.Remove(watcher);
 
-    /// <summary>Moves the log's start to <paramref name="before"/> (exclusive end of what goes); -1 stands for the high watermark (KP-37).</summary>
+    /// <summary>Advances the log start offset to <paramref name="before"/>; -1 means the high watermark (KP-37).</summary>
     public Task<TrimOutcome> TrimAsync(Offset before) => _trims.TrimAsync(before);
 
     /// <summary>
-    /// The high watermark at a moment after this call at which it covered everything acknowledged before, confirmed by the leader; null when
-    /// that could not be had in time. Any replica may be asked.
+    /// Returns a leader-confirmed high watermark that covers every write acknowledged before this call, or null if confirmation fails or times out.
+    /// Works on any replica.
     /// </summary>
     public Task<Offset?> ConfirmReadAsync() => Replica.Reads.ConfirmAsync();
 
-    /// <summary>Changes who votes and who learns, when this replica leads. Accepted means begun.</summary>
+    /// <summary>Proposes a membership change on the leader. <c>Accepted</c> means that the change has started.</summary>
     public Task<ProposeResult> ChangeConfigurationAsync(RaftConfigurationChange change) => Replica.Members.ChangeAsync(change);
 
-    /// <summary>Hands the leadership to another voter, when this replica leads. Accepted means begun.</summary>
+    /// <summary>Transfers leadership from this leader to another voter. <c>Accepted</c> means that the transfer has started.</summary>
     public Task<ProposeResult> TransferLeadershipAsync(NodeId target) => Replica.Handover.TransferAsync(target);
 
-    /// <summary>The members' progress as the leader knows it, itself included; empty when this replica does not lead.</summary>
+    /// <summary>Returns the progress of all members, including the leader. Empty on a non-leader.</summary>
     public Task<IReadOnlyList<PeerProgress>> DescribeReplicasAsync() => Replica.Members.DescribeAsync();
 
-    /// <summary>The corrupt ranges that this replica has met since it was opened, by offset. Also asks the other replicas for them again.</summary>
+    /// <summary>Lists the corrupt ranges found since this replica was opened, by offset. Also requests them from the other replicas again.</summary>
     public Task<IReadOnlyList<CorruptRange>> DescribeCorruptionAsync() => Replica.Repair.DescribeAsync();
 
-    /// <summary>Replaces lost ranges, named by their offsets, by gaps. Rewrites their segments. Followers with the same corruption copy the gaps.</summary>
+    /// <summary>
+    /// Replaces lost ranges, identified by offset, with gap entries, and rewrites their segments. Followers with the same corruption copy the gaps.
+    /// </summary>
     public Task<DiscardOutcome> DiscardCorruptAsync(IReadOnlyList<CorruptRange> ranges) => Replica.Repair.DiscardAsync(ranges);
 
-    /// <summary>How this replica does, as of a moment on the pump.</summary>
+    /// <summary>Captures this replica's diagnostic state on the pump.</summary>
     public Task<ReplicaInspection> InspectAsync() => ReplicaInspection.TakeAsync(Replica, _services, _move);
 
     /// <summary>
-    /// Says who should vote; null when the present members should stay, which ends a move where it is: newcomers that do not vote yet are taken
-    /// out again. To be told on every replica, after it was opened and whenever it changes; leaders act, and forget what is reached.
+    /// Sets the target voters of a reassignment. Null keeps the current voters, which cancels a reassignment and removes its learners. Call this on
+    /// every replica after it opens and whenever the target changes. Only the leader acts on the target.
     /// </summary>
     public void SetTarget(ImmutableArray<Member>? target)
     {
@@ -274,8 +279,8 @@ public sealed class Partition : IReplicaListener
     }
 
     /// <summary>
-    /// The replica that leads when it can: a leader that is not it hands over, now and then, once it is in sync and its broker is stable.
-    /// A change of the preferred replica does not wait for that stability. <see cref="NodeId.None"/> for no preference. To be told on every replica.
+    /// Sets the preferred leader, or <see cref="NodeId.None"/> for none. Call this on every replica. Any other leader periodically tries to transfer
+    /// leadership once the preferred replica is in sync and its broker is stable. A changed preference does not wait for that stability.
     /// </summary>
     public void PreferLeader(NodeId node) => Replica.Handover.Prefer(node);
 
@@ -288,7 +293,9 @@ public sealed class Partition : IReplicaListener
         set => Replica.Handover.IsDeferred = value;
     }
 
-    /// <summary>Takes over what <paramref name="earlier"/>, the same replica before it was opened anew, had been told.</summary>
+    /// <summary>
+    /// Copies the reassignment target and leader information from <paramref name="earlier"/>, this replica's instance before it was reopened.
+    /// </summary>
     internal void Inherit(Partition earlier)
     {
         _move.Inherit(earlier._move);
@@ -297,18 +304,18 @@ public sealed class Partition : IReplicaListener
         PreferLeader(earlier.Replica.Handover.Preferred);
     }
 
-    /// <summary>Looks for whole segments that retention no longer keeps, and trims them by a committed entry. Only a leader does.</summary>
-    /// <returns>Completes when that is committed, or cannot be.</returns>
+    /// <summary>On the leader, proposes a trim of the whole segments that exceed the retention limits.</summary>
+    /// <returns>Completes when the trim is committed or has failed.</returns>
     internal Task EnforceRetentionAsync()
     {
         _producers.ForgetExpired();
         return _trims.EnforceRetentionAsync();
     }
 
-    /// <summary>Has the partition report again, whatever it reported before.</summary>
+    /// <summary>Queues the partition's report again, even if it is unchanged.</summary>
     internal void ReportAgain() => _reporter.ReportAgain();
 
-    /// <summary>Brokers died or came back. Does not wake a sleeping group.</summary>
+    /// <summary>Called when broker liveness changes. Does not wake a quiesced group.</summary>
     internal void LivenessChanged() => _reporter.LivenessChanged();
 
     bool IReplicaListener.MayRest => _produces.IsEmpty && !_move.IsUnderWay;
@@ -370,7 +377,7 @@ public sealed class Partition : IReplicaListener
         _watchers.TellMoved(Replica);
     }
 
-    /// <summary>Not for a replica that has stopped while it replayed its log: it may not know of every open transaction.</summary>
+    /// <summary>Skips a failed replica, which may have stopped during replay and so may not know every open transaction.</summary>
     private void AdvanceTransactions()
     {
         if (Replica.Health < PartitionHealth.Failed) _state.Transactions.Advance(Replica.CommitIndex, Replica.HighWatermark, LogStartOffset);

@@ -1,18 +1,18 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>What a replica can do. Everything but <see cref="Healthy"/> refuses writes with a retriable error.</summary>
+/// <summary>The health of a replica. Every state except <see cref="Healthy"/> rejects writes with a retriable error.</summary>
 public enum PartitionHealth : byte
 {
-    /// <summary>Reads and writes.</summary>
+    /// <summary>Serves reads and writes.</summary>
     Healthy,
 
-    /// <summary>The disk is full: reads work, writes resume by themselves once there is room.</summary>
+    /// <summary>The disk is full. Reads work, and writes resume automatically when space is freed.</summary>
     DiskFull,
 
-    /// <summary>A write or sync failed: the replica serves nothing until it has been opened anew, which is tried while the broker runs.</summary>
+    /// <summary>A write or fsync failed. The replica is offline until the broker reopens it, which is retried automatically.</summary>
     Failed,
 
-    /// <summary>The log is damaged below what it had made durable: it is kept for inspection, and neither served nor overwritten.</summary>
+    /// <summary>The durable part of the log is corrupt. The log is kept for inspection, and is neither served nor overwritten.</summary>
     Damaged,
 
     /// <summary>The topic was deleted, or the broker is stopping.</summary>

@@ -5,9 +5,8 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Moves a partition to other brokers (ADR 0008). Every replica knows the target, and whichever leads takes the next step from what the
-/// configuration says: nothing of a move is remembered anywhere else, so it goes on after any failure. For the pump only, unless a member says
-/// otherwise.
+/// Executes a partition reassignment (ADR 0008). Every replica knows the target, and the leader derives each step from the current configuration.
+/// There is no other state, so a reassignment resumes after any failure. Used only on the pump unless noted.
 /// </summary>
 internal sealed class PartitionMove(RaftReplica replica, ReplicationServices services)
 {
@@ -15,22 +14,22 @@ internal sealed class PartitionMove(RaftReplica replica, ReplicationServices ser
     private IReadOnlyList<Member>? _target;
     private bool _isTargetKnown;
 
-    /// <summary>True while this replica leads and its group's members are not those wanted.</summary>
+    /// <summary>True while this replica is the leader and the members differ from the target.</summary>
     internal bool IsUnderWay { get; private set; }
 
     /// <summary>See <see cref="MoveStep.AwaitedVoters"/>, as of the last tick.</summary>
     internal IReadOnlyList<Member> AwaitedVoters { get; private set; } = [];
 
-    /// <summary>There is a target only while the partition moves.</summary>
+    /// <summary>True during a reassignment, the only time that a target is set.</summary>
     internal bool NeedsTicks => _target is not null;
 
-    /// <summary>Says who should vote; null when the present members should stay. Any thread.</summary>
+    /// <summary>Sets the target voters; null keeps the current voters. Thread-safe.</summary>
     internal void SetTarget(ImmutableArray<Member>? target) => replica.Post(new SetTargetOperation(this, target));
 
-    /// <summary>Takes over what <paramref name="earlier"/>, of the same replica before it was opened anew, had been told.</summary>
+    /// <summary>Copies the target from <paramref name="earlier"/>, the instance used before the replica was reopened.</summary>
     internal void Inherit(PartitionMove earlier) => (_target, _isTargetKnown) = (earlier._target, earlier._isTargetKnown);
 
-    /// <summary>Takes the next step, at a tick.</summary>
+    /// <summary>Takes the next step. Called on each tick.</summary>
     internal void TakeStep()
     {
         var step = _isTargetKnown && _node.IsLeader ? NextStep() : new MoveStep(MoveStepKind.Done);
@@ -42,21 +41,21 @@ internal sealed class PartitionMove(RaftReplica replica, ReplicationServices ser
         if (step.Change is { } change) _node.ProposeConfiguration(change, replica.NowMs);
     }
 
-    /// <summary>This replica leads no more: its successor goes on.</summary>
+    /// <summary>Called when this replica loses leadership. The next leader continues the reassignment.</summary>
     internal void LeadershipEnded() => SetUnderWay(false);
 
     private MoveStep NextStep()
     {
         if (_target is null && _node.Configuration.Learners.Count == 0) return new MoveStep(MoveStepKind.Done);
 
-        // A change under way ends by itself, under this leader or the next.
+        // A pending configuration change completes automatically, under this leader or the next.
         if (!_node.HasCommittedOwnTerm || _node.Configuration.IsJoint || _node.ConfigurationIndex > _node.CommitIndex) return new MoveStep(MoveStepKind.CatchUp);
         return MoveStep.Next(_node.Configuration, _target, new Member(_node.SelfId, _node.ReplicaUuid), IsCaughtUp, IsHealthy, IsUnreachable);
     }
 
     /// <summary>
-    /// It holds what was the end less than an election timeout ago: promoting it holds up nothing (thesis §4.2.1). One that was here before and
-    /// came back empty must know, too, that it is full again: until then, its vote makes no majority.
+    /// True if the member lags by less than an election timeout, so promoting it will not delay commits (thesis §4.2.1). A former member that
+    /// returned with an empty log must also have stopped being suspect, because a suspect's vote does not count toward a majority.
     /// </summary>
     private bool IsCaughtUp(Member member) =>
         _node.TryGetProgress(member.Node, out var progress)
@@ -87,7 +86,7 @@ internal sealed class PartitionMove(RaftReplica replica, ReplicationServices ser
             move.TakeStep();
         }
 
-        // For the replica that will take this one's place.
+        // Store the target anyway, so that the reopened replica inherits it.
         internal override void Abandon(RaftReplica replica) => Take();
 
         private void Take() => (move._target, move._isTargetKnown) = (target is { } members ? [.. members] : null, true);

@@ -3,15 +3,15 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>The idempotent producers that a partition remembers, for those who ask and for those who count them. Any thread.</summary>
+/// <summary>Provides thread-safe access to a partition's producer state.</summary>
 internal sealed class PartitionProducers(RaftReplica replica, ProducerTable producers, PartitionTransactions transactions, ReplicationServices services)
 {
     private int _count;
 
-    /// <summary>How many there are, as of the last round of the pump.</summary>
+    /// <summary>The number of tracked producers, as of the last pump round.</summary>
     internal int Count => Volatile.Read(ref _count);
 
-    /// <summary>All of them, as of a moment on the pump.</summary>
+    /// <summary>Lists all producers. Runs on the pump.</summary>
     internal Task<IReadOnlyList<ProducerDescription>> DescribeAsync()
     {
         var operation = new DescribeOperation(producers);
@@ -19,7 +19,7 @@ internal sealed class PartitionProducers(RaftReplica replica, ProducerTable prod
         return operation.Task;
     }
 
-    /// <summary>Where nothing is appended, nothing else lets go of producers that are silent for too long.</summary>
+    /// <summary>Removes expired producers. Appends normally do this, so it is needed for idle partitions.</summary>
     internal void ForgetExpired()
     {
         if (Count > 0) replica.Post(new ForgetOperation(producers, services));
@@ -28,7 +28,7 @@ internal sealed class PartitionProducers(RaftReplica replica, ProducerTable prod
     /// <summary>See <see cref="Partition.ForgetAborted"/>.</summary>
     internal void ForgetAborted(Offset before) => replica.Post(new ForgetAbortedOperation(transactions, before));
 
-    /// <summary>At the end of each round; pump only.</summary>
+    /// <summary>Called on the pump at the end of each round.</summary>
     internal void RoundEnded() => Volatile.Write(ref _count, producers.Count);
 
     private sealed class ForgetOperation(ProducerTable producers, ReplicationServices services) : ReplicaOperation

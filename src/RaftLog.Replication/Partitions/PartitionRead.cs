@@ -4,21 +4,21 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>What a read found, with the status it was judged by.</summary>
-/// <param name="Status">How it ended.</param>
+/// <summary>The result of a read, with the partition status that the read used.</summary>
+/// <param name="Status">The outcome of the read.</param>
 /// <param name="Partition">The partition's status at that moment.</param>
 /// <param name="Batches">Whole batches the caller disposes; null when there are none.</param>
 public readonly record struct PartitionRead(ReadStatus Status, PartitionStatus Partition, BatchLease? Batches)
 {
-    /// <summary>With <see cref="ReadStatus.Damaged"/>: the first offset behind what does not read back.</summary>
+    /// <summary>For <see cref="ReadStatus.Damaged"/>: the first offset after the corrupt range.</summary>
     public Offset EndOfDamage { get; init; }
 
     /// <summary>
-    /// For read_committed: the aborted transactions that have a batch or their marker among <see cref="Batches"/>, in the order in which those come.
+    /// For read_committed: lists the aborted transactions that have a batch or marker in <see cref="Batches"/>, in order of appearance.
     /// </summary>
     /// <remarks>
-    /// Not all that overlap the offsets: a client drops a producer's records from a first offset on until it meets the marker, and compaction may have
-    /// removed that with the rest of the transaction.
+    /// Other overlapping transactions are omitted. A client drops a producer's records from the listed first offset until it sees the marker, which
+    /// compaction may have removed with the rest of the transaction.
     /// </remarks>
     public IReadOnlyList<AbortedTransaction> ListAborted()
     {

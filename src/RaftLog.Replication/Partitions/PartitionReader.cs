@@ -4,7 +4,7 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Reads batches: from memory at the tail, from the segments on a thread that may block. Any thread.</summary>
+/// <summary>Reads batches from the in-memory tail, or from segments on a thread that may block. Thread-safe.</summary>
 internal sealed class PartitionReader(Partition partition, PartitionLog log, ReplicationServices services)
 {
     private AbortedScan Scan => field ??= new AbortedScan(partition, log);
@@ -58,7 +58,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
                 LogReadStatus.Hit => new PartitionRead(ReadStatus.Ok, status, batches),
                 LogReadStatus.BelowStart => new PartitionRead(ReadStatus.OffsetOutOfRange, status, null),
 
-                // What was asked for has not left memory after all, or not yet: the caller asks again.
+                // The requested batches are not on disk yet, so retry from memory.
                 _ => Read(from, bytesMax, atLeastOne, onlyStable),
             };
         }
@@ -73,13 +73,15 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             batches.Dispose();
             partition.Replica.DamageFound(e.Damage);
 
-            // If another replica has the records, a retry of the client finds them repaired, or finds a new leader.
+            // If another replica has the records, the client's retry finds either a repaired log or a new leader.
             var isLost = (partition.Replica.Care.IsOnlyCopy || partition.Replica.Repair.IsLost(e.Damage)) && e.Damage.HidesRecords;
             return new PartitionRead(isLost ? ReadStatus.Damaged : ReadStatus.StorageError, status, null) { EndOfDamage = e.Damage.EndOffset };
         }
     }
 
-    /// <summary>A read_committed read below the aborted history. The status that it returns has the aborted transactions of its batches.</summary>
+    /// <summary>
+    /// Serves a read_committed read of offsets that the aborted history has evicted. The returned status holds the batches' aborted transactions.
+    /// </summary>
     private PartitionRead ReadEvicted(in PartitionStatus status, Offset from, Offset end, int bytesMax, bool atLeastOne, BatchLease batches)
     {
         while (true)
@@ -104,7 +106,10 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         }
     }
 
-    /// <summary>The range that holds <paramref name="from"/>; otherwise null, and <paramref name="end"/> is kept before the next one.</summary>
+    /// <summary>
+    /// Returns the undecided range that contains <paramref name="from"/>. Otherwise returns null and caps <paramref name="end"/> at the next such
+    /// range.
+    /// </summary>
     private static UndecidedRange? FindUndecided(in PartitionStatus status, Offset from, ref Offset end)
     {
         foreach (var range in status.Undecided.AsSpan())
@@ -116,7 +121,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         return null;
     }
 
-    /// <summary>Answers as the damage behind the range does. Meeting the corruption starts its repair.</summary>
+    /// <summary>Fails the read with the status of the corruption that follows the range. Reading that corruption also starts its repair.</summary>
     private PartitionRead Refuse(UndecidedRange range)
     {
         var read = ReadFromDisk(range.EndOffset, 1, atLeastOne: true, onlyStable: false);
@@ -124,7 +129,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         return read.Status == ReadStatus.Ok ? new PartitionRead(ReadStatus.Damaged, read.Partition, null) { EndOfDamage = range.EndOffset } : read;
     }
 
-    /// <summary>False when <paramref name="read"/> is the answer already: an error, or nothing to read yet.</summary>
+    /// <summary>Returns false if <paramref name="read"/> is already the final result: an error, or no data yet.</summary>
     private static bool IsWithin(in PartitionStatus status, Offset from, bool onlyStable, out Offset end, out PartitionRead read)
     {
         end = onlyStable ? status.LastStableOffset : status.HighWatermark;

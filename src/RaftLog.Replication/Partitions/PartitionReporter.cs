@@ -4,7 +4,7 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>What a leader tells the controller, and whom it takes to be in sync. For the pump only, unless a member says otherwise.</summary>
+/// <summary>Computes the ISR on the leader and builds its reports to the controller. Used only on the pump unless noted.</summary>
 internal sealed class PartitionReporter(Partition partition, RaftReplica replica, ReportBook book)
 {
     private PartitionReport? _report;
@@ -15,44 +15,44 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     private int _replicaCount = 1;
     private volatile bool _hasUnhealthyWitness;
 
-    /// <summary>The last report; null while this replica does not lead with an entry of its own term committed. Any thread.</summary>
+    /// <summary>The last report; null unless this replica is the leader and has committed in its term. Thread-safe.</summary>
     internal PartitionReport? Report => Volatile.Read(ref _report);
 
-    /// <summary>The voters that keep up, as the leader sees them; 0 when this replica does not lead. Any thread.</summary>
+    /// <summary>The ISR size; 0 on a non-leader. Thread-safe.</summary>
     internal int InSyncCount => Volatile.Read(ref _inSyncCount);
 
-    /// <summary>How many replicas the partition has; while its voters change, those of the smaller set. Any thread.</summary>
+    /// <summary>The replica count; during a joint phase, that of the smaller voter set. Thread-safe.</summary>
     internal int ReplicaCount => Volatile.Read(ref _replicaCount);
 
-    /// <summary>See <see cref="Partition.HasUnhealthyWitness"/>. Any thread.</summary>
+    /// <summary>See <see cref="Partition.HasUnhealthyWitness"/>. Thread-safe.</summary>
     internal bool HasUnhealthyWitness => _hasUnhealthyWitness;
 
-    /// <summary>Has the partition report again, whatever it reported before; any thread.</summary>
+    /// <summary>Queues the report again, even if it is unchanged. Thread-safe.</summary>
     internal void ReportAgain()
     {
         if (Report is not null) book.Add(partition);
     }
 
-    /// <summary>Brokers died or came back; any thread. Does not wake a sleeping group.</summary>
+    /// <summary>Called when broker liveness changes. Does not wake a quiesced group. Thread-safe.</summary>
     internal void LivenessChanged() => replica.Post(new LivenessOperation(this));
 
-    /// <summary>Something may have changed that only a look at the members shows.</summary>
+    /// <summary>Schedules a recomputation of the ISR for the end of the round.</summary>
     internal void LookAgain() => _isDue = true;
 
-    /// <summary>At the end of a round in which something may have changed.</summary>
+    /// <summary>Updates the report at the end of a pump round.</summary>
     internal void RoundEnded()
     {
         var node = replica.Node;
         Volatile.Write(ref _replicaCount, node.CommittedConfiguration.SmallestVoterSet);
         if (!replica.CanServe)
         {
-            // The set is a guess until the first entry of the term is committed, but an empty one would refuse every produce.
+            // The ISR is an estimate until the term's first entry is committed, but an empty ISR would cause produces to be rejected.
             Volatile.Write(ref _inSyncCount, node.IsLeader ? CountInSync() : 0);
             if (_report is not null) Volatile.Write(ref _report, null);
             return;
         }
 
-        // No tick looks again from here on, and a member may have answered since the last one did.
+        // Recompute once on quiescing: ticks stop, and a member may have responded since the last tick.
         if (node.IsAsleep && !_wasAsleep) _isDue = true;
         _wasAsleep = node.IsAsleep;
         if (!_isDue && _report is { } known && known.Term == node.Term && known.ConfigurationIndex == node.CommittedConfigurationIndex) return;

@@ -8,13 +8,13 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// What a partition replicates beside its batches: the producers it remembers, their transactions and where its log starts. Derived from the log, so that
-/// snapshot plus replay give the same state on every replica.
+/// A partition's replicated state: producer state, transactions and the log start offset. It is derived from the log, so a snapshot plus replay gives
+/// the same state on every replica.
 /// </summary>
 /// <remarks>
-/// Snapshot: <c>u8 version (1), i64 log start offset</c>, then the producer table (<see cref="ProducerTable.WriteTo"/>). Version 2 is
-/// written only when sections follow: <c>u8 tag, i32 length, bytes</c>. Tag 1 has the aborted transactions (<see cref="AbortedHistory.WriteTo"/>),
-/// tag 2 the last order of compaction, and each with tag 3 an <see cref="UndecidedRange"/>.
+/// Snapshot: <c>u8 version (1), i64 log start offset</c>, then the producer table (<see cref="ProducerTable.WriteTo"/>). Version 2 is written only
+/// when sections follow: <c>u8 tag, i32 length, bytes</c>. Tag 1 holds the aborted transactions (<see cref="AbortedHistory.WriteTo"/>), and tag 2 the
+/// last compaction order. Tag 3 holds one <see cref="UndecidedRange"/> and may repeat.
 /// </remarks>
 internal sealed class PartitionState : IReplicatedState
 {
@@ -34,7 +34,7 @@ internal sealed class PartitionState : IReplicatedState
         Transactions = new PartitionTransactions(Producers, producerLimits.AbortedMax);
     }
 
-    /// <summary>The producers, with everything appended so far.</summary>
+    /// <summary>The producer state, including uncommitted appends.</summary>
     internal ProducerTable Producers { get; }
 
     internal PartitionTransactions Transactions { get; }
@@ -47,7 +47,7 @@ internal sealed class PartitionState : IReplicatedState
     /// <inheritdoc/>
     public Offset CompactionEnd => Compaction.OrderedEnd;
 
-    /// <summary>The first readable offset by committed trims; the log itself may start later or earlier.</summary>
+    /// <summary>The log start offset set by committed trims. The log on disk may start earlier or later.</summary>
     internal Offset LogStartOffset { get; private set; }
 
     /// <summary>The log start offset once every trim in the log is committed.</summary>
@@ -85,9 +85,7 @@ internal sealed class PartitionState : IReplicatedState
     public bool ForgetsAll(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
         kind == EntryKind.Command && !CompactionOrder.IsOne(payload) && TrimCommand.Read(payload) >= endOffset && endOffset > _appendedStart;
 
-    /// <summary>
-    /// What a batch said of its producer goes with its records, and retention moves the log's start again that a lost trim had moved.
-    /// </summary>
+    /// <summary>Replay tolerates lost entries: a batch's producer state is lost with its records, and retention repeats a lost trim.</summary>
     public bool MayLackEntries => true;
 
     /// <inheritdoc/>
@@ -146,7 +144,7 @@ internal sealed class PartitionState : IReplicatedState
         if (snapshot.Length < 9 || snapshot[0] is not (SnapshotVersion or SnapshotVersionWithSections))
             throw new InvalidDataException("The partition's snapshot was written by another version of RaftLog.");
 
-        // What a snapshot holds may be ahead of the commit; it becomes visible with the commit of its last index.
+        // A snapshot may contain uncommitted state, which becomes visible when its last index commits.
         _appendedStart = new Offset(BinaryPrimitives.ReadInt64LittleEndian(snapshot[1..]));
         if (_appendedStart > LogStartOffset) _uncommittedStarts.Enqueue((lastIndex, _appendedStart));
         var read = Producers.ReadFrom(snapshot[9..]);

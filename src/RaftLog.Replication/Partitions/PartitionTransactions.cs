@@ -4,10 +4,12 @@ using RaftLog.Records;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// What the transactions in a log mean for its readers: how far it is stable, and what was aborted (docs/internals/offsets.md). Which are open is in the
-/// <see cref="ProducerTable"/>. For the pump only.
+/// Tracks the last stable offset and the aborted transactions (docs/internals/offsets.md). The <see cref="ProducerTable"/> tracks open transactions.
+/// Used only on the pump.
 /// </summary>
-/// <remarks>Replay judges nothing: the leader did before it appended, and every marker in the log ends what its producer has open.</remarks>
+/// <remarks>
+/// Replay does no validation, because the leader validated before appending. Every marker in the log ends its producer's open transaction.
+/// </remarks>
 internal sealed class PartitionTransactions(ProducerTable producers, int abortedMax)
 {
     /// <summary>
@@ -16,37 +18,39 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     /// </summary>
     private static readonly Offset EvictedRangeStart = new(-1);
 
-    /// <summary>Markers that a truncation may still take back, each with how far the log is stable without it.</summary>
+    /// <summary>The uncommitted markers, each with the last stable offset that applies until it commits.</summary>
     private readonly Queue<(Offset Marker, Offset StableBefore)> _uncommittedEnds = new();
 
-    /// <summary>A snapshot does not say which of its markers are committed: nothing more is stable until this, its last entry, is.</summary>
+    /// <summary>
+    /// The restored snapshot's last index. Its markers may be uncommitted, so the last stable offset is held until this index commits.
+    /// </summary>
     private LogIndex _restoredIndex;
 
     /// <summary>As of the last <see cref="Advance"/>; never moves back.</summary>
     internal Offset LastStableOffset { get; private set; }
 
-    /// <summary>What goes with <see cref="LastStableOffset"/>, also when a replay breaks off half way.</summary>
+    /// <summary>The aborted history that matches <see cref="LastStableOffset"/>, even if a replay fails partway.</summary>
     internal AbortedHistory StableAborted { get; private set; } = AbortedHistory.Empty;
 
-    /// <summary>With every marker appended so far.</summary>
+    /// <summary>The aborted history, including uncommitted markers.</summary>
     internal AbortedHistory Aborted { get; private set; } = AbortedHistory.Empty;
 
-    /// <summary>In the order of their offsets; replaced, never changed.</summary>
+    /// <summary>Sorted by offset. The array is copy-on-write.</summary>
     internal UndecidedRange[] Undecided { get; private set; } = [];
 
-    /// <summary>Takes in a batch of records that belongs to a transaction.</summary>
+    /// <summary>Applies a transactional batch.</summary>
     internal void ReplayBatch(in LogEntry entry, RecordBatchHeader header, long logAppendTimeMs)
     {
-        // No leader appends a new epoch into an open transaction, so compaction has taken its marker. Records that this replica still has of it were
-        // committed: aborted ones go from every copy before their marker does.
+        // A leader never appends a new epoch during an open transaction, so compaction must have removed the marker. The transaction's remaining
+        // records are committed, because aborted records are removed from every replica before their marker is.
         if (producers.Find(header.ProducerId) is { IsInTransaction: true } producer && producer.Epoch != header.ProducerEpoch)
             End(producer, entry.BaseOffset - 1, isAborted: false);
 
-        // Compaction leaves an empty batch for its sequence numbers, which may outlive its marker.
+        // Compaction keeps an empty batch to preserve sequence numbers. That batch may outlive its marker, so it opens no transaction.
         producers.Append(entry, header.ProducerId, header.ProducerEpoch, header.BaseSequence, logAppendTimeMs, isInTransaction: header.RecordsCount > 0);
     }
 
-    /// <summary>Takes in a control batch; one that compaction has emptied says nothing.</summary>
+    /// <summary>Applies a control batch, unless compaction has emptied it.</summary>
     internal void ReplayMarker(in LogEntry entry, ReadOnlySpan<byte> batch)
     {
         if (!ControlBatch.TryRead(batch, out var marker)) return;
@@ -55,8 +59,8 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     }
 
     /// <summary>
-    /// Entries from <paramref name="offset"/> on are left out. What is open ends here, undecided: otherwise it might stay open for ever, or share the fate of
-    /// its producer's next transaction.
+    /// Handles entries that replay skips, starting at <paramref name="offset"/>. Open transactions end there as undecided. Otherwise they could stay
+    /// open forever, or take the outcome of the producer's next transaction.
     /// </summary>
     internal void PassOver(Offset offset)
     {
@@ -64,10 +68,10 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
         while (producers.FirstInTransaction is { } producer) End(producer, offset, isAborted: false);
     }
 
-    /// <summary>The ranges that a snapshot stores. One of them may stand for the evicted part of <see cref="Aborted"/>.</summary>
+    /// <summary>Returns the ranges to store in a snapshot. One may represent the evicted part of <see cref="Aborted"/>.</summary>
     internal UndecidedRange[] StoredRanges() => Aborted.CompleteFrom == Offset.Zero ? Undecided : [new(EvictedRangeStart, Aborted.CompleteFrom), .. Undecided];
 
-    /// <summary>Takes in an undecided range, or one of <see cref="StoredRanges"/>.</summary>
+    /// <summary>Adds an undecided range, or restores a range from <see cref="StoredRanges"/>.</summary>
     internal void AddUndecided(UndecidedRange range)
     {
         if (range.FirstOffset == EvictedRangeStart) Aborted = Aborted.EvictBefore(range.EndOffset);
@@ -75,8 +79,8 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     }
 
     /// <summary>
-    /// Takes a leader's word that the log is stable below <paramref name="end"/>. A replica that began from a snapshot may know of a transaction there
-    /// whose records and marker compaction has removed since, and may have taken its producer's next one for more of it.
+    /// Applies the leader's guarantee that no transaction is open below <paramref name="end"/>. A replica restored from a snapshot may still track a
+    /// transaction whose records and marker were since compacted away, and may have merged the producer's next transaction into it.
     /// </summary>
     internal void SettleBefore(Offset end)
     {
@@ -89,7 +93,7 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
         }
     }
 
-    /// <summary>Follows the commit and the log's start. A transaction whose first records were trimmed holds readers at the start.</summary>
+    /// <summary>Updates the last stable offset. An open transaction whose first records were trimmed holds it at the log start offset.</summary>
     internal void Advance(LogIndex commitIndex, Offset highWatermark, Offset logStartOffset)
     {
         while (_uncommittedEnds.TryPeek(out var end) && end.Marker < highWatermark) _uncommittedEnds.Dequeue();
@@ -100,17 +104,17 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
         while (Undecided is [var oldest, ..] && oldest.EndOffset <= logStartOffset) Undecided = Undecided[1..];
     }
 
-    /// <summary>No aborted record can be read below <paramref name="before"/> any more.</summary>
+    /// <summary>Drops the history below <paramref name="before"/>, where no aborted record remains.</summary>
     internal void ForgetAborted(Offset before) => Aborted = Aborted.From(before);
 
-    /// <summary>Forgets what was replayed. What was stable is committed, and stays so.</summary>
+    /// <summary>Clears the replayed state. The last stable offset is kept, because it covers only committed entries.</summary>
     internal void Clear()
     {
         _uncommittedEnds.Clear();
         (_restoredIndex, Aborted, Undecided) = (LogIndex.Zero, AbortedHistory.Empty, []);
     }
 
-    /// <summary>After <see cref="Clear"/>, for a snapshot of a log that has had transactions.</summary>
+    /// <summary>Restores the aborted transactions from a snapshot. Call <see cref="Clear"/> first.</summary>
     internal void Restore(LogIndex lastIndex, ReadOnlySpan<byte> aborted) => (_restoredIndex, Aborted) = (lastIndex, AbortedHistory.Read(aborted).KeepNewest(abortedMax));
 
     private void End(RememberedProducer producer, Offset lastOffset, bool isAborted)

@@ -5,22 +5,22 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Moves a log's start by committed entries, so that every replica forgets the same records (ADR 0007), and drops the segments that lie before it. For
-/// the pump only, unless a member says otherwise.
+/// Advances the log start offset through committed trim entries, so that every replica drops the same records (ADR 0007), and deletes the segments
+/// below it. Used only on the pump unless noted.
 /// </summary>
 internal sealed class PartitionTrims(Partition partition, RaftReplica replica, PartitionState state, ReplicationServices services)
 {
-    /// <summary>What clocks may differ by; Kafka's default for <c>message.timestamp.after.max.ms</c>.</summary>
+    /// <summary>The tolerated clock skew; Kafka's default for <c>message.timestamp.after.max.ms</c>.</summary>
     internal const long FutureMsMax = 3600 * 1000;
 
     private readonly PartitionLog _log = replica.Store;
     private LogIndex _warnedOfFuture;
     private bool _isOwed;
 
-    // The log start and the last segment when it was last clear that nothing more can go before one of them moves.
+    // The log start and last segment at the last complete check. No more segments can be deleted until either changes.
     private (Offset LogStart, LogIndex LastSegment) _settled;
 
-    /// <summary>Moves the log's start to <paramref name="before"/> (exclusive end of what goes); -1 stands for the high watermark (KP-37). Any thread.</summary>
+    /// <summary>Advances the log start offset to <paramref name="before"/>; -1 means the high watermark (KP-37). Thread-safe.</summary>
     internal Task<TrimOutcome> TrimAsync(Offset before)
     {
         var decision = new TrimDecision(partition, services.Payloads, before);
@@ -28,8 +28,8 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
         return decision.Task;
     }
 
-    /// <summary>Looks for whole segments that retention no longer keeps, and trims them by a committed entry. Only a leader does. Any thread.</summary>
-    /// <returns>Completes when that is committed, or cannot be.</returns>
+    /// <summary>On the leader, proposes a trim of the whole segments that exceed the retention limits. Thread-safe.</summary>
+    /// <returns>Completes when the trim is committed or has failed.</returns>
     internal Task EnforceRetentionAsync()
     {
         var decision = new RetentionDecision(this, partition, services);
@@ -37,7 +37,9 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
         return decision.Task;
     }
 
-    /// <summary>Drops the segments that lie wholly before the log start and the commit; up to the last boundary that has a snapshot.</summary>
+    /// <summary>
+    /// Deletes the committed segments that are entirely below the log start offset, up to the last segment boundary with a snapshot.
+    /// </summary>
     internal void DropSegments()
     {
         _isOwed = false;
@@ -53,7 +55,7 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
             if (awaitsCommit) break;
             if (!segment.HasSnapshot) continue;
 
-            // A segment's snapshot is certainly on the disk once a later entry is.
+            // A segment's snapshot is guaranteed to be on disk only once a later entry is.
             _isOwed = segment.FirstIndex > _log.AckableIndex;
             if (_isOwed) break;
             boundary = segment.FirstIndex;
@@ -63,7 +65,7 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
         if (!_isOwed && !awaitsCommit) _settled = current;
     }
 
-    /// <summary>At the end of each round: something more may be on the disk.</summary>
+    /// <summary>Retries a deletion that was waiting for a flush. Called at the end of each pump round.</summary>
     internal void RoundEnded()
     {
         if (_isOwed && replica.Health < PartitionHealth.Failed) DropSegments();
@@ -108,9 +110,9 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
     }
 
     /// <summary>
-    /// Retention by size and age of whole segments; by age also of the one that is written to, once everything in it is too old. Ages compare the
-    /// leader's clock with the newest record of a segment, which may lie in the future and then keeps what follows as well; the leader does not judge
-    /// by age while its clock cannot be trusted (<see cref="ReplicationServices.IsClockTrusted"/>).
+    /// Applies size- and time-based retention to whole segments. Time-based retention includes the active segment once all its records have expired.
+    /// A segment's age is the leader's clock minus its newest timestamp, so a future timestamp also retains all later segments. Time-based retention
+    /// is skipped while the clock is untrusted (<see cref="ReplicationServices.IsClockTrusted"/>).
     /// </summary>
     private sealed class RetentionDecision(PartitionTrims trims, Partition partition, ReplicationServices services) : ReplicatedCommand
     {
@@ -126,7 +128,7 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
             return newStart > partition.Status.LogStartOffset ? TrimCommand.Write(services.Payloads, newStart) : null;
         }
 
-        /// <summary>However it ended, the next sweep decides anew.</summary>
+        /// <summary>Ignores the outcome, because the next retention run decides again.</summary>
         protected internal override void Completed(CommandOutcome outcome) => _completion.TrySetResult();
 
         private Offset RetentionStart(PartitionSettings settings, long nowMs)
@@ -149,7 +151,7 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
                 var isTooOld = judgesAge && segment.NewestTimeMs >= 0 && nowMs - segment.NewestTimeMs > settings.RetentionMs;
                 var isTooMuch = !isActive && excess >= segment.Bytes && segment.Bytes > 0;
 
-                // One without records was begun by a trim, and is in nobody's way.
+                // A segment without records was started by a trim and does not block retention.
                 if (!isTooOld && !isTooMuch && end > segment.BaseOffset)
                 {
                     if (judgesAge && !isActive) trims.WarnOfFuture(segment, nowMs);

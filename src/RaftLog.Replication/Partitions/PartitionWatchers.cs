@@ -2,7 +2,7 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Long polls that wait for a partition to move. Any thread.</summary>
+/// <summary>The long polls that wait for a partition to change. Thread-safe.</summary>
 internal sealed class PartitionWatchers(Partition partition)
 {
     private readonly Lock _gate = new();
@@ -18,10 +18,10 @@ internal sealed class PartitionWatchers(Partition partition)
         lock (_gate) _watchers.Remove(watcher);
     }
 
-    /// <summary>The partition has moved, and its status says so already: has them told after the round. Pump only.</summary>
+    /// <summary>Notifies the watchers after this round. Call on the pump, after publishing the new status.</summary>
     internal void TellMoved(RaftReplica replica)
     {
-        // Under the lock, for who began to watch just before the status was written and looks at it next.
+        // The lock ensures that a watcher added concurrently is either notified or sees the new status.
         IPartitionWatcher[] watchers;
         lock (_gate) watchers = [.. _watchers];
         if (watchers.Length > 0) replica.Defer(new Moved(partition, watchers));

@@ -4,7 +4,7 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>One produced batch from the mailbox to its answer. Recycled, so that a steady stream allocates nothing.</summary>
+/// <summary>Tracks one produced batch from the mailbox to its response. Pooled, so that steady traffic does not allocate.</summary>
 internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDeferred
 {
     private IProduceObserver? _observer;
@@ -17,30 +17,30 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
 
     internal AckLevel Acks { get; private set; }
 
-    /// <summary>The entry it waits for: its own, or its original's.</summary>
+    /// <summary>The index whose commit the batch waits for. For a duplicate, the original batch's index.</summary>
     internal LogIndex Index { get; private set; }
 
     internal Offset BaseOffset { get; private set; }
 
     internal long LogAppendTimeMs { get; private set; }
 
-    /// <summary>True when nothing was appended, because the batch had been before.</summary>
+    /// <summary>True if the batch had already been appended earlier.</summary>
     internal bool IsDuplicate { get; private set; }
 
-    /// <summary>When it was posted, by the monotonic clock; for metrics.</summary>
+    /// <summary>The monotonic timestamp when the batch was posted, for metrics.</summary>
     internal long PostedAt { get; set; }
 
-    /// <summary>When it was appended, likewise.</summary>
+    /// <summary>The monotonic timestamp when the batch was appended, for metrics.</summary>
     internal long AppendedAt { get; set; }
 
     internal ProduceTimes Times { get; set; }
 
-    /// <summary>The term in which its coordinator has allowed it to open a transaction; null when it has not.</summary>
+    /// <summary>The term in which the coordinator verified the batch's transaction; null if unverified.</summary>
     internal Term? VerifiedIn { get; set; }
 
     internal bool IsAnswered { get; private set; }
 
-    /// <summary>False once its producer has been told that it took too long.</summary>
+    /// <summary>False once the produce request has timed out.</summary>
     internal bool IsAwaited => _observer is null || _observer.IsAwaited(_slot);
 
     internal void Start(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot)
@@ -67,15 +67,15 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
 
     internal void StampAppendTime(long timeMs)
     {
-        RecordBatch.StampLogAppendTime(_payload!.Span, timeMs); // not taken yet
+        RecordBatch.StampLogAppendTime(_payload!.Span, timeMs); // TakePayload has not run yet
         LogAppendTimeMs = timeMs;
     }
 
-    /// <summary>It has its place in the log: offset and epoch are stamped into the batch, outside its CRC.</summary>
+    /// <summary>Records the append, and stamps the base offset and leader epoch into the batch, outside its CRC.</summary>
     internal void Appended(in LogEntry entry)
     {
         (Index, BaseOffset) = (entry.Index, entry.BaseOffset);
-        var batch = entry.Payload!.Span; // each batch has one
+        var batch = entry.Payload!.Span; // a data entry always has a payload
         RecordBatch.StampBaseOffset(batch, entry.BaseOffset);
         RecordBatch.StampLeaderEpoch(batch, entry.Term);
     }
@@ -83,7 +83,7 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     internal void AppendedBefore(in RememberedBatch original) =>
         (IsDuplicate, Index, BaseOffset, LogAppendTimeMs) = (true, original.Index, original.BaseOffset, original.LogAppendTimeMs);
 
-    /// <summary>Tells the producer's connection to stop reading, or to go on.</summary>
+    /// <summary>Pauses or resumes reading from the producer's connection.</summary>
     internal void Pause(bool isPaused)
     {
         if (isPaused == _isPaused) return;
@@ -91,14 +91,14 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
         _observer?.Paused(_slot, isPaused);
     }
 
-    /// <summary>It will not be appended.</summary>
+    /// <summary>Releases the payload of a batch that will not be appended.</summary>
     internal void ReleasePayload()
     {
         _payload?.Release();
         _payload = null;
     }
 
-    /// <summary>Sets how the batch ended. The producer is told after the round.</summary>
+    /// <summary>Sets the outcome. The observer is notified after the pump round.</summary>
     internal void Answer(RaftReplica replica, in ProduceOutcome outcome)
     {
         ReleasePayload();

@@ -6,15 +6,14 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// What producers send to a partition, from its arrival to its answer. The one place that decides whether a batch is appended, waits in its order, or
-/// is refused. For the pump only, unless a member says otherwise.
+/// Handles a partition's produced batches from arrival to response. Only this class decides whether a batch is appended, queued or rejected. Used
+/// only on the pump unless noted.
 /// </summary>
 /// <remarks>
-/// A batch waits <em>before</em> its append while the leadership is handed over in an orderly way, and while more comes than gets committed and
-/// written. In both cases a refusal would cost more than the wait: a client that hears it can only be told that somebody else will lead, asks around,
-/// hears the old leader's name and waits longer each time; and what was sent behind the refused batch would be written before its retry. After its
-/// append it waits until its entry, of the same term and index, is committed. The first batch of a transaction also waits for its
-/// coordinator, in the <see cref="VerificationGuard"/>.
+/// A batch is held <em>before</em> its append during a leadership transfer, and while too many bytes are uncommitted or unwritten. Rejecting it would
+/// cost more than waiting. During a transfer the client would refresh its metadata, find the old leader and keep backing off. Later batches could
+/// also be written before the retry. After its append, a batch is parked until its entry (same term and index) commits. The first batch of a
+/// transaction also waits for the coordinator, in the <see cref="VerificationGuard"/>.
 /// </remarks>
 internal sealed class ProduceQueue
 {
@@ -29,20 +28,20 @@ internal sealed class ProduceQueue
     private readonly VerificationGuard _guard;
     private readonly ConcurrentQueue<PendingProduce> _idle = new();
 
-    // Before the append.
+    // Batches waiting to be appended.
     private readonly Queue<PendingProduce> _held = new();
     private PendingProduce? _released;
     private bool _isReleasing;
     private long _countedBytes;
 
-    // After it.
+    // Appended batches waiting for their commit.
     private readonly Queue<PendingProduce> _parked = new();
     private readonly List<PendingProduce> _parkedDuplicates = [];
     private readonly OwnSyncs _syncs;
     private LogIndex _lastParked;
     private int _diskFullTicks;
 
-    // Appended and not committed when this replica stepped down for its successor: their fate is unknown.
+    // Batches that were appended but uncommitted when this replica handed over leadership. Their outcome is unknown.
     private readonly Queue<PendingProduce> _orphans = new();
     private bool _isBetweenLeaders;
     private int _ticksBetweenLeaders;
@@ -55,13 +54,13 @@ internal sealed class ProduceQueue
         _syncs = new OwnSyncs(services.Time);
     }
 
-    /// <summary>True when nothing waits here.</summary>
+    /// <summary>True if no batch is waiting.</summary>
     internal bool IsEmpty => _parked.Count == 0 && _parkedDuplicates.Count == 0 && _held.Count == 0 && _orphans.Count == 0 && _guard.IsEmpty;
 
-    /// <summary>Producers may give up batches that are held. That is noticed at ticks.</summary>
+    /// <summary>Ticks are needed to detect held batches that their producers have abandoned.</summary>
     internal bool NeedsTicks => _held.Count > 0;
 
-    /// <summary>Takes a batch in; any thread.</summary>
+    /// <summary>Submits a batch. Thread-safe.</summary>
     internal void Post(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot)
     {
         if (!_idle.TryDequeue(out var produce)) produce = new PendingProduce(this);
@@ -70,17 +69,17 @@ internal sealed class ProduceQueue
         _replica.Post(produce);
     }
 
-    /// <summary>Takes a marker in; any thread.</summary>
+    /// <summary>Submits a transaction marker. Thread-safe.</summary>
     internal void Post(MarkerRequest marker, Term? onlyInTerm, IProduceObserver observer, int slot) =>
         Post(marker.ToBatch(_services.Payloads, onlyInTerm), AckLevel.Quorum, observer, slot);
 
-    /// <summary>An answer has left; any thread.</summary>
+    /// <summary>Returns a completed produce to the pool. Thread-safe.</summary>
     internal void Recycle(PendingProduce produce)
     {
         if (_idle.Count < IdleMax) _idle.Enqueue(produce);
     }
 
-    /// <summary>Appends a client's batch, or lets it wait behind those that came before it.</summary>
+    /// <summary>Appends a client's batch, or queues it in arrival order.</summary>
     internal void Arrived(PendingProduce produce)
     {
         FollowHandover();
@@ -90,12 +89,12 @@ internal sealed class ProduceQueue
             return;
         }
 
-        // Handovers are short, so keep reading the connection. A partition that has too much to do pauses it.
+        // Leadership transfers are short, so keep reading the connection. Pause it only if the partition is overloaded.
         _held.Enqueue(produce);
         if (!_isBetweenLeaders) produce.Pause(true);
     }
 
-    /// <summary>A coordinator has answered. A batch of another epoch, or one that a marker has overtaken, asks again.</summary>
+    /// <summary>Handles the coordinator's response. Batches from another epoch, or that raced with a marker, are verified again.</summary>
     internal void Verified(TransactionVerification verification, ProduceStatus status)
     {
         if (!_guard.TryEnd(verification)) return;
@@ -112,7 +111,7 @@ internal sealed class ProduceQueue
         Release();
     }
 
-    /// <summary>The batch whose append threw is in no queue any more.</summary>
+    /// <summary>Fails the batch whose append threw, because it is no longer in any queue.</summary>
     internal void ReleaseThrew() => _released?.Threw(_replica);
 
     internal void Answer(PendingProduce produce, ProduceStatus status) => produce.Answer(_replica, new ProduceOutcome(
@@ -122,8 +121,7 @@ internal sealed class ProduceQueue
     });
 
     /// <summary>
-    /// Answers what is committed. Only a leader has parked batches, and it fails them all when its term ends: what is parked here was appended in the
-    /// term that commits it.
+    /// Completes committed batches. No term check is needed: only a leader parks batches, and it fails them all when its term ends.
     /// </summary>
     internal void Committed(LogIndex commitIndex)
     {
@@ -160,9 +158,9 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>
-    /// A full disk here need not hold up a commit that others can reach without it, so those get an election timeout; after that, and at once
-    /// where there are no others, the client hears that it should try again. Its records may still be written when there is room: their fate
-    /// is unknown, as after any such error, and a retry of an idempotent producer is recognised.
+    /// Fails parked batches with a retriable error while the local disk is full. Other voters, if any, first get an election timeout to commit
+    /// without this replica. The records may still be written once space is freed, so the outcome is unknown; an idempotent producer's retry is
+    /// deduplicated.
     /// </summary>
     internal void FailParkedOnFullDisk()
     {
@@ -175,10 +173,10 @@ internal sealed class ProduceQueue
         if (_node.IsLoneVoter() || ++_diskFullTicks > _replica.Settings.Raft.ElectionTimeoutTicks) FailParked(ProduceStatus.StorageError);
     }
 
-    /// <summary>At the end of each round: tells the broker what is under way here, and goes on with what waited.</summary>
+    /// <summary>Updates the broker's uncommitted byte count and resumes held batches. Called at the end of each pump round.</summary>
     internal void RoundEnded()
     {
-        // When a replica beyond the majority catches up, the commit does not move. But min.insync.replicas may wait for it.
+        // An acknowledgement beyond the majority does not advance the commit index, but may satisfy min.insync.replicas.
         if (_partition.Settings.MinInSyncReplicas > 1 && _node.IsLeader) Committed(_replica.CommitIndex);
         if (_services.Observer is not null) _syncs.RoundEnded(_node.AckableIndex, _parked.Count > 0 ? _lastParked : null);
         CountUncommitted();
@@ -187,12 +185,12 @@ internal sealed class ProduceQueue
         while (_orphans.TryDequeue(out var produce)) Refuse(produce, ProduceStatus.NotLeader);
         if (_isReleasing || !_held.TryPeek(out var next) || HasToWait(next)) return;
 
-        // As an operation of its own: what a leader appends has to be followed by carrying it out.
+        // Append in a separate operation, because the pump must execute the Raft effects afterwards.
         _isReleasing = true;
         _replica.Post(new ReleaseOperation(this));
     }
 
-    /// <summary>The replica is of no use any more.</summary>
+    /// <summary>Fails all waiting batches because the replica has stopped.</summary>
     internal void Stopped(ProduceStatus status)
     {
         FailParked(status);
@@ -226,8 +224,8 @@ internal sealed class ProduceQueue
 
         if (batch.TakesAppendTime)
         {
-            // The clock may have been set back a little, or be behind that of the last leader. A time further ahead was a mistake, which must not
-            // hold for all that follows.
+            // Keep append times monotonic if the clock stepped back slightly or lags the previous leader's. A time far in the future was wrong, and
+            // must not propagate to later batches.
             var lastMs = _producers.LastAppendTimeMs;
             if (lastMs > nowMs && lastMs - nowMs <= PartitionTrims.FutureMsMax) nowMs = lastMs;
             produce.StampAppendTime(nowMs);
@@ -274,14 +272,14 @@ internal sealed class ProduceQueue
         if (produce.Batch.OnlyInTerm is { } term && term != _node.Term) return ProduceStatus.NotLeader;
         if (_replica.Health != PartitionHealth.Healthy) return ProduceStatus.StorageError;
 
-        // The reserve is there for what the cluster lives on, and that includes coordinators' records: consumers that cannot commit cannot read
-        // either, and reading is what a full disk still offers. For the same reason it includes markers.
+        // Coordinator records and markers may use the disk reserve. Consumers need offset commits and markers to keep reading, and reads must keep
+        // working on a full disk.
         if (_services.IsOutOfDiskSpace && produce.Batch is { OnlyInTerm: null, Marker: null }) return ProduceStatus.StorageError;
         var asked = ReplicasAsked();
         return produce.Acks == AckLevel.Quorum && asked > 1 && _partition.InSyncCount < asked ? ProduceStatus.NotEnoughReplicas : ProduceStatus.Ok;
     }
 
-    /// <summary>Answers with an error that the client retries; what it sent behind this batch has to wait for the retry.</summary>
+    /// <summary>Fails a batch with a retriable error. The producer's later batches are rejected until the retry arrives.</summary>
     internal void Refuse(PendingProduce produce, ProduceStatus status)
     {
         _idempotence.Refused(produce.Batch, status);
@@ -289,8 +287,8 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>
-    /// A duplicate is answered with its original's offset and time, and with acks=all not before the original is committed: an answer before that
-    /// would promise what a failover may still take back (KP-9).
+    /// A duplicate gets the original's offset and timestamp. With acks=all the response waits for the original to commit, because a failover could
+    /// still lose it (KP-9).
     /// </summary>
     private void AnswerUnaccepted(PendingProduce produce, ProducerCheck check, in RememberedBatch original, ProduceStatus shared)
     {
@@ -326,9 +324,8 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>
-    /// A deposed leader that does not know it yet lacks newer records. It would refuse a batch for good that only has to be sent to the new leader.
-    /// So these refusals, which clients do not retry, are reads: they leave once a quorum has confirmed that this replica still led after the request
-    /// came.
+    /// Returns a non-retriable error only after confirming leadership, like a linearizable read. A stale leader lacks newer records, so it could
+    /// otherwise permanently reject a batch that the new leader would accept.
     /// </summary>
     private void AnswerWhenConfirmed(PendingProduce produce, ProduceStatus refusal)
     {
@@ -336,25 +333,25 @@ internal sealed class ProduceQueue
         else _replica.Reads.Confirm(new RefusalWaiter(this, produce, refusal));
     }
 
-    /// <summary>The topic may ask for more than the majority that commits.</summary>
+    /// <summary>Checks <c>min.insync.replicas</c>, which may exceed the majority that commits.</summary>
     private bool HasEnoughReplicas(LogIndex index)
     {
         var asked = ReplicasAsked();
         return asked <= 1 || _node.CountVotersHolding(index) >= asked;
     }
 
-    /// <summary>As <see cref="Partition.InSyncReplicasMin"/>, by what is committed at this moment.</summary>
+    /// <summary>Computes <see cref="Partition.InSyncReplicasMin"/> from the current committed configuration.</summary>
     private int ReplicasAsked() => Math.Min(_partition.Settings.MinInSyncReplicas, _node.CommittedConfiguration.SmallestVoterSet);
 
     private void FailParked(ProduceStatus status)
     {
-        // The entries may be cut off before this replica leads again, and then a batch sent behind them finds a gap.
+        // Record the rejections: these entries may be truncated before this replica leads again, leaving a sequence gap for later batches.
         while (_parked.TryDequeue(out var produce)) Refuse(produce, status);
         foreach (var produce in _parkedDuplicates) Refuse(produce, status);
         _parkedDuplicates.Clear();
     }
 
-    /// <summary>This replica leads no more: what is parked is answered when the successor can be named.</summary>
+    /// <summary>After stepping down, delays the responses to parked batches until the new leader is known.</summary>
     private void OrphanParked()
     {
         while (_parked.TryDequeue(out var produce)) _orphans.Enqueue(produce);
@@ -363,8 +360,8 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>
-    /// A partition is between leaders from the moment this one appends nothing more for a successor's sake until either of them leads; an election
-    /// timeout at most after it stepped down. A leader that was deposed is none of this: it may not hear of its successor for long.
+    /// Tracks the handover period. It starts with a leadership transfer, and ends when a leader is known or an election timeout after stepping down.
+    /// A deposed leader has no such period, because it may not learn of its successor for a long time.
     /// </summary>
     private void FollowHandover()
     {
@@ -374,7 +371,9 @@ internal sealed class ProduceQueue
 
     private void EndHandover() => (_isBetweenLeaders, _ticksBetweenLeaders) = (false, 0);
 
-    /// <summary>True when the partition or the broker has too much uncommitted. Coordinators have a bound of their own.</summary>
+    /// <summary>
+    /// True if the partition or the broker has too many uncommitted bytes. Coordinators are exempt, because they have their own limit.
+    /// </summary>
     private bool HasToWait(PendingProduce produce)
     {
         var underWay = _node.UncommittedBytes;
@@ -383,7 +382,7 @@ internal sealed class ProduceQueue
         var isTooMuch = (underWay > 0 && underWay + length > _replica.Settings.Raft.MaxUncommittedBytes)
             || !_services.Uncommitted.Admits(underWay - _countedBytes + length, isGroupIdle: underWay == 0);
 
-        // Who is to be refused hears of it at once.
+        // Do not delay a batch that will be rejected anyway.
         return isTooMuch && Refusal(produce) == ProduceStatus.Ok;
     }
 
@@ -395,7 +394,9 @@ internal sealed class ProduceQueue
         _countedBytes = bytes;
     }
 
-    /// <summary>These came before all that is held. So nothing gets between a batch's verification and its append, least of all a marker.</summary>
+    /// <summary>
+    /// Puts earlier batches at the front of the held queue, so that nothing, especially a marker, comes between their verification and append.
+    /// </summary>
     private void HoldFirst(List<PendingProduce> earlier)
     {
         var later = _held.Count;
@@ -423,7 +424,7 @@ internal sealed class ProduceQueue
         _released = null;
     }
 
-    /// <summary>A disk that hangs for longer than producers wait must not fill the memory with what they have given up.</summary>
+    /// <summary>Drops abandoned batches, so that they do not fill memory while the disk hangs.</summary>
     private void DropWhatNobodyAwaits()
     {
         for (var i = _held.Count; i > 0; i--)
@@ -453,7 +454,7 @@ internal sealed class ProduceQueue
 
         internal override void Abandon(RaftReplica replica)
         {
-            // The group has stopped, and with it everything here was answered.
+            // The replica has stopped and has already failed all waiting batches.
         }
 
         internal override void Threw(RaftReplica replica) => queue.ReleaseThrew();

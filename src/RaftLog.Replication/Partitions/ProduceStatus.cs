@@ -1,12 +1,12 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>How a produced batch ended. The produce handler maps each to one Kafka error code.</summary>
+/// <summary>The result of producing a batch. The produce handler maps each value to one Kafka error code.</summary>
 public enum ProduceStatus : byte
 {
-    /// <summary>Appended to the level the request asked for.</summary>
+    /// <summary>Appended at the requested acks level.</summary>
     Ok,
 
-    /// <summary>This replica does not lead, or lost the leadership before the batch was committed: its fate is unknown, retry.</summary>
+    /// <summary>This replica is not the leader, or lost leadership before the commit. The outcome is unknown; retry.</summary>
     NotLeader,
 
     /// <summary>Fewer replicas are in sync than <see cref="Partition.InSyncReplicasMin"/>; nothing was appended.</summary>
@@ -18,22 +18,22 @@ public enum ProduceStatus : byte
     /// <summary>The sequence number does not follow the last one.</summary>
     OutOfOrderSequence,
 
-    /// <summary>The disk is full or failed; nothing was appended, or its fate is unknown.</summary>
+    /// <summary>The disk is full or has failed. The batch may or may not have been appended.</summary>
     StorageError,
 
-    /// <summary>More is waiting for commit than the partition's bound; nothing was appended, retry.</summary>
+    /// <summary>The partition's limit on uncommitted bytes is exceeded. Nothing was appended; retry.</summary>
     Overloaded,
 
     /// <summary>The topic was deleted meanwhile.</summary>
     Deleted,
 
-    /// <summary>The coordinator could not say whether the partition belongs to the transaction; nothing was appended, retry.</summary>
+    /// <summary>The coordinator could not verify that the partition is in the transaction. Nothing was appended; retry.</summary>
     Unverified,
 
-    /// <summary>The partition is no part of the producer's transaction, or the batch no part of the one that is open here.</summary>
+    /// <summary>The partition is not in the producer's transaction, or the batch is not part of the producer's open transaction.</summary>
     InvalidTransactionState,
 
-    /// <summary>The coordinator knows the transactional id with another producer id, or not at all.</summary>
+    /// <summary>The transactional id is unknown to the coordinator, or is mapped to another producer id.</summary>
     InvalidProducerIdMapping,
 
     /// <summary>A newer coordinator has written a marker for the producer.</summary>

@@ -1,11 +1,13 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Where a batch's time went in its partition. Disk and followers work at once, so the followers count for what they take longer.</summary>
-/// <param name="Queue">From its arrival to its append.</param>
-/// <param name="Disk">From then on, until the leader's own copy counted. Zero for a batch that waits for no commit.</param>
-/// <param name="Followers">From then on, until it was committed.</param>
+/// <summary>
+/// A batch's latency breakdown within its partition. The disk write and replication overlap, so only the followers' additional time is counted.
+/// </summary>
+/// <param name="Queue">The time from arrival to append.</param>
+/// <param name="Disk">The time from append until the leader could acknowledge locally. Zero if the batch does not wait for a commit.</param>
+/// <param name="Followers">The remaining time until the commit.</param>
 public readonly record struct ProduceTimes(TimeSpan Queue, TimeSpan Disk, TimeSpan Followers)
 {
-    /// <summary>All of it.</summary>
+    /// <summary>The total latency.</summary>
     public TimeSpan Total => Queue + Disk + Followers;
 }

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// A validated record batch on its way into a partition. <see cref="Payload"/> carries one reference, which
-/// <see cref="Partition.Produce"/> takes over whatever the outcome.
+/// A validated record batch to append to a partition. <see cref="Partition.Produce"/> takes ownership of one <see cref="Payload"/> reference,
+/// regardless of the outcome.
 /// </summary>
 public readonly record struct ProducedBatch
 {
@@ -20,27 +20,27 @@ public readonly record struct ProducedBatch
     /// <summary>The producer's epoch; -1 without an id.</summary>
     public required short ProducerEpoch { get; init; }
 
-    /// <summary>The sequence number of its first record; -1 without an id, and for what a coordinator writes in a producer's name.</summary>
+    /// <summary>The first record's sequence number; -1 without a producer id, or if a coordinator writes on a producer's behalf.</summary>
     public required int BaseSequence { get; init; }
 
     /// <summary>
-    /// Whether its records get the time of their append (<c>message.timestamp.type=LogAppendTime</c>), which is never earlier than that of what
-    /// lies before them.
+    /// True if the records are stamped with their append time (<c>message.timestamp.type=LogAppendTime</c>), which does not decrease under small
+    /// clock corrections.
     /// </summary>
     public bool TakesAppendTime { get; init; }
 
     /// <summary>
-    /// The only term the batch may be appended in, for those whose decision to write it was made as that term's leader: in any other it is
-    /// <see cref="ProduceStatus.NotLeader"/>. Null for batches of clients.
+    /// The only term in which the batch may be appended, for callers that decided on the write as that term's leader. In any other term the result is
+    /// <see cref="ProduceStatus.NotLeader"/>. Null for client batches.
     /// </summary>
     public Term? OnlyInTerm { get; init; }
 
-    /// <summary>True when its header says that it belongs to a transaction.</summary>
+    /// <summary>True if the batch header has the transactional flag.</summary>
     public bool IsTransactional { get; init; }
 
-    /// <summary>Who is asked if it is the first of its transaction in the partition; null to append it unverified.</summary>
+    /// <summary>Verifies the transaction if this is its first batch in the partition; null skips verification.</summary>
     public ITransactionVerifier? Verifier { get; init; }
 
-    /// <summary>What a control batch says; null for records.</summary>
+    /// <summary>The marker of a control batch; null for a data batch.</summary>
     internal MarkerRequest? Marker { get; init; }
 }

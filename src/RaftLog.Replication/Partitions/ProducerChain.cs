@@ -1,6 +1,6 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Producers in the order in which they were added, linked through themselves: each is in one chain at most.</summary>
+/// <summary>An intrusive linked list of producers in insertion order. A producer is in at most one list.</summary>
 internal sealed class ProducerChain
 {
     private RememberedProducer? _last;

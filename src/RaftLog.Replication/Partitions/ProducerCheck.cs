@@ -1,27 +1,27 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>What the idempotence check says of a batch (KIP-98, KP-39).</summary>
+/// <summary>The result of the idempotence check on a batch (KIP-98, KP-39).</summary>
 internal enum ProducerCheck : byte
 {
-    /// <summary>The next one, or the first seen of this producer: append it.</summary>
+    /// <summary>The batch is next in sequence, or its producer is unknown. Append it.</summary>
     Accept,
 
-    /// <summary>One of the last five: answer with the original's offset. Or a marker whose transaction has ended.</summary>
+    /// <summary>A retry of one of the last five batches, which gets the original's offset, or a marker whose transaction has ended.</summary>
     Duplicate,
 
-    /// <summary>A gap, or an older batch than the window remembers.</summary>
+    /// <summary>A sequence gap, or a batch older than the deduplication window.</summary>
     OutOfOrder,
 
     /// <summary>The epoch is older than one already seen.</summary>
     Fenced,
 
-    /// <summary>It was sent behind a batch that was refused and comes again: it is refused alike.</summary>
+    /// <summary>The batch follows a rejected batch that will be retried, and gets the same error.</summary>
     BehindRefused,
 
-    /// <summary>Something before it may still be on its way to a replica that has just begun to lead.</summary>
+    /// <summary>This replica has just become leader, and an earlier batch may still be in flight.</summary>
     AheadOfOthers,
 
-    /// <summary>The producer has a transaction open that the batch is no part of, or none that an operator could end.</summary>
+    /// <summary>The batch is not part of the producer's open transaction, or an operator's marker found no open transaction.</summary>
     WrongTransaction,
 
     /// <summary>A marker from an older coordinator than one already seen.</summary>

@@ -1,23 +1,21 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>
-/// How long, and how many, idempotent producers the partitions of a broker remember. Altered while the broker runs, by any thread.
-/// </summary>
+/// <summary>Broker-wide age and count limits for idempotent producer state. Any thread may change them at run time.</summary>
 /// <remarks>
-/// Brokers may differ in it: who has forgotten a producer takes its next batch at face value, and every replica appends what its leader took.
+/// Limits may differ between brokers: a leader accepts any sequence from an evicted producer, and followers append whatever the leader accepted.
 /// </remarks>
 internal sealed class ProducerLimits(long expirationMs)
 {
     /// <summary>
-    /// Producers that a partition remembers: about 8 MB. One that was silent while so many others wrote is forgotten before its time. Retries come
-    /// within minutes, in which hardly so many producers write to the same partition.
+    /// The maximum number of producers per partition (about 8 MB). Beyond it, the least recently active producer is evicted early. Retries arrive
+    /// within minutes, and this many producers are unlikely to write to one partition in that time.
     /// </summary>
     internal const int PartitionMax = 50_000;
 
-    /// <summary>Producers remembered by all partitions together; beyond it each new one takes the place of two in its partition.</summary>
+    /// <summary>The soft limit on producers across all partitions. Above it, each new producer evicts two from its partition.</summary>
     internal const int BrokerMax = 500_000;
 
-    /// <summary>So many are safe in each partition whatever the others remember.</summary>
+    /// <summary>The number of producers that each partition may keep regardless of the broker-wide limit.</summary>
     internal const int PartitionShare = 1000;
 
     private long _expirationMs = expirationMs;
@@ -26,14 +24,14 @@ internal sealed class ProducerLimits(long expirationMs)
     /// <summary>See <see cref="ReplicationOptions.AbortedTransactionsMax"/>.</summary>
     internal int AbortedMax { get; init; } = int.MaxValue;
 
-    /// <summary>How long a producer may be silent (<c>producer.id.expiration.ms</c>).</summary>
+    /// <summary>The idle time after which a producer expires (<c>producer.id.expiration.ms</c>).</summary>
     internal long ExpirationMs
     {
         get => Volatile.Read(ref _expirationMs);
         set => Volatile.Write(ref _expirationMs, value);
     }
 
-    /// <summary>True while all partitions together remember more than <see cref="BrokerMax"/>; looked at from time to time.</summary>
+    /// <summary>True while the total number of producers exceeds <see cref="BrokerMax"/>. Updated periodically.</summary>
     internal bool IsCrowded
     {
         get => _isCrowded;

@@ -6,13 +6,13 @@ using RaftLog.Records;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// What a partition remembers of its idempotent producers: epoch and the last five batches of each (KIP-98). Derived from the log alone,
-/// so that every replica has the same table and a retry that reaches a new leader is recognised (KP-41).
+/// A partition's producer state: the epoch and last five batches of each idempotent producer (KIP-98). Derived only from the log, so every replica
+/// has the same table and a new leader recognizes retries (KP-41).
 /// </summary>
 /// <remarks>
-/// A producer is forgotten when the partition has seen nothing of it for the expiration time, measured in append times (the leaders'
-/// clock as written in the log), or when too many others have written since. A forgotten producer may start anywhere (KP-40). One whose records
-/// have all been deleted is remembered like the others, since a retry may still come (KIP-360). One with an open transaction is never forgotten.
+/// A producer is evicted when it has been idle for the expiration time, measured by the append times in the log, or when too many other producers
+/// have written since. An evicted producer may restart at any sequence (KP-40). Deleting all of a producer's records does not evict it, since a retry
+/// may still arrive (KIP-360). A producer with an open transaction is never evicted.
 /// </remarks>
 internal sealed class ProducerTable(ProducerLimits limits)
 {
@@ -21,14 +21,14 @@ internal sealed class ProducerTable(ProducerLimits limits)
     /// <summary>The version whose batches have no append time.</summary>
     private const byte SnapshotVersionWithoutTimes = 1;
 
-    /// <summary>The version of a log that has had transactions, which no release before them can hold.</summary>
+    /// <summary>The version used once a log has had transactions. Releases without transaction support cannot host such a log.</summary>
     private const byte SnapshotVersionWithTransactions = 3;
 
     private const int SnapshotHeadBytes = 1 + 8 + 4;
 
     private readonly Dictionary<long, RememberedProducer> _producers = [];
 
-    // Each producer is in one of these: by when it wrote last, or by where its open transaction begins.
+    // Each producer is in one list: _silent, ordered by last write, or _inTransaction, ordered by the transaction's first offset.
     private readonly ProducerChain _silent = new();
     private readonly ProducerChain _inTransaction = new();
     private long _producersBytes;
@@ -37,37 +37,37 @@ internal sealed class ProducerTable(ProducerLimits limits)
     /// <summary>The append time of the newest batch; <see cref="long.MinValue"/> before there is one.</summary>
     internal long LastAppendTimeMs => _lastAppendTimeMs;
 
-    /// <summary>How many producers are remembered.</summary>
+    /// <summary>The number of tracked producers.</summary>
     internal int Count => _producers.Count;
 
-    /// <summary>What <see cref="WriteTo"/> writes at most, in bytes.</summary>
+    /// <summary>The maximum number of bytes that <see cref="WriteTo"/> writes.</summary>
     internal long SnapshotBytes => SnapshotHeadBytes + _producersBytes + (HasTransactions ? (long)Count * RememberedProducer.TransactionBytes : 0);
 
-    /// <summary>True from the log's first transactional batch or marker on.</summary>
+    /// <summary>True once the log has had a transactional batch or marker.</summary>
     internal bool HasTransactions { get; private set; }
 
-    /// <summary>Where the earliest transaction begins that has no marker yet; null without one.</summary>
+    /// <summary>The first offset of the earliest open transaction, or null.</summary>
     internal Offset? FirstOpenOffset => FirstInTransaction?.TransactionFirstOffset;
 
-    /// <summary>Whose that is; the others follow it in the chain.</summary>
+    /// <summary>The producer with the earliest open transaction. The others follow it in the linked list.</summary>
     internal RememberedProducer? FirstInTransaction => _inTransaction.First;
 
     /// <summary>The producers known at <paramref name="nowMs"/>, in id order.</summary>
     internal IEnumerable<ProducerDescription> Describe(long nowMs) => _producers.Values.Where(p => !IsExpired(p, nowMs)).OrderBy(static p => p.Id)
         .Select(static p => p.Describe());
 
-    /// <summary>Adds the base offsets of the batches and markers from which the table is made, in no order.</summary>
+    /// <summary>Adds the base offsets of the batches and markers that the table refers to, in no particular order.</summary>
     internal void ListRememberedOffsets(List<Offset> into)
     {
         foreach (var producer in _producers.Values) producer.ListOffsets(into);
     }
 
-    /// <summary>What is remembered of a producer, however long it has been silent.</summary>
+    /// <summary>Returns a producer's state, even if it has expired.</summary>
     internal RememberedProducer? Find(long producerId) => _producers.TryGetValue(producerId, out var producer) ? producer : null;
 
     internal bool IsInTransaction(long producerId, short epoch) => Find(producerId) is { IsInTransaction: true } producer && producer.Epoch == epoch;
 
-    /// <summary>Judges a batch that is about to be appended at <paramref name="nowMs"/>; changes nothing.</summary>
+    /// <summary>Checks the epoch and sequence of a batch to be appended at <paramref name="nowMs"/>, without changing state.</summary>
     internal ProducerCheck Check(
         long producerId, short epoch, int baseSequence, int recordSpan, long nowMs, out RememberedBatch original)
     {
@@ -81,7 +81,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         return baseSequence == NextSequence(producer.Newest.LastSequence) ? ProducerCheck.Accept : ProducerCheck.OutOfOrder;
     }
 
-    /// <summary>Judges a batch apart from its sequence numbers: until its marker, a producer appends nothing but more of its transaction (KP-49).</summary>
+    /// <summary>Checks a batch's transaction state: until its marker, a producer may append only to its open transaction (KP-49).</summary>
     internal ProducerCheck CheckTransaction(in ProducedBatch batch, long nowMs)
     {
         if (!HasTransactions || Find(batch.ProducerId) is not { } producer || IsExpired(producer, nowMs)) return ProducerCheck.Accept;
@@ -90,22 +90,22 @@ internal sealed class ProducerTable(ProducerLimits limits)
         return producer.IsInTransaction && !continues ? ProducerCheck.WrongTransaction : ProducerCheck.Accept;
     }
 
-    /// <summary>The last sequence number appended by a producer in an epoch; null when nothing of it is remembered.</summary>
+    /// <summary>Returns the producer's last sequence number in the given epoch, or null if unknown.</summary>
     internal int? LastSequenceOf(long producerId, short epoch, long nowMs) =>
         _producers.TryGetValue(producerId, out var producer) && producer.Epoch == epoch && !IsExpired(producer, nowMs)
             ? producer.Newest.LastSequence
             : null;
 
-    /// <summary>True when something is remembered of a producer, in whichever epoch.</summary>
+    /// <summary>True if the producer has unexpired state in any epoch.</summary>
     internal bool Knows(long producerId, long nowMs) => _producers.TryGetValue(producerId, out var producer) && !IsExpired(producer, nowMs);
 
-    /// <summary>Takes in a batch that was appended.</summary>
-    /// <param name="entry">Its entry.</param>
-    /// <param name="producerId">Its producer; negative for none.</param>
+    /// <summary>Records an appended batch.</summary>
+    /// <param name="entry">The batch's log entry.</param>
+    /// <param name="producerId">The producer id; negative for none.</param>
     /// <param name="epoch">The producer's epoch.</param>
     /// <param name="baseSequence">The sequence number of its first record.</param>
-    /// <param name="logAppendTimeMs">The time its records were stamped with; -1 when they keep their own.</param>
-    /// <param name="isInTransaction">True when it opens a transaction, or continues one.</param>
+    /// <param name="logAppendTimeMs">The records' LogAppendTime, or -1 for CreateTime.</param>
+    /// <param name="isInTransaction">True if the batch opens or continues a transaction.</param>
     internal void Append(in LogEntry entry, long producerId, short epoch, int baseSequence, long logAppendTimeMs, bool isInTransaction = false)
     {
         AdvanceTo(entry.AppendTimeMs);
@@ -124,7 +124,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         EndWrite(producer, isNew);
     }
 
-    /// <summary>Takes in the epochs of a marker that was appended; <see cref="EndTransaction"/> follows when one is open.</summary>
+    /// <summary>Records the epochs of an appended marker. If a transaction is open, the caller then calls <see cref="EndTransaction"/>.</summary>
     internal void AppendMarker(in LogEntry entry, in TransactionMarker marker)
     {
         AdvanceTo(entry.AppendTimeMs);
@@ -136,7 +136,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         EndWrite(producer, isNew);
     }
 
-    /// <summary>From now on the producer may be forgotten like any other.</summary>
+    /// <summary>Closes the producer's transaction, which makes the producer evictable again.</summary>
     internal void EndTransaction(RememberedProducer producer)
     {
         _inTransaction.Remove(producer);
@@ -144,7 +144,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         _silent.Add(producer);
     }
 
-    /// <summary>Lets go of those that are expired at <paramref name="nowMs"/>, for a partition in which nothing is appended that would.</summary>
+    /// <summary>Removes the producers that have expired at <paramref name="nowMs"/>. Needed for idle partitions, where no append does so.</summary>
     internal void ForgetExpired(long nowMs)
     {
         foreach (var producer in _producers.Values)
@@ -184,7 +184,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         }
     }
 
-    /// <summary>Reads what <see cref="WriteTo"/> wrote and returns how many bytes it took.</summary>
+    /// <summary>Reads the output of <see cref="WriteTo"/> and returns the number of bytes consumed.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a producer table this version can read.</exception>
     internal int ReadFrom(ReadOnlySpan<byte> input)
     {
@@ -222,7 +222,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
 
     private void AdvanceTo(long appendTimeMs)
     {
-        // Not the latest of all: after a clock that ran ahead was put right, everybody would be silent for too long.
+        // Use the last time, not the maximum. Otherwise every producer would look expired after a fast clock was corrected.
         _lastAppendTimeMs = appendTimeMs;
         while (_silent.First is { } silent && IsExpired(silent, _lastAppendTimeMs)) Forget(silent);
     }
@@ -245,7 +245,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         if (isNew) MakeRoom(limits.IsCrowded ? Math.Min(2, _producers.Count - ProducerLimits.PartitionShare) : 0);
     }
 
-    /// <summary>Forgets the producers that have been silent for longest: the surplus, and at least <paramref name="count"/>.</summary>
+    /// <summary>Evicts the least recently active producers: all above the partition limit, and at least <paramref name="count"/>.</summary>
     private void MakeRoom(int count = 0)
     {
         var excess = Math.Max(_producers.Count - ProducerLimits.PartitionMax, count);
@@ -258,7 +258,9 @@ internal sealed class ProducerTable(ProducerLimits limits)
         _producers.Remove(producer.Id);
     }
 
-    /// <summary>Counts a producer that has just written. One in a transaction keeps its place in the other chain.</summary>
+    /// <summary>
+    /// Relinks a producer after a write and counts its size. A producer with an open transaction keeps its place in the transaction list.
+    /// </summary>
     private void Attach(RememberedProducer producer)
     {
         if (!producer.IsInTransaction) _silent.Add(producer);

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// A <see cref="PartitionStatus"/> that one thread writes and any thread reads whole, without a lock: a sequence lock. The writer makes
-/// the version odd, writes, and makes it even again; a reader that saw an odd or a changed version reads again.
+/// Publishes a <see cref="PartitionStatus"/> from one writer to any thread through a sequence lock. The writer makes the version odd, writes, and
+/// makes it even again. A reader retries if the version was odd or has changed.
 /// </summary>
 internal sealed class PublishedStatus
 {

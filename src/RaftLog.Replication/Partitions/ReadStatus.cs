@@ -1,9 +1,9 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>How a read ended.</summary>
+/// <summary>The outcome of a read.</summary>
 public enum ReadStatus : byte
 {
-    /// <summary>Batches, or nothing because the reader is at the end of what it may see.</summary>
+    /// <summary>Success. There are no batches if the reader has reached the end of the visible log.</summary>
     Ok,
 
     /// <summary>The batches are no longer in memory: read again with <see cref="Partition.ReadFromDisk"/> on a thread that may block.</summary>
@@ -12,16 +12,16 @@ public enum ReadStatus : byte
     /// <summary>Below the log start or above the log end.</summary>
     OffsetOutOfRange,
 
-    /// <summary>This replica does not lead (and is not asked as a follower).</summary>
+    /// <summary>This replica is not the leader.</summary>
     NotLeader,
 
-    /// <summary>The leader has not yet committed an entry of its own term; ask again.</summary>
+    /// <summary>The leader has not yet committed an entry in its term; retry.</summary>
     NotYetServing,
 
-    /// <summary>The disk failed or the log is damaged.</summary>
+    /// <summary>The disk failed or the log is corrupt.</summary>
     StorageError,
 
-    /// <summary>The records at that offset no longer read back, and there is no other copy of them. Others can be read.</summary>
+    /// <summary>The records at this offset are corrupt, and no other replica has them. Other offsets are still readable.</summary>
     Damaged,
 
     /// <summary>The topic was deleted, or the broker is stopping.</summary>

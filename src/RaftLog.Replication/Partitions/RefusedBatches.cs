@@ -1,29 +1,29 @@
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// The batches of each idempotent producer that this replica refused just now with an error that clients retry. Requests are pipelined: what
-/// was sent behind one arrives before its retry, perhaps after the replica has become the leader or has found room. Such a batch is refused
-/// alike. Taken at face value it would be a gap, which makes a client renew its epoch and send again, under new numbers, what other
-/// partitions may have written already: duplicates that nobody can recognise.
+/// Tracks each idempotent producer's batches that this replica recently rejected with a retriable error. Requests are pipelined, so later batches
+/// arrive before the retry, possibly after the replica has become leader or regained capacity. They get the same error. Reporting a sequence gap
+/// instead would make the client bump its epoch and resend, with new sequence numbers, batches that other partitions may already have written. Those
+/// duplicates could not be detected.
 /// </summary>
-/// <remarks>A hint in memory: without it a gap is answered as a gap. One thread at a time.</remarks>
+/// <remarks>This is only an in-memory hint; without it, a gap is reported as out of order. Not thread-safe.</remarks>
 internal sealed class RefusedBatches(TimeProvider time)
 {
-    /// <summary>How long a retry may take; a client that gave up must learn of the gap some time.</summary>
+    /// <summary>The time to wait for a retry. If the client has given up, the gap must eventually be reported.</summary>
     internal static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(10);
 
-    /// <summary>Producers remembered; beyond it the oldest knowledge goes, all at once.</summary>
+    /// <summary>The maximum number of tracked producers. The table is cleared when it is full.</summary>
     internal const int ProducersMax = 1024;
 
-    /// <summary>Batches remembered of a producer; clients have at most 5 in flight. Beyond it the earliest goes.</summary>
+    /// <summary>The maximum number of batches per producer; beyond it the earliest is dropped. Clients have at most 5 in flight.</summary>
     internal const int BatchesMax = 16;
 
     private readonly Dictionary<long, Row> _rows = [];
 
-    /// <summary>True almost always.</summary>
+    /// <summary>True if no rejections are tracked, which is the common case.</summary>
     internal bool IsEmpty => _rows.Count == 0;
 
-    /// <summary>True when this very batch was refused not long ago: it comes again.</summary>
+    /// <summary>True if this batch is the retry of a recently rejected batch.</summary>
     internal bool Has(in ProducedBatch batch)
     {
         if (!_rows.TryGetValue(batch.ProducerId, out var row) || !IsCurrent(row, batch.ProducerEpoch)) return false;
@@ -36,13 +36,13 @@ internal sealed class RefusedBatches(TimeProvider time)
     }
 
     /// <summary>
-    /// Notes a refusal. It stands beside earlier ones: a follower hears late that another leader took their retries, and must not mistake
-    /// this refusal for settled with them.
+    /// Records a rejection separately from earlier rejections. A follower learns late that another leader accepted the earlier retries, and must not
+    /// treat this rejection as resolved with them.
     /// </summary>
-    /// <param name="producerId">Negative for a producer that is not idempotent: nothing is noted.</param>
-    /// <param name="epoch">Its epoch.</param>
+    /// <param name="producerId">Negative for a non-idempotent producer, which is ignored.</param>
+    /// <param name="epoch">The producer epoch.</param>
     /// <param name="baseSequence">The batch's first sequence number.</param>
-    /// <param name="status">What the client was told.</param>
+    /// <param name="status">The error returned to the client.</param>
     internal void Add(long producerId, short epoch, int baseSequence, ProduceStatus status)
     {
         if (producerId < 0) return;
@@ -58,9 +58,9 @@ internal sealed class RefusedBatches(TimeProvider time)
         row.Batches.Add(new Refused(baseSequence, status));
     }
 
-    /// <summary>The refusal that <paramref name="batch"/> shares because it was sent behind a refused one; null when it is judged by itself.</summary>
-    /// <param name="batch">About to be appended.</param>
-    /// <param name="lastSequence">What the log holds last of its producer and epoch; null for nothing.</param>
+    /// <summary>Returns the error for <paramref name="batch"/> if it follows a rejected batch, or null if the normal checks apply.</summary>
+    /// <param name="batch">The batch about to be appended.</param>
+    /// <param name="lastSequence">The last sequence number in the log for this producer and epoch, or null.</param>
     internal ProduceStatus? RefusalOf(in ProducedBatch batch, int? lastSequence)
     {
         if (!_rows.TryGetValue(batch.ProducerId, out var row)) return null;
@@ -73,7 +73,7 @@ internal sealed class RefusedBatches(TimeProvider time)
             if (IsBehind(batch.BaseSequence, first.BaseSequence)) return first.Status;
         }
 
-        // The retry itself, another epoch, or too late.
+        // The batch is the retry or has another epoch, or the rejection has expired.
         _rows.Remove(batch.ProducerId);
         return null;
     }

@@ -2,6 +2,8 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>One batch of an idempotent producer; with the time its records were stamped with, or -1, for the answer to a retry (KP-39).</summary>
+/// <summary>
+/// The metadata of an idempotent producer's batch, used to respond to a retry (KP-39). <c>LogAppendTimeMs</c> is -1 for CreateTime.
+/// </summary>
 internal readonly record struct RememberedBatch(
     int BaseSequence, int LastSequence, Offset BaseOffset, LogIndex Index, Term Term, long LogAppendTimeMs);

@@ -2,5 +2,5 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Where a producer's last marker is, and the last decision of its coordinator, by which a repeated or late marker is recognised.</summary>
+/// <summary>The offset of a producer's last marker and its coordinator's last decision. Used to detect duplicate or delayed markers.</summary>
 internal sealed record RememberedMarker(Offset Offset, short ProducerEpoch, int CoordinatorEpoch, long TimestampMs);

@@ -4,14 +4,14 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>An idempotent producer in a <see cref="ProducerTable"/>: its epoch, its last batches and where it stands with transactions.</summary>
-/// <remarks>Most producers write one batch and are never heard of again, so only those that write more have room for more.</remarks>
+/// <summary>One producer's entry in a <see cref="ProducerTable"/>: its epoch, recent batches and transaction state.</summary>
+/// <remarks>Most producers write only one batch, so storage for more batches is allocated on demand.</remarks>
 internal sealed class RememberedProducer(long id)
 {
-    /// <summary>Batches remembered: a client has at most five requests in flight.</summary>
+    /// <summary>The size of the deduplication window. A client has at most five requests in flight.</summary>
     internal const int WindowBatches = 5;
 
-    /// <summary>What <see cref="WriteTransactionTo"/> writes, in bytes.</summary>
+    /// <summary>The number of bytes that <see cref="WriteTransactionTo"/> writes.</summary>
     internal const int TransactionBytes = 8 + 8 + 8 + 2 + 4 + 8;
 
     internal static readonly Offset NoOffset = new(-1);
@@ -22,7 +22,7 @@ internal sealed class RememberedProducer(long id)
 
     private RememberedBatch _newest = new(0, -1, default, default, default, -1);
 
-    /// <summary>Those before the newest, oldest first.</summary>
+    /// <summary>The batches before the newest, oldest first.</summary>
     private RememberedBatch[]? _older;
     private byte _count;
 
@@ -32,26 +32,26 @@ internal sealed class RememberedProducer(long id)
 
     internal long LastAppendTimeMs { get; set; }
 
-    /// <summary>What <see cref="WriteTo"/> writes, in bytes.</summary>
+    /// <summary>The number of bytes that <see cref="WriteTo"/> writes.</summary>
     internal int SnapshotBytes => HeadBytes + (_count * BatchBytes);
 
-    /// <summary>The newest batch; before the first one, one that ends before sequence number 0.</summary>
+    /// <summary>The newest batch. Initially a placeholder whose last sequence number is -1.</summary>
     internal RememberedBatch Newest => _newest;
 
-    /// <summary>Where its open transaction begins; <see cref="NoOffset"/> without one.</summary>
+    /// <summary>The first offset of the open transaction, or <see cref="NoOffset"/>.</summary>
     internal Offset TransactionFirstOffset { get; set; } = NoOffset;
 
-    /// <summary>The base offset of that transaction's newest batch; likewise.</summary>
+    /// <summary>The base offset of the open transaction's newest batch, or <c>NoOffset</c>.</summary>
     internal Offset TransactionLastOffset { get; set; } = NoOffset;
 
     internal bool IsInTransaction => TransactionFirstOffset != NoOffset;
 
     internal RememberedMarker? LastMarker { get; set; }
 
-    /// <summary>Its place in its <see cref="ProducerChain"/>: where its open transaction begins, otherwise where it wrote last.</summary>
+    /// <summary>The sort key in a <see cref="ProducerChain"/>: the open transaction's first offset, or else the offset of the last write.</summary>
     internal Offset ChainOffset => IsInTransaction ? TransactionFirstOffset : Offset.Max(_newest.BaseOffset, LastMarker?.Offset ?? NoOffset);
 
-    /// <summary>Its neighbours in that chain; the chain's own.</summary>
+    /// <summary>A list link, maintained by <c>ProducerChain</c>.</summary>
     internal RememberedProducer? Before { get; set; }
 
     /// <inheritdoc cref="Before"/>
@@ -100,7 +100,7 @@ internal sealed class RememberedProducer(long id)
         TransactionFirstOffset = IsInTransaction ? TransactionFirstOffset : null,
     };
 
-    /// <summary>Writes it as <see cref="ProducerTable.WriteTo"/> lays it out.</summary>
+    /// <summary>Writes this entry in the format documented on <see cref="ProducerTable.WriteTo"/>.</summary>
     internal void WriteTo(IBufferWriter<byte> output)
     {
         var span = output.GetSpan(SnapshotBytes);
@@ -123,7 +123,7 @@ internal sealed class RememberedProducer(long id)
         output.Advance(SnapshotBytes);
     }
 
-    /// <summary>What follows it in a table with transactions.</summary>
+    /// <summary>Writes the transaction fields that follow each entry in a table with transactions.</summary>
     internal void WriteTransactionTo(IBufferWriter<byte> output)
     {
         var span = output.GetSpan(TransactionBytes);
@@ -136,7 +136,7 @@ internal sealed class RememberedProducer(long id)
         output.Advance(TransactionBytes);
     }
 
-    /// <summary>Reads the next one and moves <paramref name="input"/> behind it; null when the bytes are none.</summary>
+    /// <summary>Reads one entry and advances <paramref name="input"/> past it. Returns null if the bytes are invalid.</summary>
     internal static RememberedProducer? TryRead(ref ReadOnlySpan<byte> input, bool hasTimes, bool hasTransactions)
     {
         if (input.Length < HeadBytes) return null;
@@ -179,5 +179,5 @@ internal sealed class RememberedProducer(long id)
             BinaryPrimitives.ReadInt64LittleEndian(input[30..]));
     }
 
-    private RememberedBatch BatchAt(int i) => i == _count - 1 ? _newest : _older![i]; // there when there are several
+    private RememberedBatch BatchAt(int i) => i == _count - 1 ? _newest : _older![i]; // _older is set when _count > 1
 }

@@ -3,19 +3,19 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>What only the pump knows of a replica, for somebody who looks for a fault. To ask for it wakes no group.</summary>
-/// <param name="Leads">True while it leads, and a majority of the voters lives.</param>
-/// <param name="LastIndex">Its last entry.</param>
-/// <param name="AckableIndex">Up to here its disk has the log.</param>
-/// <param name="InSync">The copies that keep up, as a leader sees them; empty on others.</param>
-/// <param name="IsCatchUpHeldBack">True when a leader has sent its learners what it may for now.</param>
-/// <param name="Moves">How many partitions share what this broker may send to learners.</param>
+/// <summary>A diagnostic snapshot of a replica's pump-owned state. Taking it does not wake the group.</summary>
+/// <param name="Leads">True if the replica is the leader and a majority of voters is alive.</param>
+/// <param name="LastIndex">The last log index.</param>
+/// <param name="AckableIndex">The highest index that is on the replica's disk.</param>
+/// <param name="InSync">The ISR; empty on a non-leader.</param>
+/// <param name="IsCatchUpHeldBack">True if the leader is throttling learner catch-up.</param>
+/// <param name="Moves">The number of reassignments that share this broker's learner bandwidth.</param>
 public sealed record ReplicaInspection(bool Leads, LogIndex LastIndex, LogIndex AckableIndex, IReadOnlyList<NodeId> InSync, bool IsCatchUpHeldBack, int Moves)
 {
     /// <summary>The brokers that a leader's reassignment waits for, because its next step would leave no quorum without them.</summary>
     public IReadOnlyList<NodeId> AwaitedVoters { get; init; } = [];
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Thread-safe.</summary>
     internal static Task<ReplicaInspection> TakeAsync(RaftReplica replica, ReplicationServices services, PartitionMove move)
     {
         var operation = new Operation(services, move);

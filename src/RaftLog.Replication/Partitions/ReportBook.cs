@@ -1,12 +1,12 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Which led partitions have something new to tell the controller. Thread-safe; holds each partition at most once.</summary>
+/// <summary>The set of locally led partitions with a new report for the controller. Thread-safe.</summary>
 internal sealed class ReportBook
 {
     private readonly Lock _gate = new();
     private HashSet<Partition> _dirty = [];
 
-    /// <summary>There is something to take where nothing was. Raised on whichever thread noticed; handlers must not block.</summary>
+    /// <summary>Raised on the adding thread when the set becomes non-empty. Handlers must not block.</summary>
     internal event Action? Pending;
 
     internal void Add(Partition partition)
@@ -21,7 +21,7 @@ internal sealed class ReportBook
         if (isFirst) Pending?.Invoke();
     }
 
-    /// <summary>Adds what is to be told now, as of now, to <paramref name="reports"/>; false when that is nothing.</summary>
+    /// <summary>Drains the set and adds each partition's current report to <paramref name="reports"/>. Returns false if none was added.</summary>
     internal bool Take(List<PartitionReport> reports)
     {
         HashSet<Partition> taken;
@@ -34,7 +34,7 @@ internal sealed class ReportBook
         var before = reports.Count;
         foreach (var partition in taken)
         {
-            // Those that lead no longer have nothing to say: their successors do.
+            // Skip partitions that lost leadership; their new leaders report instead.
             if (partition.Report is { } report) reports.Add(report);
         }
 

@@ -4,16 +4,16 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>Finds records by their time. Blocks.</summary>
-/// <param name="log">Where.</param>
-/// <param name="start">The first offset that may be found.</param>
-/// <param name="end">The exclusive end of those that may.</param>
+/// <summary>Finds records by timestamp. Blocks.</summary>
+/// <param name="log">The log to search.</param>
+/// <param name="start">The first offset to search.</param>
+/// <param name="end">The exclusive end of the offsets to search.</param>
 internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset end)
 {
-    /// <summary>How far a compressed batch is unpacked to look for a timestamp; it was validated under a lower bound when it came in.</summary>
+    /// <summary>The decompression limit for a search. Higher than the limit that batches were validated against when produced.</summary>
     private const int DecompressedBytesMax = 128 << 20;
 
-    /// <summary>The smallest timestamp a record can have: its producer gave none.</summary>
+    /// <summary>The smallest possible timestamp, which means that the producer set none.</summary>
     private const long NoTimestampMs = -1;
 
     /// <summary>The first record at or after <paramref name="timestampMs"/>; null when there is none.</summary>
@@ -21,15 +21,15 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
         ? Scan(Offset.Max(candidate.BaseOffset, start), timestampMs)
         : null;
 
-    /// <summary>The record with the largest timestamp, the first of several (KIP-734); null when there is none.</summary>
+    /// <summary>Finds the first record with the largest timestamp (KIP-734), or null if there is none.</summary>
     /// <remarks>
-    /// A few look-ups by time in place of a walk over segments. The largest timestamp in the log is known; while its record is not committed yet,
-    /// the largest that is gets closed in on, from above: what is not committed is young.
+    /// Uses a few time index lookups instead of scanning segments. The log's largest timestamp is known. If its record is uncommitted, the search
+    /// works downward from that timestamp, because uncommitted records are recent.
     /// </remarks>
     internal TimestampLookup? FindMax()
     {
         TimestampLookup? best = null;
-        var latestMs = log.MaxTimestampMs; // no readable record is later
+        var latestMs = log.MaxTimestampMs; // upper bound for readable records
         var backMs = 0L;
         while (best is not { } found || found.TimestampMs < latestMs)
         {
@@ -38,7 +38,7 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
                 : Math.Max(latestMs - backMs, NoTimestampMs);
             if (log.FindOffsetByTime(probeMs, end) is { } candidate)
             {
-                // Without such a record there, the first one is trimmed: the index would lead to it again and again.
+                // No match means that the indexed record was trimmed. The index would keep returning it, so fall back to a scan.
                 best = Scan(Offset.Max(candidate.BaseOffset, start), probeMs, batchesMax: 1);
                 if (best is null) return WalkToMax();
             }
@@ -73,7 +73,7 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
             }
             catch (LogCorruptException e) when (e.Damage.EndOffset > from)
             {
-                // What cannot be read cannot be found: the next one that can is.
+                // Skip the corrupt range.
                 from = e.Damage.EndOffset;
             }
         }
@@ -102,7 +102,7 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
         var segments = log.SegmentBoundaries;
         for (var i = segments.Length - 1; i >= 0; i--)
         {
-            // A segment whose maximum is no larger than what was found cannot hold an earlier record only if it comes later.
+            // Skip only a strictly smaller maximum: the scan runs backward, and on a tie the earlier record wins.
             if (best is { } known && segments[i].MaxTimestampMs < known.TimestampMs) continue;
             var segmentEnd = i + 1 < segments.Length ? Offset.Min(segments[i + 1].BaseOffset, end) : end;
             best = MaxIn(Offset.Max(segments[i].BaseOffset, start), segmentEnd, best);

@@ -3,7 +3,7 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>A partition's question whether it belongs to the transaction that a producer has open at its coordinator.</summary>
+/// <summary>A request to the coordinator to verify that a partition is part of a producer's open transaction.</summary>
 public sealed class TransactionVerification : IDeferred
 {
     private readonly RaftReplica _replica;
@@ -16,27 +16,28 @@ public sealed class TransactionVerification : IDeferred
         (Partition, ProducerId, ProducerEpoch, Term) = (partition.Name, producerId, producerEpoch, _replica.Node.Term);
     }
 
-    /// <summary>Who asks.</summary>
+    /// <summary>The partition to verify.</summary>
     public TopicPartition Partition { get; }
 
-    /// <summary>Whose batch waits.</summary>
+    /// <summary>The producer of the waiting batch.</summary>
     public long ProducerId { get; }
 
-    /// <summary>The epoch of that batch.</summary>
+    /// <summary>The producer epoch of the waiting batch.</summary>
     public short ProducerEpoch { get; }
 
-    /// <summary>A yes holds in this term only: another leader may append the marker.</summary>
+    /// <summary>The only term in which the verification is valid, because another leader may append the marker.</summary>
     internal Term Term { get; }
 
     /// <summary>The producer's batches in the order they came; pump only.</summary>
     internal List<PendingProduce> Waiting { get; } = [];
 
-    /// <summary>True when a marker may have ended the transaction since the coordinator said yes; pump only.</summary>
+    /// <summary>True if a marker may have ended the transaction since the coordinator verified it; pump only.</summary>
     internal bool IsOvertaken { get; set; }
 
-    /// <summary>Gives the answer, from any thread. The first one counts.</summary>
+    /// <summary>Completes the verification. Thread-safe; only the first call counts.</summary>
     /// <param name="status">
-    /// <see cref="ProduceStatus.Ok"/>, not before the marker of the producer's last transaction is in the partition; or what the batches are refused with.
+    /// The error for the waiting batches, or <see cref="ProduceStatus.Ok"/>. Do not report Ok before the marker of the producer's previous
+    /// transaction is in the partition.
     /// </param>
     public void Complete(ProduceStatus status) => _replica.Post(new AnswerOperation(this, status));
 
@@ -48,7 +49,7 @@ public sealed class TransactionVerification : IDeferred
 
         internal override void Abandon(RaftReplica replica)
         {
-            // The group has stopped, and with it the batches were answered.
+            // The replica has stopped and has already failed the waiting batches.
         }
 
         internal override void Threw(RaftReplica replica) => verification._queue.ReleaseThrew();

@@ -4,7 +4,7 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// The one command a partition's group knows: move the log's start (retention, DeleteRecords).
+/// The partition command that advances the log start offset (retention, DeleteRecords).
 /// <code>
 /// 0        1          2                10
 /// | type=1 | version=1| new log start   |   little-endian
@@ -25,7 +25,7 @@ internal static class TrimCommand
         return payload;
     }
 
-    /// <exception cref="InvalidDataException">The command is of a later version of RaftLog; the replica stops rather than skip it.</exception>
+    /// <exception cref="InvalidDataException">A later version of RaftLog wrote the command. The replica stops rather than skip it.</exception>
     internal static Offset Read(ReadOnlySpan<byte> payload)
     {
         if (payload.Length != Length || payload[0] != Type || payload[1] != Version)

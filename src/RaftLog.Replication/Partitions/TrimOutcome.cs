@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>How a request to move the log's start ended (DeleteRecords).</summary>
+/// <summary>The result of a request to advance the log start offset (DeleteRecords).</summary>
 /// <param name="Status">Ok, NotLeader, OffsetOutOfRange (above the high watermark), StorageError or Closed.</param>
-/// <param name="LogStartOffset">The log start after it, Kafka's low watermark.</param>
+/// <param name="LogStartOffset">The resulting log start offset, which Kafka calls the low watermark.</param>
 public readonly record struct TrimOutcome(ReadStatus Status, Offset LogStartOffset);

@@ -5,11 +5,11 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Records before a place where a log did not read back when it was replayed. Transactions were open there, and their markers may be among what is lost, so
-/// for read_committed the damage begins with the first of them (docs/operating/corruption.md).
+/// The offsets of transactions that were open when replay hit corruption. Their markers may be lost, so read_committed treats the corruption as
+/// starting at the earliest of these transactions (docs/operating/corruption.md).
 /// </summary>
-/// <param name="FirstOffset">Where the earliest of those transactions begins (inclusive).</param>
-/// <param name="EndOffset">The first offset that did not read back.</param>
+/// <param name="FirstOffset">The first offset of the earliest open transaction.</param>
+/// <param name="EndOffset">The first corrupt offset.</param>
 internal readonly record struct UndecidedRange(Offset FirstOffset, Offset EndOffset)
 {
     internal const int Bytes = 2 * sizeof(long);

@@ -3,19 +3,19 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// What was refused in the name of partitions that are about to be opened here. What was sent behind it may find the partition open, even as
-/// its leader and without a record of the producer: taken then, it would stand before what it was sent behind.
+/// Tracks batches that were rejected because their partition was not open yet. A later pipelined batch may find the partition open and leading, with
+/// no state for the producer. Accepting that batch would reorder the producer's records.
 /// </summary>
-/// <remarks>Any thread.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class UnopenedRefusals(TimeProvider time)
 {
-    /// <summary>Partitions remembered. Clients may ask for any that is known in the cluster, so beyond it all are forgotten.</summary>
+    /// <summary>The table is cleared at this size, because clients may send batches for any partition in the cluster.</summary>
     internal const int PartitionsMax = 1024;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<RaftGroupId, RefusedBatches> _byPartition = [];
 
-    /// <summary>Notes that a batch is about to be refused because its partition is not open.</summary>
+    /// <summary>Records that a batch is about to be rejected because its partition is not open.</summary>
     internal void Add(RaftGroupId partition, long producerId, short epoch, int baseSequence)
     {
         if (producerId < 0) return;
@@ -31,7 +31,7 @@ internal sealed class UnopenedRefusals(TimeProvider time)
         }
     }
 
-    /// <summary>The refusals that the partition takes over once it is open. They belong to the caller alone.</summary>
+    /// <summary>Removes and returns the rejections of a partition that is now open. The caller takes exclusive ownership.</summary>
     internal RefusedBatches Take(RaftGroupId partition)
     {
         lock (_gate) return _byPartition.Remove(partition, out var refused) ? refused : new RefusedBatches(time);

@@ -3,17 +3,18 @@ using RaftLog.Records;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Keeps a batch from opening a transaction that its coordinator does not know of: no marker would ever end it (KIP-890, KP-49). The batch waits here
-/// while the coordinator is asked, and what its producer sends next waits behind it. Other producers go on. For the pump only.
+/// Prevents hanging transactions: a batch must not open a transaction unknown to the coordinator, because no marker would end it (KIP-890, KP-49).
+/// The batch and its producer's later batches are held until the coordinator responds. Other producers are unaffected. Used only on the pump.
 /// </summary>
 internal sealed class VerificationGuard(Partition partition, ProduceQueue queue, ProducerTable producers)
 {
     /// <summary>
-    /// What may wait in a partition, beside one batch. Requests in flight are no bound: a short timeout has them answered while their batches wait.
+    /// The limit on held bytes per partition; one batch may exceed it. The in-flight request limit is not enough, because requests can time out while
+    /// their batches are still held.
     /// </summary>
     internal const int BytesMax = 16 << 20;
 
-    /// <summary>What a small batch counts for, since it may have a question of its own under way.</summary>
+    /// <summary>The minimum size charged per batch, since each batch may have its own verification request.</summary>
     internal const int BatchBytesMin = 4 << 10;
 
     private readonly Dictionary<long, TransactionVerification> _asked = [];
@@ -21,7 +22,7 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
 
     internal bool IsEmpty => _asked.Count == 0;
 
-    /// <summary>True when a batch that was about to be appended waits here now, or was refused for want of room.</summary>
+    /// <summary>Returns true if the batch is now held for verification, or was rejected because too many bytes are held.</summary>
     internal bool TryHold(PendingProduce produce, ITransactionVerifier verifier, long nowMs)
     {
         var batch = produce.Batch;
@@ -47,8 +48,8 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
     }
 
     /// <summary>
-    /// A marker that raises the epoch to that of the waiting batch ends the transaction before it. With protocol v2 that is the usual order of things,
-    /// and costs no second question.
+    /// Invalidates a pending verification, unless the marker bumps the epoch to at most the waiting batch's epoch. Such a marker ends the previous
+    /// transaction, which is normal in protocol v2 and needs no second verification.
     /// </summary>
     internal void MarkerAppended(in TransactionMarker marker, MarkerKind kind)
     {
@@ -56,7 +57,7 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
         verification.IsOvertaken |= kind != MarkerKind.RaisesEpoch || marker.ProducerEpoch > verification.ProducerEpoch;
     }
 
-    /// <summary>Hands its batches over to the caller; false when it was answered or given up before.</summary>
+    /// <summary>Ends a verification and passes its batches to the caller. Returns false if it was already completed or canceled.</summary>
     internal bool TryEnd(TransactionVerification verification)
     {
         if (_asked.GetValueOrDefault(verification.ProducerId) != verification) return false;
@@ -64,7 +65,7 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
         return _asked.Remove(verification.ProducerId);
     }
 
-    /// <summary>Gives up all questions, and hands their batches over.</summary>
+    /// <summary>Cancels all verifications and returns their batches.</summary>
     internal List<PendingProduce> TakeAll()
     {
         List<PendingProduce> waiting = [.. _asked.Values.SelectMany(static verification => verification.Waiting)];

@@ -3,7 +3,7 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Peers;
 
 /// <summary>
-/// The groups that need ticks. Sleeping ones and lone leaders are not among them, so that a tick costs what is awake and nothing else. Thread-safe.
+/// The replicas that need ticks. Quiesced groups and single-replica leaders are excluded, so they add nothing to the cost of a tick. Thread-safe.
 /// </summary>
 internal sealed class AwakeReplicas
 {
@@ -18,7 +18,7 @@ internal sealed class AwakeReplicas
         }
     }
 
-    /// <summary>Puts a group in, or takes it out. Nothing happens when it is as asked already.</summary>
+    /// <summary>Adds or removes a replica. Idempotent.</summary>
     internal void Set(RaftReplica replica, bool isAwake)
     {
         lock (_gate)
@@ -29,7 +29,7 @@ internal sealed class AwakeReplicas
         }
     }
 
-    /// <summary>Fills <paramref name="destination"/>, which grows as needed, and returns how many there are.</summary>
+    /// <summary>Copies the replicas to <paramref name="destination"/>, growing it as needed, and returns the count.</summary>
     internal int CopyTo(ref RaftReplica[] destination)
     {
         lock (_gate)
@@ -48,7 +48,7 @@ internal sealed class AwakeReplicas
 
     private void Remove(RaftReplica replica)
     {
-        // The last takes its place: order means nothing here.
+        // Order does not matter, so move the last element into the freed slot.
         var last = _groups[^1];
         _groups[replica.AwakeSlot] = last;
         last.AwakeSlot = replica.AwakeSlot;

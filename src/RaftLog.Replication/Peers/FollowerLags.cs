@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Peers;
 
-/// <summary>How many entries each other broker's replicas lack of the logs led here, all partitions together. Any thread.</summary>
+/// <summary>Each follower broker's lag in entries, summed over the partitions that this broker leads. Thread-safe.</summary>
 internal sealed class FollowerLags
 {
     private readonly ConcurrentDictionary<NodeId, Sum> _sums = new();

@@ -7,12 +7,11 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Replication.Peers;
 
 /// <summary>
-/// Which brokers live, as told by their heartbeats, and which groups sleep on the strength of that (ADR 0010). One for all groups of this
-/// broker, around one <see cref="Dormancy"/>.
+/// Tracks broker liveness from node heartbeats, and the quiesced groups that depend on it (ADR 0010). There is one instance per broker, wrapping one
+/// <see cref="Dormancy"/>.
 /// </summary>
 /// <remarks>
-/// Any thread; one lock, under which nothing is sent and no group is pumped. What has to happen because of a heartbeat or a tick is
-/// gathered under it and done after.
+/// Thread-safe. No message is sent and no pump runs under the lock: actions are collected under it and executed after it is released.
 /// </remarks>
 internal sealed class PeerWatch
 {
@@ -38,13 +37,13 @@ internal sealed class PeerWatch
         _dormancy = new Dormancy(new DormancyOptions { LapseTicks = options.ElectionTimeoutTicks, JitterTicks = 0 }, random);
     }
 
-    /// <summary>Some brokers are dead that were alive, or alive that were not: leaders' in-sync sets may have changed.</summary>
+    /// <summary>Raised when the set of live brokers changes, which may change ISRs.</summary>
     internal event Action? LivenessChanged;
 
-    /// <summary>A broker was taken for dead: groups it leads look for another leader without waiting for their own timers.</summary>
+    /// <summary>Raised when a broker is considered dead, so that the groups it led can hold elections without waiting for their timers.</summary>
     internal event Action<NodeId>? BrokerLost;
 
-    /// <summary>False until the other brokers are known. Until then no group sleeps, and no broker is taken for dead.</summary>
+    /// <summary>False until the other brokers are known. Until then no group quiesces, and no broker is considered dead.</summary>
     internal bool IsWatching => Volatile.Read(ref _isWatching);
 
     internal int SleepingCount
@@ -55,16 +54,16 @@ internal sealed class PeerWatch
         }
     }
 
-    /// <summary>The brokers that are heard, of those that should be.</summary>
+    /// <summary>The peers whose heartbeats are current.</summary>
     internal IReadOnlyList<NodeId> Alive => Volatile.Read(ref _alive);
 
-    /// <summary>True when the broker is heard, or when nobody can be expected to be.</summary>
+    /// <summary>True if the broker's heartbeats are current, or if the peers are not known yet.</summary>
     internal bool IsAlive(NodeId broker) => !IsWatching || Array.IndexOf(Volatile.Read(ref _alive), broker) >= 0;
 
     /// <summary>True when the broker is alive, and has neither restarted nor returned within <see cref="ReplicationOptions.PreferredLeaderDelay"/>.</summary>
     internal bool IsStable(NodeId broker) => IsAlive(broker) && Volatile.Read(ref _now) >= _stableAtTick.GetValueOrDefault(broker);
 
-    /// <summary>Says to whom heartbeats go and of whom they are expected: all other brokers.</summary>
+    /// <summary>Sets the brokers to exchange heartbeats with: all other brokers.</summary>
     internal void SetPeers(IEnumerable<NodeId> peers)
     {
         List<NodeId>? lost = null;
@@ -78,7 +77,7 @@ internal sealed class PeerWatch
         LivenessChanged?.Invoke();
     }
 
-    /// <summary>One tick of the broker: heartbeats leave, lapses show.</summary>
+    /// <summary>Sends due heartbeats and detects timeouts. Called on each broker tick.</summary>
     internal void Tick()
     {
         if (!IsWatching) return;
@@ -108,7 +107,7 @@ internal sealed class PeerWatch
         {
             _brokenSince.Remove(from);
 
-            // A process that started anew leads nothing, however short it was away; sleeping groups learn that from the dormancy.
+            // A restarted broker has lost all its leaderships, however brief the outage. Dormancy wakes the quiesced groups.
             var isRestarted = _incarnations.TryGetValue(from, out var known) && known != incarnation;
             if (isRestarted)
             {
@@ -126,15 +125,16 @@ internal sealed class PeerWatch
     }
 
     /// <summary>
-    /// The connection to a broker broke, or messages were dropped. By itself that means little; together with silence it means that the broker
-    /// is gone well before its lapse.
+    /// Records a broken connection or dropped messages. If no heartbeat follows soon, the broker is considered dead before the normal timeout.
     /// </summary>
     internal void ConnectionBroke(NodeId peer)
     {
         lock (_gate) _brokenSince.TryAdd(peer, _now);
     }
 
-    /// <summary>A follower's replica fell asleep (on its pump). False when its leader's broker is not known to be alive as that process.</summary>
+    /// <summary>
+    /// Registers a quiesced follower, from its pump. Returns false if that incarnation of the leader's broker is not known to be alive.
+    /// </summary>
     internal bool FollowerSleeps(RaftReplica group, long nap, NodeId leader, Guid incarnation, in SleepTie tie)
     {
         lock (_gate)
@@ -145,7 +145,7 @@ internal sealed class PeerWatch
         }
     }
 
-    /// <summary>A leader's replica fell asleep (on its pump).</summary>
+    /// <summary>Registers a quiesced leader, from its pump.</summary>
     internal void LeaderSleeps(RaftReplica group, long nap, in SleepTie tie, IReadOnlyList<NodeId> followers)
     {
         lock (_gate)
@@ -155,7 +155,7 @@ internal sealed class PeerWatch
         }
     }
 
-    /// <summary>A group is awake, or gone.</summary>
+    /// <summary>Stops tracking a group that has woken or been removed.</summary>
     internal void Forget(RaftGroupId group)
     {
         lock (_gate)
@@ -165,7 +165,7 @@ internal sealed class PeerWatch
         }
     }
 
-    /// <summary>Checks that the digests are those of the ties.</summary>
+    /// <summary>Checks that the digests match the tracked groups.</summary>
     internal void Validate()
     {
         lock (_gate) _dormancy.Validate();

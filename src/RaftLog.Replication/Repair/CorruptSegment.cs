@@ -4,7 +4,7 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Repair;
 
-/// <summary>A segment that waits for its repair, with the corrupt ranges known in it. For the pump only.</summary>
+/// <summary>A segment awaiting repair, with its known corrupt ranges. Used only on the pump.</summary>
 internal sealed class CorruptSegment
 {
     private readonly List<Range> _ranges = [];
@@ -21,25 +21,25 @@ internal sealed class CorruptSegment
     /// <summary>True if the file's header or length is wrong, so it is rewritten even if all entries are intact.</summary>
     internal bool HasBadStructure { get; private set; }
 
-    /// <summary>By ascending index, without overlaps.</summary>
+    /// <summary>The corrupt ranges, sorted by index and non-overlapping.</summary>
     internal IReadOnlyList<Range> Ranges => _ranges;
 
     /// <summary>The <see cref="PartitionLog.Generation"/> in which the whole segment was scanned; null if it has to be scanned.</summary>
     internal long? ScannedIn { get; set; }
 
-    /// <summary>Attempts that have failed in a row.</summary>
+    /// <summary>The number of consecutive failed repair attempts.</summary>
     internal int Failures { get; set; }
 
     /// <summary>The monotonic timestamp of the last failure.</summary>
     internal long FailedAt { get; set; }
 
-    /// <summary>The reason of the last failure, which is logged only when it changes.</summary>
+    /// <summary>The reason for the last failure, which is logged only when it changes.</summary>
     internal string? FailureReason { get; set; }
 
-    /// <summary>Called with true when the ranges that an operator gave up are replaced, and with false if the attempt fails.</summary>
+    /// <summary>Completes an operator's discard request: true once the ranges are replaced, false if the attempt fails.</summary>
     internal Action<bool>? Discarding { get; set; }
 
-    /// <summary>Notes corruption that a read has met; false if it was known.</summary>
+    /// <summary>Records corruption found by a read. Returns false if it was already known.</summary>
     internal bool Add(LogDamage damage)
     {
         if (damage.NextIndex <= damage.Index)
@@ -49,13 +49,13 @@ internal sealed class CorruptSegment
             return !wasKnown;
         }
 
-        // Before the scan, which finds all ranges, one is enough.
+        // One range is enough until the scan, which finds all of them.
         if ((ScannedIn is null && _ranges.Count > 0) || _ranges.Exists(range => Overlap(range.Damage, damage))) return false;
         Insert(damage);
         return true;
     }
 
-    /// <summary>Takes the result of a scan of the whole segment, and joins neighbouring ranges.</summary>
+    /// <summary>Stores the result of a full segment scan, merging adjacent ranges.</summary>
     internal void SetRanges(IEnumerable<LogDamage> found)
     {
         _ranges.Clear();
@@ -66,7 +66,9 @@ internal sealed class CorruptSegment
         }
     }
 
-    /// <summary>Notes the result of a fetch for the entries at the start of <paramref name="damage"/>. Entries with another result become a range of their own.</summary>
+    /// <summary>
+    /// Records the fetch result for the start of <paramref name="damage"/>. Entries with a different result are split into a separate range.
+    /// </summary>
     /// <returns>The range that starts there.</returns>
     internal Range Note(LogDamage damage, in FetchResult result)
     {
@@ -79,7 +81,7 @@ internal sealed class CorruptSegment
 
     internal Range? RangeAt(LogIndex index) => _ranges.Find(range => range.Damage.Index <= index && index < range.Damage.NextIndex);
 
-    /// <summary>Ends the operator's request, if there is one. A discard is never carried out later by itself.</summary>
+    /// <summary>Completes any pending discard request. A failed discard is never retried automatically.</summary>
     internal void EndDiscarding(bool isDone)
     {
         foreach (var range in _ranges) range.IsDiscarded = false;
@@ -108,7 +110,7 @@ internal sealed class CorruptSegment
 
     private static bool Overlap(LogDamage one, LogDamage other) => one.Index < other.NextIndex && other.Index < one.NextIndex;
 
-    /// <summary>A corrupt range, and the last result of asking for it.</summary>
+    /// <summary>A corrupt range and its last fetch result.</summary>
     internal sealed class Range(LogDamage damage)
     {
         internal LogDamage Damage => damage;

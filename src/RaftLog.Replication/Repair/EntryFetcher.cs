@@ -5,13 +5,13 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Repair;
 
-/// <summary>Asks the other replicas in turn for corrupt entries, one request at a time. For the pump only.</summary>
+/// <summary>Fetches replacements for corrupt entries from the other replicas, one request at a time. Used only on the pump.</summary>
 /// <remarks>Entries of equal index and term are equal (log matching, Raft §5.3), so any replica may supply them, committed or not.</remarks>
 internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices services)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>A closed replica may not know the current members, so it also asks those that send it messages.</summary>
+    /// <summary>Replicas that have sent messages. They are also tried, because a closed replica may not know the current members.</summary>
     private readonly List<Member> _heard = [];
     private NodeId _lastSource = NodeId.None;
     private long _sequence;
@@ -42,7 +42,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         AskNext(_fetch);
     }
 
-    /// <summary>Takes a <see cref="RaftMessageKind.RepairResponse"/>. Its chunk is borrowed for the call.</summary>
+    /// <summary>Handles a <see cref="RaftMessageKind.RepairResponse"/>. Its chunk is borrowed for the call.</summary>
     internal void OnResponse(in RaftMessage message)
     {
         if (_fetch is not { } fetch || message.Sequence != _sequence || message.From != fetch.Asked) return;
@@ -60,7 +60,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         AskNext(fetch);
     }
 
-    /// <summary>A closed replica does not know how far it is compacted, and assumes all rewritten segments.</summary>
+    /// <summary>A closed replica does not know its compaction progress, so it assumes that all rewritten segments are compacted.</summary>
     private Offset CleanedEnd()
     {
         if (!replica.Care.AwaitsLeader || !replica.Store.Options.IsCompacted) return replica.CleanedEnd;
@@ -68,7 +68,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         return segments[Math.Min(Array.FindLastIndex(segments, static segment => segment.IsRewritten) + 1, segments.Length - 1)].BaseOffset;
     }
 
-    /// <summary>Ends the fetch if the block starts the range. Otherwise notes where it starts.</summary>
+    /// <summary>Completes the fetch if the block begins at the start of the range. Otherwise records where the block begins.</summary>
     private bool TryTake(Fetch fetch, EntryBlock block)
     {
         var first = block.Entries[0].Entry;

@@ -11,6 +11,6 @@ internal readonly record struct FetchResult(EntryBlock? Block, IReadOnlyList<Nod
     /// <summary>Without a block: the first later entry of the range that a replica has.</summary>
     internal (LogIndex Index, Offset Offset)? FirstAvailable { get; init; }
 
-    /// <summary>Why only a copy of the whole log can repair the range; null if that is not so.</summary>
+    /// <summary>The reason that the range needs a full refill of the log; null if it does not.</summary>
     internal string? RefillReason { get; init; }
 }

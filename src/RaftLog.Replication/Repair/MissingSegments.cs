@@ -7,13 +7,16 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Repair;
 
 /// <summary>
-/// Handles a log that starts after its partition's log start offset, because its oldest segment files were deleted. Recovery cannot tell that from a
-/// trim. The log counts as corrupt only if another replica has the entry before it, or every refill would be followed by another. For the pump only.
+/// Handles a log that starts after its partition's log start offset because its oldest segment files were deleted. Recovery cannot distinguish this
+/// from a trim. The log counts as corrupt only if another replica has the preceding entry; otherwise refills would repeat forever. Used only on the
+/// pump.
 /// </summary>
-/// <remarks>A follower asks only its leader, which would refill it. A leader asks all replicas, and hands over if one has more.</remarks>
+/// <remarks>
+/// A follower queries only its leader, which would refill it. A leader queries all replicas, and transfers leadership if one has older entries.
+/// </remarks>
 internal sealed class MissingSegments(RaftReplica replica, ReplicationServices services)
 {
-    /// <summary>The sequence of these requests. Those of <see cref="EntryFetcher"/> start at 1.</summary>
+    /// <summary>The sequence number of this class's requests. <see cref="EntryFetcher"/> starts at 1.</summary>
     internal const long Sequence = 0;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
@@ -26,11 +29,11 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     /// <summary>True when no trim in the log accounts for its first offset, as of the last commit.</summary>
     internal bool StartsLate => _logStartOffset < _log.FirstOffset;
 
-    /// <summary>The term must have a commit: a follower that was filled from a snapshot may not have received the trim before that.</summary>
+    /// <summary>Requires a commit in the current term. Until then, a follower restored from a snapshot may not have received the trim.</summary>
     private bool AreMissing => StartsLate && replica.Health < PartitionHealth.Failed
         && replica.CommitIndex >= _log.FirstIndex - 1 && _log.TermAt(replica.CommitIndex) == replica.Node.Term;
 
-    /// <summary>After each commit. While segments are missing it keeps asking, because a replica that has them may return or become leader.</summary>
+    /// <summary>Called after each commit. Retries while segments are missing, because a replica that has them may return or become leader.</summary>
     /// <param name="logStartOffset">Includes uncommitted trims: after a restart, the commit index may lie before a trim that has already deleted segments.</param>
     internal void Check(Offset logStartOffset)
     {
@@ -53,7 +56,7 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
         _retry = services.Time.CreateTimer(_ => replica.Post(new RepairOperation(Retry)), null, RetryInterval, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Takes the response to one of these requests. Its chunk is borrowed for the call.</summary>
+    /// <summary>Handles a repair response. Its chunk is borrowed for the call.</summary>
     internal void OnResponse(in RaftMessage message)
     {
         // With SnapshotDone the entry comes from a quarantined log, which a refill does not read.
@@ -66,7 +69,7 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
         });
     }
 
-    /// <summary>A stopped replica does not get here, which ends the retries.</summary>
+    /// <summary>Not called once the replica has stopped, which ends the retries.</summary>
     private void Retry()
     {
         _retry?.Dispose();

@@ -6,8 +6,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Repair;
 
 /// <summary>
-/// Keeps the list of a replica's corrupt segments, and repairs one at a time (ADR 0029). It needs no leader and no ticks, so the group may sleep.
-/// For the pump only, unless a member says otherwise.
+/// Tracks a replica's corrupt segments and repairs them one at a time (ADR 0029). Repair needs no leader and no ticks, so the group may quiesce. Used
+/// only on the pump unless noted.
 /// </summary>
 internal sealed class RangeRepair(RaftReplica replica, ReplicationServices services)
 {
@@ -22,7 +22,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     private RepairAttempt? _attempt;
     private ITimer? _poll;
 
-    /// <summary>The first corruption that is not repaired yet; null if none is known. Any thread.</summary>
+    /// <summary>The first unrepaired corruption, or null. Thread-safe.</summary>
     internal LogDamage? Damage => _damage;
 
     /// <summary>False if there is nothing to repair, or if an attempt has failed since the last new source.</summary>
@@ -35,7 +35,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     /// <summary>True if rewriting one segment can repair this kind of corruption.</summary>
     internal static bool Handles(LogDamage damage) => damage.Kind is DamageKind.BadEntry or DamageKind.BadSegmentHeader or DamageKind.Missing;
 
-    /// <summary>True if no other replica has the first entry of <paramref name="damage"/>. Any thread.</summary>
+    /// <summary>True if no other replica has the first entry of <paramref name="damage"/>. Thread-safe.</summary>
     internal bool IsLost(LogDamage damage) => Array.Exists(_lost, lost => lost.Index <= damage.Index && damage.Index < lost.NextIndex);
 
     internal void Add(LogDamage damage)
@@ -46,13 +46,13 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         StartNext();
     }
 
-    /// <summary>Tries again at once if a closed replica has not heard of <paramref name="source"/> before.</summary>
+    /// <summary>Adds a repair source for a closed replica, and retries immediately if <paramref name="source"/> is new.</summary>
     internal void AddSource(Member source)
     {
         if (_segments.Count > 0 && Fetcher.AddSource(source)) RetryNow();
     }
 
-    /// <summary>Takes a repair request or response; false for any other message.</summary>
+    /// <summary>Handles a repair request or response. Returns false for any other message.</summary>
     internal bool Takes(in RaftMessage message)
     {
         if (message.Kind is not (RaftMessageKind.RepairRequest or RaftMessageKind.RepairResponse)) return false;
@@ -68,20 +68,20 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         else if (_damage is not null && RemoveGone()) Publish();
     }
 
-    /// <summary>The replica has stopped.</summary>
+    /// <summary>Fails pending discard requests because the replica has stopped.</summary>
     internal void Stopped()
     {
         foreach (var segment in _segments) segment.EndDiscarding(isDone: false);
     }
 
-    /// <summary>See <see cref="Partition.DescribeCorruptionAsync"/>. Any thread.</summary>
+    /// <summary>See <see cref="Partition.DescribeCorruptionAsync"/>. Thread-safe.</summary>
     internal Task<IReadOnlyList<CorruptRange>> DescribeAsync() => AskAsync<IReadOnlyList<CorruptRange>>([], respond =>
     {
         respond([.. _segments.SelectMany(static segment => segment.Ranges).OrderBy(static range => range.Damage.Index).Select(static range => range.Describe())]);
         RetryNow();
     });
 
-    /// <summary>See <see cref="Partition.DiscardCorruptAsync"/>. Any thread.</summary>
+    /// <summary>See <see cref="Partition.DiscardCorruptAsync"/>. Thread-safe.</summary>
     internal Task<DiscardOutcome> DiscardAsync(IReadOnlyList<CorruptRange> ranges) => AskAsync(DiscardOutcome.Failed, respond => Discard(ranges, respond));
 
     private Task<T> AskAsync<T>(T whenStopped, Action<Action<T>> ask)
@@ -148,7 +148,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         {
             RemoveGone();
 
-            // An operator's request comes first. Then by index, because the repair of a late segment may reopen the replica.
+            // Operator requests go first. The rest go in index order, because repairing a recent segment may reopen the replica.
             var due = _segments.Where(IsDue).OrderBy(static segment => segment.Discarding is null).ThenBy(static segment => segment.Cause.Index);
             if (due.FirstOrDefault() is { } next)
             {
@@ -167,7 +167,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         if (_damage is not null) _poll ??= services.Time.CreateTimer(_ => replica.Post(new RepairOperation(Poll)), null, PollInterval, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Checks timeouts and backoffs. A stopped replica does not get here, which ends the polling.</summary>
+    /// <summary>Checks timeouts and backoffs. Not called once the replica has stopped, which ends the polling.</summary>
     private void Poll()
     {
         _poll?.Dispose();

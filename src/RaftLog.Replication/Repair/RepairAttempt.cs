@@ -12,7 +12,7 @@ namespace RaftLog.Replication.Repair;
 /// </summary>
 /// <param name="replica">The replica.</param>
 /// <param name="services">Shared by the broker's replicas.</param>
-/// <param name="fetcher">Asks the other replicas.</param>
+/// <param name="fetcher">Fetches entries from the other replicas.</param>
 /// <param name="segment">The segment.</param>
 /// <param name="ended">Called once, unless the replica stops first: with null after a success, otherwise with the reason.</param>
 internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices services, EntryFetcher fetcher, CorruptSegment segment, Action<string?> ended)
@@ -48,7 +48,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
         else Fail("the segment cannot be closed yet");
     }
 
-    /// <summary>A segment that was closed may have become durable.</summary>
+    /// <summary>Continues the repair if the rolled segment has become durable.</summary>
     internal void RoundEnded()
     {
         if (_awaitsRollSince is not null && IsRewritable()) CloseSegment();
@@ -87,7 +87,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
         }
     });
 
-    /// <summary>Asks for the start of each range, so that a segment of a gigabyte is not copied in vain.</summary>
+    /// <summary>Fetches the start of each range first, to avoid copying a large segment that cannot be repaired.</summary>
     private void Probe(int position)
     {
         while (position < segment.Ranges.Count && segment.Ranges[position] is { IsDiscarded: true } or { IsAvailable: true }) position++;
@@ -157,8 +157,8 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
 
     private void Swap(SegmentRepair repair)
     {
-        // The replica stops before the swap: its incomplete state would serve a repaired batch of an aborted transaction as committed.
-        // The note that triggers the rebuild has to be durable first.
+        // Stop the replica before the swap: with its incomplete state it would serve a repaired batch of an aborted transaction as committed. The
+        // record of skipped entries, which triggers the state rebuild, must be durable first.
         var skipped = replica.Replay.Skipped;
         if (NeedsReopening) Reopen(() => (skipped.Count == 0 || _log.Repairer.States.TrySaveSkipped(skipped)) && TryCommit(repair));
         else RunOnIo(() => TryCommit(repair), Finish);
@@ -235,7 +235,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
 
     private void Fail(string reason)
     {
-        // If the job is refused, the next attempt or the end of the log deletes the draft.
+        // If the I/O queue is full, the temporary file is deleted by the next attempt or when the log closes.
         if (_repair is { } repair) services.Io.TryRun(new DelegateIoJob(repair.End));
         ended(reason);
     }
@@ -285,7 +285,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
             }
         }
 
-        /// <summary>After a failure the replica waits, because the next attempt would stop it again.</summary>
+        /// <summary>Reopens the replica. After a failure this is delayed, because the next attempt would stop the replica again.</summary>
         private void End(bool isCommitted)
         {
             if (isCommitted) services.ReopenNow(replica);

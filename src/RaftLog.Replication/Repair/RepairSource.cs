@@ -8,8 +8,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Repair;
 
 /// <summary>
-/// Responds to one repair request with the first intact entries in its range. A replica does so in any role, also while it is closed for corruption of
-/// its own. Created on the pump, and run on an I/O worker.
+/// Responds to one repair request with the first intact entries in the range. A replica serves these requests in any role, even while it is closed
+/// for corruption. Created on the pump, and run on an I/O worker.
 /// </summary>
 internal sealed class RepairSource : IIoJob
 {
@@ -22,7 +22,7 @@ internal sealed class RepairSource : IIoJob
     private readonly bool _isOpen;
     private readonly bool _mustWait;
 
-    /// <summary>The last entry of this replica's own log that is known to be the one wanted.</summary>
+    /// <summary>The last local index that is known to match the requester's log.</summary>
     private readonly LogIndex _last;
 
     private RepairSource(RaftReplica replica, ReplicationServices services, in RaftMessage message)
@@ -35,14 +35,15 @@ internal sealed class RepairSource : IIoJob
         _last = _request.Last;
         if (_request.CleanedEnd > replica.CleanedEnd)
         {
-            // A copy that was left behind never becomes clean.
+            // A replica that missed compaction can never be a valid source, so do not make the requester wait.
             if (replica.Origin.IsLeftBehind) _last = LogIndex.Zero;
             else _mustWait = true;
         }
 
         if (!_isOpen || isTrimmed || _request.Anchor is not var (index, term)) return;
 
-        // A log that ends before the anchor may be waiting for this very repair. A log with another entry there is about to be truncated, or the requester's is.
+        // A log that ends before the anchor may be waiting for this repair, so serve its committed entries. If the anchor's term differs, one of the
+        // two logs is about to be truncated.
         if (index > log.LastIndex) _last = LogIndex.Min(_last, replica.CommitIndex);
         else _mustWait |= log.TermAt(index) != term;
     }
@@ -98,8 +99,8 @@ internal sealed class RepairSource : IIoJob
     }
 
     /// <summary>
-    /// A quarantined log may hold the last intact copy of an entry that its replacement still waits for. Nothing is known of its compaction, so it serves only
-    /// ranges that the requester has not compacted, and no gaps.
+    /// A quarantined log may hold the last intact copy of an entry that the refilled log still lacks. Its compaction progress is unknown, so it
+    /// serves only ranges that the requester has not compacted, and no gaps.
     /// </summary>
     private void ReadQuarantined(EntryLease lease)
     {

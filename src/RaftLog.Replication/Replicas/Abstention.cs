@@ -4,12 +4,13 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// How a replica finds out whether the others hold what it holds: for a moment it acknowledges nothing new. What is committed all the same, a majority
-/// without it has, and with it all that was committed before. For the pump only.
+/// Tests whether the other replicas have all committed entries, by briefly withholding this replica's acknowledgements. If an entry commits anyway, a
+/// majority without this replica has that entry and all earlier entries. Used only on the pump.
 /// </summary>
 /// <remarks>
-/// So two replicas can never take each other for the other copy: each commit that lets one go needs the acknowledgement of the other, or of enough others.
-/// Writes wait while too few acknowledge them. That lasts an election timeout at most, and the pauses between two attempts double.
+/// Two replicas can never each discard their log in reliance on the other: the commit that frees one needs the acknowledgement of the other, or of
+/// enough further replicas. Writes stall if too few replicas acknowledge them. An attempt lasts at most one election timeout (two with a witness),
+/// and the backoff between attempts doubles.
 /// </remarks>
 internal sealed class Abstention(RaftReplica replica, IRandom random)
 {
@@ -25,22 +26,22 @@ internal sealed class Abstention(RaftReplica replica, IRandom random)
     private int _pauseTicks;
 
     /// <summary>
-    /// True when a majority without this replica has all that was ever committed. A suspect may have acknowledged more than it has: then what is committed
-    /// behind its end proves nothing.
+    /// True if a majority without this replica has every committed entry. Never true for a suspect, which may have acknowledged entries beyond its
+    /// current log end.
     /// </summary>
     internal bool IsDispensable => !_node.IsSuspect && _node.CommitIndex > _node.AckableIndex;
 
     private int TicksMax => _node.Configuration.AllMembers().Any(static member => member.IsWitness)
-        ? 2 * _electionTimeoutTicks // a witness is asked only when copies do not keep up
+        ? 2 * _electionTimeoutTicks // the leader uses a witness only after full replicas lag
         : _electionTimeoutTicks;
 
-    /// <summary>Once per tick while the replica wants to know.</summary>
+    /// <summary>Called on each tick while the test is needed.</summary>
     internal void Ticked()
     {
         _ticks++;
         if (_dueAt < 0)
         {
-            // Two that are opened at the same time do not begin together: nothing would be committed.
+            // Add jitter: if two replicas withheld acknowledgements at the same time, nothing would commit.
             _pauseTicks = _electionTimeoutTicks;
             _dueAt = _ticks + random.Next(Math.Max(1, _electionTimeoutTicks / 2));
         }
@@ -50,14 +51,14 @@ internal sealed class Abstention(RaftReplica replica, IRandom random)
         else Begin();
     }
 
-    /// <summary>Keeps a report of the log to itself; false when it is to be passed on.</summary>
+    /// <summary>Withholds a flush completion during an attempt. Returns false if the caller should pass it to the core.</summary>
     internal bool Withholds(LogIndex last, Term term, long generation)
     {
         if (_isUnderWay) _withheld = (last, term, generation);
         return _isUnderWay;
     }
 
-    /// <summary>Acknowledges what was withheld.</summary>
+    /// <summary>Ends the attempt and acknowledges the withheld entries.</summary>
     internal void End()
     {
         if (!_isUnderWay) return;

@@ -5,24 +5,26 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// A topic may change, while it is written to, between acknowledging what is synced and what is only written. After a power cut the flag on record
-/// decides whether this replica's vote counts, so it is there before the first acknowledgement from memory, and until all of those are synced.
+/// Switches a live replica between acknowledging after fsync and acknowledging from memory. After a power loss, the journal's memory-durability flag
+/// makes the replica suspect. The flag must therefore be durable before the first acknowledgement from memory, and stay set until all such entries
+/// are fsynced.
 /// </summary>
 internal sealed class AckDurability(RaftReplica replica, HardStateWriter record)
 {
     private readonly PartitionLog _log = replica.Store;
 
-    // What the log will go by once the flag is on record.
+    // The log options to apply once the flag is durable.
     private LogOptions? _optionsToCome;
 
-    // Up to here there may be entries acknowledged from memory that are not synced, although the log has begun to sync first.
+    // After a switch to fsync mode: the last index that may have been acknowledged without an fsync.
     private LogIndex? _memoryEnd;
 
-    /// <summary>The topic's configuration changed; taken over before the next append. Any thread.</summary>
+    /// <summary>Applies a topic configuration change before the next append. Thread-safe.</summary>
     internal void Configure(LogOptions options, bool acksFromMemory) => replica.Post(new ConfigureOperation(this, options, acksFromMemory));
 
     /// <summary>
-    /// More is synced than before; pump only. The log reports the sync that was owed, and asks for none when there is nothing to sync.
+    /// Clears the flag once all entries acknowledged from memory are fsynced; pump only. Also called at the switch, because the log reports an fsync
+    /// only if one was needed.
     /// </summary>
     internal void ForgetMemoryWhenSynced()
     {
@@ -67,7 +69,7 @@ internal sealed class AckDurability(RaftReplica replica, HardStateWriter record)
 
         internal override void Execute(RaftReplica replica)
         {
-            // Unless the topic was altered again meanwhile.
+            // Skip this if the topic was altered again in the meantime.
             if (!ReferenceEquals(durability._optionsToCome, options)) return;
             durability._optionsToCome = null;
             durability._log.Configure(options);

@@ -3,12 +3,12 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>References to payloads that are kept until the round ends: by then the log has references of its own. For the pump only.</summary>
+/// <summary>Holds payload references until the pump round ends, by which time the log has taken its own. Used only on the pump.</summary>
 internal sealed class BorrowedPayloads
 {
     private readonly List<Payload> _payloads = [];
 
-    /// <summary>Their size in a segment, with the entry headers.</summary>
+    /// <summary>The payloads' size in a segment, including entry headers.</summary>
     internal long Bytes { get; private set; }
 
     internal void Add(Payload payload)

@@ -4,27 +4,28 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// How far compaction has come in each copy of a partition. A tombstone may go only when no copy holds what it deletes: that copy could lead, or be half
-/// filled, and the record would be back. Question and answer go past the core, so they wake no group. For the pump only.
+/// Tracks the compaction progress of each replica. A tombstone may be removed only when no replica still has the record it deletes. Otherwise the
+/// record could reappear through a new leader or a partly filled replica. The messages bypass the Raft core, so they wake no group. Used only on the
+/// pump.
 /// </summary>
 /// <remarks>
-/// A copy may be emptied and filled again after it has answered. So an answer counts only as far as the leader had come when it asked: what the leader
-/// sends from then on is at least as clean.
+/// A replica may be wiped and refilled after it responds. Its response is therefore capped at the leader's progress at the time of the request: any
+/// entries the leader sends later are compacted at least that far.
 /// </remarks>
 internal sealed class CleanedCopies(RaftReplica replica)
 {
     private Dictionary<Member, Offset>? _answers;
     private (Term Term, LogIndex Configuration) _askedIn;
 
-    /// <summary>Before this offset, this replica's log durably holds nothing that a later record before it has superseded.</summary>
+    /// <summary>The offset up to which this replica's log is durably compacted.</summary>
     internal Offset End { get; set; }
 
-    /// <summary>On a leader: the least <see cref="End"/> of all members that hold records, as far as they have answered. Asks those that are behind.</summary>
+    /// <summary>On a leader, returns the minimum reported <see cref="End"/> of all non-witness members, and queries the members that lag.</summary>
     internal Offset ByAll()
     {
         var node = replica.Node;
 
-        // One that is being removed comes back if the change does not commit.
+        // Wait for a pending configuration change: a removed member returns if the change does not commit.
         if (!replica.IsLeader || node.ConfigurationIndex > replica.CommitIndex) return Offset.Zero;
         if (_answers is null || _askedIn != (node.Term, node.ConfigurationIndex)) (_answers, _askedIn) = ([], (node.Term, node.ConfigurationIndex));
         var least = End;
@@ -40,7 +41,7 @@ internal sealed class CleanedCopies(RaftReplica replica)
         return least;
     }
 
-    /// <summary>Takes a question or an answer; false for any other message.</summary>
+    /// <summary>Handles a CleanedRequest or CleanedResponse. Returns false for any other message.</summary>
     internal bool Takes(in RaftMessage message)
     {
         if (message.Kind is not (RaftMessageKind.CleanedRequest or RaftMessageKind.CleanedResponse)) return false;
@@ -51,7 +52,10 @@ internal sealed class CleanedCopies(RaftReplica replica)
         return true;
     }
 
-    /// <summary>Its answer was of a log that it may have lost. A mark by that would pass what it has now, and leave it behind (<see cref="CopyOrigin"/>).</summary>
+    /// <summary>
+    /// True if the member may have lost the log it reported on. Using that report would let tombstones expire before it has them
+    /// (<see cref="CopyOrigin"/>).
+    /// </summary>
     private bool IsBeingRefilled(Member member) =>
         replica.Node.TryGetProgress(member.Node, out var progress) && progress is { LostAcknowledgedTail: true } or { IsSuspect: true, IsInSync: false };
 

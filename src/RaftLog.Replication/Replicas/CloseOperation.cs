@@ -2,14 +2,14 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>The last operation a group executes: from then on everything posted is abandoned.</summary>
-/// <param name="isOver">Set when it has been executed.</param>
-/// <param name="keepsState">True when the log stays, and the next start is to find the state saved.</param>
+/// <summary>Closes a replica. All later operations are abandoned.</summary>
+/// <param name="isOver">Set once the operation has run.</param>
+/// <param name="keepsState">True if the log is kept, so the state should be saved for the next startup.</param>
 internal sealed class CloseOperation(ManualResetEventSlim isOver, bool keepsState) : ReplicaOperation, IDeferred
 {
     internal override void Execute(RaftReplica replica)
     {
-        // First, so that it is over also when stopping throws.
+        // Defer first, so that the event is set even if Stop throws.
         replica.Defer(this);
         replica.Stop(PartitionHealth.Closed, keepsState);
     }

@@ -1,12 +1,12 @@
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>How a decision on a group's state machine ended.</summary>
+/// <summary>The outcome of a command on a group's state machine.</summary>
 public enum CommandOutcome : byte
 {
-    /// <summary>What was decided, and all it depended on, is committed.</summary>
+    /// <summary>The command and all state it depended on are committed.</summary>
     Committed,
 
-    /// <summary>This replica does not lead, or lost the leadership before the commit: the fate is unknown, retry.</summary>
+    /// <summary>This replica is not the leader, or lost leadership before the commit. The outcome is unknown; retry.</summary>
     NotLeader,
 
     /// <summary>The disk is full or failed.</summary>

@@ -4,20 +4,20 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Reads that a quorum confirms: each waits for the word of the leader, and then until this replica has committed that far. For the pump only, unless
-/// a member says otherwise.
+/// Tracks linearizable reads. Each read waits for the leader's read index, and then for the local commit index to reach it. Used only on the pump
+/// unless noted.
 /// </summary>
 internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
 {
     private readonly Dictionary<long, IReadWaiter> _asked = [];
     private readonly Queue<(LogIndex Index, IReadWaiter Reader)> _confirmed = new();
 
-    /// <summary>True when nobody waits.</summary>
+    /// <summary>True if no read is pending.</summary>
     internal bool MayRest => _asked.Count == 0 && _confirmed.Count == 0;
 
     /// <summary>
-    /// The high watermark at a moment after this call at which it covered everything acknowledged before; null when no leader could confirm
-    /// that. Any replica, any thread.
+    /// Returns a high watermark that covers every write acknowledged before this call, or null if no leader confirmed it. Works on any replica.
+    /// Thread-safe.
     /// </summary>
     internal Task<Offset?> ConfirmAsync()
     {
@@ -26,14 +26,14 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
         return operation.Task;
     }
 
-    /// <summary>The same on the pump.</summary>
+    /// <summary>Like <c>ConfirmAsync</c>, for callers on the pump.</summary>
     internal void Confirm(IReadWaiter waiter)
     {
         replica.CheckOnPump();
         _asked.Add(replica.Node.RequestRead(), waiter);
     }
 
-    /// <summary>What the core has heard of them.</summary>
+    /// <summary>Handles the read results from the Raft core.</summary>
     internal void Answered(ReadOnlySpan<ReadState> states)
     {
         foreach (ref readonly var state in states)
@@ -44,7 +44,7 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
         }
     }
 
-    /// <summary>More may be committed than before.</summary>
+    /// <summary>Completes the reads whose index is now committed.</summary>
     internal void Complete()
     {
         for (var i = _confirmed.Count; i > 0; i--)
@@ -55,7 +55,7 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
         }
     }
 
-    /// <summary>The group has stopped.</summary>
+    /// <summary>Fails all pending reads because the replica has stopped.</summary>
     internal void Fail()
     {
         foreach (var (_, reader) in _asked) reader.Failed();

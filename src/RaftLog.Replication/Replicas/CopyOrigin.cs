@@ -7,13 +7,13 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Finds out that compaction has left this copy behind. Tombstones wait for all members (<see cref="CleanedCopies"/>), but not for a copy that comes out of
-/// a backup, or was no member for a while. That one may hold records whose tombstones it will never get: it counts as damaged, and is filled anew. For the
-/// pump only.
+/// Detects a replica that missed compaction. Tombstones are kept until all members have applied them (<see cref="CleanedCopies"/>), which does not
+/// protect a replica that was restored from backup or temporarily removed. Such a replica may hold records whose tombstones it will never receive, so
+/// it is treated as corrupt and refilled. Used only on the pump.
 /// </summary>
 /// <remarks>
-/// Each append says up to which offset all members had compacted their logs. A copy that lacks entries below it was none of them. It is sound all the same
-/// if it began empty, and got all that it has from logs that were compacted as far.
+/// Each AppendEntries carries the offset up to which all members had compacted. A replica that lacks entries below that offset was not one of those
+/// members. It is still consistent if it started empty and copied only from logs that were compacted that far.
 /// </remarks>
 internal sealed class CopyOrigin
 {
@@ -24,7 +24,7 @@ internal sealed class CopyOrigin
     private bool _isSaving;
 
     /// <summary>Blocks.</summary>
-    /// <exception cref="StorageFailedException">The disk refused. The log is closed then, to be opened again.</exception>
+    /// <exception cref="StorageFailedException">A disk read failed. The log is closed so that it can be reopened.</exception>
     internal CopyOrigin(RaftReplica replica, IIoScheduler io)
     {
         (_replica, _log, _io) = (replica, replica.Store, io);
@@ -42,7 +42,9 @@ internal sealed class CopyOrigin
     /// <summary>True when the log may hold records that are deleted everywhere else.</summary>
     internal bool IsLeftBehind => _note.LeftBehindAt >= _log.FirstIndex;
 
-    /// <summary>False when a message is to be dropped, since what follows from it has to be on disk before its entries. The leader sends it again.</summary>
+    /// <summary>
+    /// Returns false to drop a message whose compaction offset must be persisted before its entries are appended. The leader resends it.
+    /// </summary>
     internal bool Admits(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
         if (entries.IsEmpty) return true;
@@ -56,7 +58,7 @@ internal sealed class CopyOrigin
         return false;
     }
 
-    /// <summary>Reports the damage, if there is any: at a start, and when it is found.</summary>
+    /// <summary>Reports missed compaction as corruption. Called at startup and on detection.</summary>
     internal void Report()
     {
         if (!IsLeftBehind) return;
@@ -64,7 +66,7 @@ internal sealed class CopyOrigin
             DamageKind.LeftBehind, _log.Directory, 0, _note.LeftBehindAt, "the other copies were compacted without this one, which may hold deleted records"));
     }
 
-    /// <summary>The log was reset, and the note goes with it.</summary>
+    /// <summary>Clears the state after a log reset.</summary>
     internal void Forget() => _note = default;
 
     private bool LacksAnyBefore(Offset end, ReadOnlySpan<LogEntry> entries)
@@ -78,7 +80,7 @@ internal sealed class CopyOrigin
         return false;
     }
 
-    /// <summary>The first offset that is missing of an entry whose end is. Of a gap, the log may hold the beginning.</summary>
+    /// <summary>Returns the first missing offset of an entry that the log lacks. The log may already hold the start of a gap entry.</summary>
     private Offset LacksFrom(in LogEntry entry)
     {
         var first = LogIndex.Max(entry.Index, _log.FirstIndex - 1);
@@ -93,8 +95,8 @@ internal sealed class CopyOrigin
     }
 
     /// <summary><c>u8 version (1), i64 cleaned end, i64 left behind at</c>, little-endian.</summary>
-    /// <param name="CleanedEnd">How far the logs were compacted that the records came from.</param>
-    /// <param name="LeftBehindAt">The last entry for which that is not true; 0 when there is none.</param>
+    /// <param name="CleanedEnd">The offset up to which the source logs were compacted.</param>
+    /// <param name="LeftBehindAt">The last index that came from a less compacted source; 0 if none.</param>
     private readonly record struct Note(Offset CleanedEnd, LogIndex LeftBehindAt)
     {
         private const byte Version = 1;

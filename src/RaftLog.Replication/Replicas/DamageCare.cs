@@ -7,13 +7,13 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Decides what happens to a replica with a corrupt log. The replica stays in use, and <see cref="RangeRepair"/> replaces corrupt segments. Any other
-/// corruption needs a refill: the log is quarantined once another replica leads and a majority without this one has every entry (<see cref="Abstention"/>).
-/// For the pump only, unless a member says otherwise.
+/// Handles a replica with a corrupt log. The replica stays in use while <see cref="RangeRepair"/> replaces corrupt segments. Other corruption needs a
+/// refill: the log is quarantined once another replica leads and a majority without this replica has every entry (<see cref="Abstention"/>). Used
+/// only on the pump unless noted.
 /// </summary>
 internal sealed class DamageCare
 {
-    /// <summary>A log that rots in more places than this is not described any further.</summary>
+    /// <summary>The maximum number of corrupt locations to log per replica.</summary>
     private const int PlacesToldMax = 100;
 
     private readonly RaftReplica _replica;
@@ -31,44 +31,46 @@ internal sealed class DamageCare
     private bool _isLeaderHeard;
 
     /// <param name="replica">The replica.</param>
-    /// <param name="services">What replicas share.</param>
-    /// <param name="recovered">What was found when the log was opened.</param>
+    /// <param name="services">The services shared by all replicas.</param>
+    /// <param name="recovered">The result of log recovery.</param>
     internal DamageCare(RaftReplica replica, ReplicationServices services, RecoveredReplica recovered)
     {
         (_replica, _services, _passedOver, AwaitsLeader) = (replica, services, recovered.PassedOver, recovered.AwaitsLeader);
         (_reported, _failed, _mayLackConfiguration) = (recovered.Reported, recovered.Failed, recovered.MayLackConfiguration);
-        _damage = _passedOver.Count > 0 ? _passedOver[0] : null; // until Started has sorted them
+        _damage = _passedOver.Count > 0 ? _passedOver[0] : null; // until Started filters out the repairable ranges
         _isAlive = services.Watch.IsAlive;
         _abstention = new Abstention(replica, services.Random);
     }
 
-    /// <summary>The first place that is known not to read back; null when there is none. Any thread.</summary>
+    /// <summary>The first known corruption, or null. Thread-safe.</summary>
     internal LogDamage? Damage => _damage ?? (AwaitsLeader ? null : _replica.Repair.Damage);
 
     /// <summary>True while the replica is closed because of a corrupt segment that can be repaired.</summary>
     internal bool IsClosedForRepair => AwaitsLeader && _replica.Health == PartitionHealth.Damaged && !_isLeaderHeard && _replica.Store.Repairer.IsAvailable
         && _replica.Store.Damage is { } damage && RangeRepair.Handles(damage);
 
-    /// <summary>True when nobody else has what does not read back here. Any thread.</summary>
+    /// <summary>True if no other voter stores records. Thread-safe.</summary>
     internal bool IsOnlyCopy => _isOnlyCopy;
 
-    /// <summary>True when the log cannot be used, and stays as it is until another replica leads. Any thread.</summary>
+    /// <summary>True if the log is unusable and is left untouched until another replica leads. Thread-safe.</summary>
     internal bool AwaitsLeader { get; }
 
-    /// <summary>True when the disk may still give back what the log cannot be used without: until another replica leads, it is tried again.</summary>
+    /// <summary>True if the log is unusable because of a read error that may be transient. Opening is retried until another replica leads.</summary>
     internal bool MayRecover => AwaitsLeader && _replica.Store.Damage is { Kind: DamageKind.UnreadableEnd };
 
-    /// <summary>The members for the next opening of the log. A closed replica knows nothing newer than it was told.</summary>
+    /// <summary>The membership to use when reopening the log. A closed replica only has the reported membership.</summary>
     internal ReportedMembers? KnownMembers =>
         AwaitsLeader ? _reported : new ReportedMembers(_replica.Node.Configuration, _replica.Node.ConfigurationIndex);
 
-    /// <summary>The log for its next opening, which goes by what had been synced and what had failed. A replica that stayed closed has learned nothing of that.</summary>
+    /// <summary>
+    /// The log whose fsync and failure state is used when reopening. A replica that stayed closed passes on the earlier, failed log.
+    /// </summary>
     internal PartitionLog LastOpenLog => AwaitsLeader && _failed is not null ? _failed : _replica.Store;
 
-    /// <summary>False while the replica waits for being filled again.</summary>
+    /// <summary>False while the replica is waiting to be refilled.</summary>
     internal bool MayRest => _damage is null || !OtherCopies.AreMajority(_replica.Node.Configuration, Self);
 
-    /// <summary>True when another replica leads, and those that live can do without this one.</summary>
+    /// <summary>True if another replica leads and the other live voters form a majority.</summary>
     private bool MayLeave
     {
         get
@@ -80,17 +82,17 @@ internal sealed class DamageCare
 
     private Member Self => new(_replica.Node.SelfId, _replica.Node.ReplicaUuid);
 
-    /// <summary>The group starts: what was found when its log was opened is told.</summary>
+    /// <summary>Reports the corruption found during recovery. Called when the replica starts.</summary>
     internal void Started()
     {
         foreach (var damage in _passedOver) Found(damage);
         _damage = _passedOver.FirstOrDefault(damage => !IsRepairable(damage));
     }
 
-    /// <summary>The replica starts, and <see cref="IsClosedForRepair"/>.</summary>
+    /// <summary>Starts the repair of a replica that starts with <see cref="IsClosedForRepair"/> set.</summary>
     internal void StartedClosed() => _replica.Repair.Add(_replica.Store.Damage!);
 
-    /// <summary>A place does not read back.</summary>
+    /// <summary>Logs newly found corruption and schedules a repair or refill.</summary>
     internal void Found(LogDamage damage)
     {
         _replica.CheckOnPump();
@@ -100,11 +102,11 @@ internal sealed class DamageCare
         if (IsRepairable(damage)) _replica.Repair.Add(damage);
         else RequireRefill(damage);
 
-        // A sleeping leader would not hand over.
+        // Wake a quiesced leader so that it can transfer leadership.
         if (_replica.Node.IsLeader) _replica.Node.Wake();
     }
 
-    /// <summary>Notes corruption that only a copy of the whole log repairs.</summary>
+    /// <summary>Records corruption that only a full refill can repair.</summary>
     internal void RequireRefill(LogDamage damage)
     {
         if (AwaitsLeader) return;
@@ -112,24 +114,24 @@ internal sealed class DamageCare
         if (!MayRest) _replica.Node.Wake();
     }
 
-    /// <summary>Once per tick of a group that is awake.</summary>
+    /// <summary>Called on each tick while the group is awake.</summary>
     internal void Ticked()
     {
         if (_damage is not null && MayLeave) _abstention.Ticked();
         else _abstention.End();
     }
 
-    /// <summary>Keeps it from the core that more of the log may be acknowledged; false when it is to be told.</summary>
+    /// <summary>Returns true if a flush completion must be withheld from the Raft core.</summary>
     internal bool Withholds(LogIndex last, Term term, long generation) => _abstention.Withholds(last, term, generation);
 
-    /// <summary>At the end of each round: somebody else may lead since.</summary>
+    /// <summary>Starts the refill if it has become safe. Called at the end of each pump round.</summary>
     internal void RoundEnded()
     {
         FollowMembers();
         if (_damage is not { } damage) return;
         if (_replica.Store.FirstIndex > damage.Index && _replica.Store.FirstIndex >= damage.NextIndex)
         {
-            // Retention, or somebody, has deleted it. Whatever else there is shows when it is read.
+            // Retention or DeleteRecords removed the corrupt range. Later reads will find any other corruption.
             _damage = null;
             return;
         }
@@ -137,7 +139,7 @@ internal sealed class DamageCare
         if (_abstention.IsDispensable && MayLeave) BeginAnew(damage);
     }
 
-    /// <summary>Closes the replica, to have it filled again.</summary>
+    /// <summary>Closes the replica and requests a refill.</summary>
     internal void BeginAnew(LogDamage damage)
     {
         _replica.Store.MarkDamaged(damage);
@@ -146,8 +148,8 @@ internal sealed class DamageCare
     }
 
     /// <summary>
-    /// A message reached the replica while it was closed. A closed replica does not vote, so a leader has every committed entry. If the repair fails, the log
-    /// may therefore be quarantined.
+    /// Handles a message received while closed. A closed replica does not vote, so any leader has every committed entry. The log may therefore be
+    /// quarantined if the repair fails.
     /// </summary>
     internal void HeardWhileClosed(in RaftMessage message)
     {
@@ -155,10 +157,10 @@ internal sealed class DamageCare
         _replica.Repair.AddSource(new Member(message.From, message.FromReplica));
         if (_replica.Repair.MaySucceed || !IsOfLeader(message)) return;
         _isLeaderHeard = true;
-        _replica.Defer(new RefillWanted(_replica, _services, _replica.Store.Damage!)); // it has some, or would not be closed
+        _replica.Defer(new RefillWanted(_replica, _services, _replica.Store.Damage!)); // Damage is set, or the log would be open
     }
 
-    /// <summary>False also for a message that was still on its way when its sender went down.</summary>
+    /// <summary>True for a message from a current leader. False if the sender went down while the message was in flight.</summary>
     private bool IsOfLeader(in RaftMessage message) =>
         message.Kind is RaftMessageKind.AppendEntries or RaftMessageKind.Heartbeat or RaftMessageKind.InstallSnapshot
         && message.Term >= _replica.Node.Term
@@ -166,7 +168,7 @@ internal sealed class DamageCare
         && (message.ToReplica == Guid.Empty || message.ToReplica == _replica.Node.ReplicaUuid)
         && _isAlive(message.From);
 
-    /// <summary>Readers ask whether there are other copies before anything is known to be damaged.</summary>
+    /// <summary>Keeps <c>IsOnlyCopy</c> current, because readers check it before the pump learns of the corruption.</summary>
     private void FollowMembers()
     {
         if (ReferenceEquals(_members, _replica.Node.Configuration)) return;

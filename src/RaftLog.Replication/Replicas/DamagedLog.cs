@@ -3,22 +3,23 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Decides at a start what becomes of a log that is damaged: it may be used in spite of that, or be set aside, or stay closed.</summary>
+/// <summary>Decides at startup whether a corrupt log is used anyway, quarantined or kept closed.</summary>
 /// <param name="initial">The members the group was created with.</param>
-/// <param name="reported">What a leader has reported, or this replica knew a moment ago; null when nobody has.</param>
+/// <param name="reported">The membership reported by a leader or known before reopening; null if neither exists.</param>
 /// <param name="self">The replica.</param>
 internal sealed class DamagedLog(RaftConfiguration initial, ReportedMembers? reported, Member self)
 {
-    /// <summary>Opens the log in spite of its damage.</summary>
-    /// <param name="open">Opens it, passing over so much.</param>
-    /// <param name="damage">Why it was refused.</param>
-    /// <returns>Closed and still damaged when it is not to be used like that. It knows the members all the same, as far as it reads back.</returns>
+    /// <summary>Opens the log despite its corruption.</summary>
+    /// <param name="open">Opens the log with the given corruption tolerance.</param>
+    /// <param name="damage">The corruption that prevented a normal open.</param>
+    /// <returns>The log, closed and marked corrupt if it must not be used. It still has the configurations that were readable.</returns>
     internal RecoveredLog Open(Func<DamageTolerance, RecoveredLog> open, LogDamage damage)
     {
         var log = open(DamageTolerance.KeepsEnd);
 
-        // Who has lost the end may have acknowledged it, and would help to elect a leader without it. One that decides alone goes on behind it. The others may
-        // have lost theirs as well, and then the longest that is left is the best there is: this one goes on without the end, and under suspicion.
+        // A replica that lost its log tail may have acknowledged it, and could help elect a leader that lacks it. A sole replica continues after the
+        // lost range. Otherwise the replica drops the tail and continues as a suspect, because the other replicas may have lost their tails too, and
+        // then the longest remaining log must win.
         if (log.Log.Damage is { Kind: not DamageKind.UnreadableEnd })
         {
             var tolerance = IsAlone(log) ? DamageTolerance.GoesOnBehindEnd : DamageTolerance.GivesUpEnd;
@@ -30,15 +31,15 @@ internal sealed class DamagedLog(RaftConfiguration initial, ReportedMembers? rep
         return Close(log, damage);
     }
 
-    /// <summary>For a state that cannot do without any entry: the log is not to be used, and says who the members are.</summary>
-    /// <param name="open">Opens it, passing over so much.</param>
-    /// <param name="damage">Why it was refused.</param>
+    /// <summary>Reads only the membership and closes the log. Used for state machines that cannot tolerate missing entries.</summary>
+    /// <param name="open">Opens the log with the given corruption tolerance.</param>
+    /// <param name="damage">The corruption that prevented a normal open.</param>
     internal static RecoveredLog AskForMembers(Func<DamageTolerance, RecoveredLog> open, LogDamage damage) => Close(open(DamageTolerance.KeepsEnd), damage);
 
-    /// <summary>True when the others can fill the replica again: then its log may be set aside.</summary>
+    /// <summary>True if the other replicas can refill this replica, so its log may be quarantined.</summary>
     internal bool MayBeFilled(RecoveredLog log) => log.HasSegments
         ? OtherCopies.AreMajority(Members(log), self)
-        : OtherCopies.Exist(Members(log), self); // with nothing left of it there is nothing to keep
+        : OtherCopies.Exist(Members(log), self); // no segments remain, so no data can be lost
 
     /// <summary>A log that recovery could read to its end can be repaired while it is closed.</summary>
     private static RecoveredLog Close(RecoveredLog log, LogDamage damage)
@@ -48,20 +49,20 @@ internal sealed class DamagedLog(RaftConfiguration initial, ReportedMembers? rep
         return log;
     }
 
-    /// <summary>By the log itself; where it does not say, by what was reported.</summary>
+    /// <summary>Returns the membership from the log, or the reported membership if the log may lack it.</summary>
     private RaftConfiguration Members(RecoveredLog log)
     {
         var (known, told) = (Newest(log), reported?.NotBefore(log));
         return (log.MayLackConfiguration ? told ?? known : known ?? told) ?? initial;
     }
 
-    /// <summary>By the log and by what was reported, since the newest change may be in neither.</summary>
+    /// <summary>True if neither the log nor the reported membership has another full replica. Both are checked because either may be stale.</summary>
     private bool IsAlone(RecoveredLog log) =>
         !OtherCopies.Exist(Newest(log) ?? initial, self) && (reported?.NotBefore(log) is not { } told || !OtherCopies.Exist(told, self));
 
     /// <summary>
-    /// A change of the members may be among what does not read back. Whoever missed one would hold elections with those of before, unless there is nobody
-    /// else by any account.
+    /// False if the corruption may hide a membership change, since the replica would then hold elections with obsolete voters. A sole replica is
+    /// exempt.
     /// </summary>
     private bool KnowsMembers(RecoveredLog log) => !log.MayLackConfiguration || IsAlone(log);
 

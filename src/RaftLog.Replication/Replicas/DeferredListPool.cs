@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Recycles the lists in which pumps gather their answers.</summary>
+/// <summary>Pools the lists in which pumps collect their deferred callbacks.</summary>
 internal sealed class DeferredListPool
 {
     private const int KeptMax = 64;
@@ -11,7 +11,7 @@ internal sealed class DeferredListPool
 
     internal List<IDeferred> Rent() => _idle.TryDequeue(out var list) ? list : [];
 
-    /// <summary>Takes back an empty list.</summary>
+    /// <summary>Returns an empty list to the pool.</summary>
     internal void Return(List<IDeferred> list)
     {
         if (_idle.Count < KeptMax) _idle.Enqueue(list);

@@ -4,18 +4,17 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// The data directory went back in time: replicas that have others are suspects from here on. Over when that is on record of each, so that no restart
-/// forgets it.
+/// Marks every replica that has peers as suspect after a data directory rollback. Completes when all flags are durable in the journal.
 /// </summary>
 internal sealed class Distrust(StateJournal journal) : IStateSaveListener
 {
     private readonly TaskCompletionSource _onRecord = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _awaited = 1;
 
-    /// <summary>Fails with a <see cref="StateJournalFailedException"/> when the journal does.</summary>
+    /// <summary>Completes when all flags are durable. Faults with <see cref="StateJournalFailedException"/> if the journal fails.</summary>
     internal Task OnRecord => _onRecord.Task;
 
-    /// <summary>For a replica that is open, or is about to be: what it saves itself does not know of the doubt yet.</summary>
+    /// <summary>Marks an open or opening replica on its pump. Otherwise the replica's next save would overwrite the suspect flag.</summary>
     internal void Post(RaftReplica replica)
     {
         Interlocked.Increment(ref _awaited);
@@ -28,7 +27,7 @@ internal sealed class Distrust(StateJournal journal) : IStateSaveListener
         Save(group, ReplicaFlags.Suspect);
     }
 
-    /// <summary>All replicas have been named.</summary>
+    /// <summary>Signals that all replicas have been submitted.</summary>
     internal void Complete() => Settle();
 
     void IStateSaveListener.OnStateSaved(RaftGroupId group, long ticket, StateJournalFailedException? failure)
@@ -51,13 +50,13 @@ internal sealed class Distrust(StateJournal journal) : IStateSaveListener
     {
         internal override void Execute(RaftReplica replica)
         {
-            // A witness may not know of later voters, and is never the only one.
+            // A witness may not know the current voters, but it is never the only voter.
             if (replica.IsWitness || replica.Node.Configuration.HasOthersThan(replica.Node.SelfId)) replica.Node.Distrust();
             replica.SaveDoubt();
-            distrust.Save(replica.Store.Group, ReplicaFlags.None); // reported once what was saved before it is durable
+            distrust.Save(replica.Store.Group, ReplicaFlags.None); // completes once the earlier saves are durable
         }
 
-        /// <summary>It has stopped, and saves nothing any more: whoever opens it again reads the record.</summary>
+        /// <summary>A stopped replica saves nothing more, so set the flag in the journal for when it reopens.</summary>
         internal override void Abandon(RaftReplica replica) => distrust.Save(replica.Store.Group, ReplicaFlags.Suspect);
     }
 }

@@ -4,8 +4,8 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// When a replica campaigns before its timer runs out: where it is known that nobody leads, because the group is new or the leader's broker is
-/// gone. For the pump only, unless a member says otherwise.
+/// Starts elections before the election timeout when the group is known to be leaderless: it is new, or the leader's broker is down. Used only on the
+/// pump unless noted.
 /// </summary>
 internal sealed class EarlyCampaigns(RaftReplica replica)
 {
@@ -13,7 +13,7 @@ internal sealed class EarlyCampaigns(RaftReplica replica)
     private int _foundingTicks = -1;
     private int _foundingPause = 1;
 
-    /// <summary>A lone voter need not wait for silence to prove itself, and nor need the first replica of a new group.</summary>
+    /// <summary>Campaigns immediately for a sole voter or the first replica of a new group.</summary>
     internal void Started(bool isFirstOfNew)
     {
         if (isFirstOfNew) _foundingTicks = 0;
@@ -21,8 +21,8 @@ internal sealed class EarlyCampaigns(RaftReplica replica)
     }
 
     /// <summary>
-    /// The other replicas of a new group are opened by brokers of their own, sooner or later, and a request that finds none is dropped: it is
-    /// repeated, with growing pauses, until somebody leads or everybody's timers are running anyway.
+    /// Retries a new group's first campaign, because vote requests are dropped until the other brokers open their replicas. Retries back off, and
+    /// stop once there is a leader or a term above 1.
     /// </summary>
     internal void Ticked()
     {
@@ -38,15 +38,15 @@ internal sealed class EarlyCampaigns(RaftReplica replica)
         if (_node.Role != RaftRole.Candidate) _node.Campaign();
     }
 
-    /// <summary>A broker is gone; when it led this group, the campaigns begin before the timers run out. Any thread.</summary>
+    /// <summary>Schedules an early campaign if the lost broker led this group. Thread-safe.</summary>
     internal void BrokerLost(NodeId broker) => replica.Post(new BrokerLostOperation(this, broker));
 
-    /// <summary>The broker of the leader is gone: this replica campaigns when it is its turn.</summary>
+    /// <summary>Schedules this replica's campaign after the loss of the leader's broker.</summary>
     internal void LeaderLost(NodeId broker) => _node.Wake(leaderLost: true, DelayTicks(broker));
 
     /// <summary>
-    /// When to campaign, in ticks. The survivors of a group take turns, so that no two campaigns split the vote, and groups begin at different
-    /// times, so that a broker's death is no herd.
+    /// Returns the campaign delay in ticks. A group's surviving replicas take turns to avoid split votes, and groups are staggered to avoid a
+    /// thundering herd.
     /// </summary>
     private int DelayTicks(NodeId lost)
     {

@@ -3,7 +3,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Tells metrics and the log who leads. For the pump only.</summary>
+/// <summary>Logs role and leader changes and reports them to metrics. Used only on the pump.</summary>
 internal sealed class ElectionReporter(RaftReplica replica, ReplicationServices services)
 {
     private RaftRole _role;

@@ -1,9 +1,9 @@
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Why a leader wants another to lead.</summary>
+/// <summary>The reason for a leadership transfer.</summary>
 internal enum HandoverReason : byte
 {
-    /// <summary>It does not.</summary>
+    /// <summary>No transfer is needed.</summary>
     None,
 
     /// <summary>Another replica is preferred, and in sync.</summary>
@@ -12,13 +12,13 @@ internal enum HandoverReason : byte
     /// <summary>This replica is about to leave the group.</summary>
     Leaving,
 
-    /// <summary>The log does not read back everywhere, and others may have what is missing.</summary>
+    /// <summary>The log is corrupt, and other replicas may have the entries intact.</summary>
     Damaged,
 
-    /// <summary>The same, and nothing was committed since this replica leads: what is missing may be what the followers need for that.</summary>
+    /// <summary>The log is corrupt and this leader has committed nothing, possibly because followers need the corrupt entries.</summary>
     Stuck,
 
-    /// <summary>The disk takes no more writes.</summary>
+    /// <summary>The disk is full.</summary>
     DiskFull,
 
     /// <summary>The broker is about to stop.</summary>

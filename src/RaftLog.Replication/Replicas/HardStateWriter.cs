@@ -6,14 +6,12 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Saves this replica's promises: its term and vote, and the flags that its next start needs. Until they are durable, nothing that depends on them
-/// leaves: messages wait here, and the log does not write. For the pump only.
+/// Persists a replica's term, vote and recovery flags. Until they are durable, outgoing messages and log writes are held. Used only on the pump.
 /// </summary>
 internal sealed class HardStateWriter
 {
     /// <summary>
-    /// A journal on a full or hung disk holds messages up for long, and Raft goes on producing them. The oldest go then: the others have given up waiting
-    /// for those, and take each for a lost one.
+    /// Bounds the messages held while the journal's disk is full or hung. The oldest are dropped, since peers already treat them as lost.
     /// </summary>
     internal const int HeldMessagesMax = 256;
 
@@ -37,20 +35,20 @@ internal sealed class HardStateWriter
         AcksFromMemory = group.Settings.AcksFromMemory;
         if (recovered.IsOnRecord && !IsInNewDoubt()) return;
 
-        // Until the start has saved them again, nothing that depends on them leaves.
+        // Hold messages and writes until Started has persisted the state.
         (_isStateOwed, _unpersistedHardStates, _log.HoldsWrites) = (true, 1, true);
     }
 
-    /// <summary>True while there may be entries that were acknowledged and are not synced; durable with the next <see cref="Save"/>.</summary>
+    /// <summary>True while acknowledged entries may not be fsynced. Persisted by the next <see cref="Save"/>.</summary>
     internal bool AcksFromMemory { get; set; }
 
-    /// <summary>How many messages wait for what they rest on.</summary>
+    /// <summary>The number of messages waiting for the hard state to become durable.</summary>
     internal int HeldMessages => _heldMessages.Count;
 
-    /// <summary>True when everything is durable, and nothing waits for it.</summary>
+    /// <summary>True if the hard state is durable and no message is held.</summary>
     internal bool MayRest => _unpersistedHardStates == 0 && _heldMessages.Count == 0;
 
-    /// <summary>The group starts: what the replica starts from was saved, and may not be durable yet.</summary>
+    /// <summary>Persists the initial state if it is not known to be durable. Called when the replica starts.</summary>
     internal void Started()
     {
         if (!_isStateOwed) return;
@@ -66,37 +64,38 @@ internal sealed class HardStateWriter
         Save(new DurableOperation(this, state));
     }
 
-    /// <summary>Saves the last hard state with the flags of this moment.</summary>
-    /// <param name="listener">Told when that is durable; null when nothing waits for it.</param>
+    /// <summary>Saves the last hard state with the current flags.</summary>
+    /// <param name="listener">Notified when the state is durable; may be null.</param>
     internal void Save(IStateSaveListener? listener)
     {
         _savedFlags = CurrentFlags();
         _journal.Save(_log.Group, new JournaledReplica(_hardState.Term, _hardState.Vote, _hardState.ReplicaUuid, _savedFlags), listener);
     }
 
-    /// <summary>Nothing waits for these to be durable: each only makes the next start more careful than it needs to be.</summary>
+    /// <summary>Saves changed flags without waiting. Losing this write only makes the next startup more cautious than necessary.</summary>
     internal void SaveChangedFlags()
     {
         if (CurrentFlags() != _savedFlags) Save(listener: null);
     }
 
     /// <summary>
-    /// A replica says durably that it is refilling, before it writes what it must not stand with. When it is full again it says that durably before it
-    /// reports it to its leader: it may be made a voter on the strength of that, together with others like it, and after a crash they would be no quorum.
+    /// Persists a change of the refilling flag. The flag must be durable before the replica writes a partial log that it must not campaign with.
+    /// Clearing it must be durable before the leader is notified: the leader may promote several such replicas, which could not form a quorum if a
+    /// crash restored their flags.
     /// </summary>
     internal void PersistChangedTrust()
     {
         if (((_savedFlags ^ CurrentFlags()) & ReplicaFlags.Refilling) != 0) Persist(_hardState);
     }
 
-    /// <summary>Saves the flags of this moment; nothing leaves before they are durable.</summary>
+    /// <summary>Saves the current flags, and holds messages until they are durable.</summary>
     internal void PersistFlags() => Persist(_hardState);
 
-    /// <summary>Something of the log as it stands is on the disk: should it be gone at the next start, it is lost.</summary>
+    /// <summary>Records that the log has data on disk, so that a missing log at the next startup counts as data loss.</summary>
     internal void ExpectLog() => _hasLog = true;
 
     /// <summary>
-    /// Nothing is left of the log, durably before its file is cut: a crash before the next entry is durable leaves it empty, not lost.
+    /// Durably records that the log is empty before its file is truncated, so that a crash before the next append does not look like data loss.
     /// </summary>
     internal void ExpectNoLog()
     {
@@ -105,7 +104,7 @@ internal sealed class HardStateWriter
         Persist(_hardState);
     }
 
-    /// <summary>A message never carries a term or a vote that a crash could take back.</summary>
+    /// <summary>Holds the message while a hard state is pending, so that it never carries a term or vote that a crash could undo.</summary>
     internal void SendOrHold(in RaftMessage message)
     {
         if (_unpersistedHardStates > 0) _heldMessages.Enqueue(message);
@@ -114,9 +113,8 @@ internal sealed class HardStateWriter
     }
 
     /// <summary>
-    /// A replica that begins anew as a suspect one says so durably before it writes: after a crash in between, the first entries of its refill
-    /// would pass for all it ever had, and after a restart its vote for one that is to be trusted. So does one that acknowledges from memory and
-    /// did not before.
+    /// True if a suspect, refilling or memory-durability flag is not yet in the journal. It must be durable before the first write. Otherwise, after
+    /// a crash, a partial log would look complete and the replica's vote would be trusted.
     /// </summary>
     private bool IsInNewDoubt()
     {

@@ -1,8 +1,8 @@
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>An answer that a pump owes: called after the pump has let go of the group.</summary>
+/// <summary>A callback that runs after the pump has released the group.</summary>
 internal interface IDeferred
 {
-    /// <summary>Delivers the answer. Must not block and must not throw.</summary>
+    /// <summary>Runs the callback. Must not block or throw.</summary>
     void Deliver();
 }

@@ -5,9 +5,9 @@ namespace RaftLog.Replication.Replicas;
 /// <summary>A request that waits for a confirmed read. Called on the pump, once; must not block.</summary>
 internal interface IReadWaiter
 {
-    /// <summary>This replica's group had, at a moment after the request, committed up to <paramref name="highWatermark"/> all that was acknowledged before it.</summary>
+    /// <summary>The read is confirmed: <paramref name="highWatermark"/> covers every write acknowledged before the request.</summary>
     void Confirmed(Offset highWatermark);
 
-    /// <summary>No leader could confirm it in time.</summary>
+    /// <summary>No leader confirmed the read in time.</summary>
     void Failed();
 }

@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>The owner of a replica, which is told what happens in it. All calls come from the pump.</summary>
+/// <summary>Receives a replica's events. Implemented by the replica's owner and called only from the pump.</summary>
 internal interface IReplicaListener
 {
     /// <summary>Everything up to <paramref name="index"/> (inclusive) is committed.</summary>
@@ -11,21 +11,21 @@ internal interface IReplicaListener
     /// <summary>Role, term or known leader changed.</summary>
     void RoleChanged();
 
-    /// <summary>The group stopped: failed, damaged or closed.</summary>
+    /// <summary>The replica stopped because it failed, is corrupt or was closed.</summary>
     void Stopped();
 
-    /// <summary>False while something here waits, so that the group must not fall asleep.</summary>
+    /// <summary>False while the listener has pending work that prevents quiescing.</summary>
     bool MayRest { get; }
 
-    /// <summary>True while something here is done at ticks, which a leader without others does not get otherwise.</summary>
+    /// <summary>True while the listener needs ticks, which a single-replica leader does not otherwise get.</summary>
     bool NeedsTicks { get; }
 
-    /// <summary>A tick was delivered and carried out.</summary>
+    /// <summary>A tick has been processed.</summary>
     void Ticked();
 
     /// <summary>The disk is full.</summary>
     void DiskFilled();
 
-    /// <summary>A round over the mailbox is over; state that others see may be published now.</summary>
+    /// <summary>A pump round has ended, so state may now be published to other threads.</summary>
     void RoundEnded();
 }

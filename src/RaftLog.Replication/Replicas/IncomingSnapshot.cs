@@ -5,22 +5,22 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// The file in which the chunks of a snapshot from the leader are gathered. It need not survive a crash: an interrupted snapshot is sent
-/// from its start again. All calls block and belong on I/O threads, one at a time.
+/// The temporary file that collects a snapshot's chunks. It need not survive a crash, because an interrupted transfer restarts. All calls block and
+/// must run on I/O threads, one at a time.
 /// </summary>
 internal sealed class IncomingSnapshot(IDisk disk, string directory, RaftGroupId group)
 {
     private readonly string _path = $"{directory}/incoming.tmp";
 
-    /// <summary>Writes a chunk; the one at position 0 begins anew.</summary>
-    /// <exception cref="DiskException">It could not be written.</exception>
+    /// <summary>Writes a chunk. Position 0 starts a new file.</summary>
+    /// <exception cref="DiskException">The write failed.</exception>
     internal void Write(long position, ReadOnlySpan<byte> bytes)
     {
         if (position == 0)
         {
             disk.CreateDirectory(directory);
 
-            // The log, which finds the folder there, relies on its name being durable.
+            // The log assumes that an existing directory is already durable.
             disk.SyncDirectory(DiskPath.DirectoryOf(directory));
             disk.DeleteFile(_path);
         }
@@ -29,8 +29,8 @@ internal sealed class IncomingSnapshot(IDisk disk, string directory, RaftGroupId
         file.Write(bytes, position);
     }
 
-    /// <summary>Reads the whole file back; null when what arrived is not a snapshot of this group (its CRC covers every byte).</summary>
-    /// <exception cref="DiskException">It could not be read.</exception>
+    /// <summary>Reads the whole file. Returns null unless it is a valid snapshot of this group; the CRC covers every byte.</summary>
+    /// <exception cref="DiskException">The read failed.</exception>
     internal LogSnapshot? Complete(long length)
     {
         if (!disk.FileExists(_path)) return null;

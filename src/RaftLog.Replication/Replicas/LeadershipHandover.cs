@@ -5,8 +5,8 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Who should lead: a leader that drains, whose disk is full, whose log is damaged, that is leaving or that is not preferred hands over to a replica that keeps up.
-/// For the pump only, unless a member says otherwise.
+/// Transfers leadership to an in-sync replica when the leader is draining, has a full disk or a corrupt log, is being removed, or is not the
+/// preferred leader. Used only on the pump unless noted.
 /// </summary>
 internal sealed class LeadershipHandover(RaftReplica replica, ReplicationServices services)
 {
@@ -25,20 +25,20 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     // True from a reassignment that names another preferred replica until that replica leads.
     private bool _isReassigned;
 
-    /// <summary>The replica that should lead.</summary>
+    /// <summary>The preferred leader.</summary>
     internal NodeId Preferred { get; private set; } = NodeId.None;
 
-    /// <summary>True while the leadership may stay where it is.</summary>
+    /// <summary>True if no transfer is needed or in progress.</summary>
     internal bool MayRest => !_isUnderWay && Reason() == HandoverReason.None;
 
-    /// <summary>See <see cref="Partition.DeferPreferredLeader"/>; any thread.</summary>
+    /// <summary>See <see cref="Partition.DeferPreferredLeader"/>. Thread-safe.</summary>
     internal bool IsDeferred
     {
         get => _isDeferred;
         set => _isDeferred = value;
     }
 
-    /// <summary>How much this replica wants to lead.</summary>
+    /// <summary>This replica's eligibility for leadership.</summary>
     internal Willingness Willingness
     {
         get
@@ -51,10 +51,10 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
 
     private bool IsDiskFull => services.RefusesWrites || replica.Health == PartitionHealth.DiskFull;
 
-    /// <summary>Names the replica that should lead when it can, or none; any thread.</summary>
+    /// <summary>Sets or clears the preferred leader. Thread-safe.</summary>
     internal void Prefer(NodeId node) => replica.Post(new PreferOperation(this, node));
 
-    /// <summary>Hands the leadership to another voter now; any thread. Accepted means begun.</summary>
+    /// <summary>Transfers leadership to another voter now. <c>Accepted</c> means that the transfer has started. Thread-safe.</summary>
     internal Task<ProposeResult> TransferAsync(NodeId target)
     {
         var operation = new RequestOperation(replica => replica.Node.TransferLeadership(target));
@@ -62,17 +62,17 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         return operation.Task;
     }
 
-    /// <summary>Something changed that may be a reason to hand over; any thread. Wakes a sleeping leader.</summary>
+    /// <summary>Wakes a quiesced leader so that it checks whether to transfer leadership. Thread-safe.</summary>
     internal void Reconsider() => replica.Post(new ReconsiderOperation());
 
-    /// <summary>Who may take over from a replica that is leaving the group; empty while it is not.</summary>
+    /// <summary>Sets the eligible successors of a leader that is being removed; empty otherwise.</summary>
     internal void LeaveTo(IReadOnlyList<Member> successors)
     {
         replica.CheckOnPump();
         _successors = successors;
     }
 
-    /// <summary>Once per tick of a group that is awake.</summary>
+    /// <summary>Called on each tick while the group is awake.</summary>
     internal void Ticked()
     {
         _ticks++;
@@ -90,7 +90,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         else EndAttempt();
     }
 
-    /// <summary>An attempt is over when somebody else leads, or when the core has given it up.</summary>
+    /// <summary>Ends the attempt once the leader has changed or the core has aborted the transfer.</summary>
     internal void EndWhenOver()
     {
         if (!_isUnderWay || (_node.IsTransferring && replica.Health < PartitionHealth.Failed)) return;
@@ -98,7 +98,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         EndAttempt();
     }
 
-    /// <summary>This replica leads no more, and has no reasons left.</summary>
+    /// <summary>Resets the state after this replica loses leadership.</summary>
     internal void LeadershipEnded()
     {
         EndWhenOver();
@@ -118,13 +118,13 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         _reason = reason;
         _deferredTicks = 0;
 
-        // Balancing takes its time, and every group its own, so that a broker that returns is not handed everything at once.
+        // Each group rebalances after a random delay, so that a returning broker does not receive all its leaderships at once.
         var isUrgent = reason != HandoverReason.Preferred;
         _pauseTicks = isUrgent ? _electionTimeoutTicks : _rebalanceTicks;
         _nextAttemptTick = _ticks + reason switch
         {
             HandoverReason.Preferred => services.Random.Next(_rebalanceTicks + 1),
-            HandoverReason.Stuck => _electionTimeoutTicks, // a new leader usually is not
+            HandoverReason.Stuck => _electionTimeoutTicks, // give a new leader time to commit
             _ => 0,
         };
     }
@@ -150,7 +150,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         {
             if (peer.Member.Node == _node.SelfId || !replica.Members.IsInSync(peer) || !MaySucceed(reason, peer.Member)) continue;
 
-            // Ask any of them: one that also has a full disk or a corrupt log declines.
+            // For a full disk or corrupt log, pick at random, because a replica with the same problem declines.
             candidates++;
             var isBetter = reason is HandoverReason.DiskFull or HandoverReason.Damaged
                 ? services.Random.Next(candidates) == 0
@@ -179,7 +179,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
             if (replica.Node.IsLeader && node != replica.Node.SelfId && !node.IsNone) replica.Node.Wake();
         }
 
-        // For the replica that will take this one's place.
+        // Store the preference anyway, so that the reopened replica inherits it.
         internal override void Abandon(RaftReplica replica) => handover.Preferred = node;
     }
 

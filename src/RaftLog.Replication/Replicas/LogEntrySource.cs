@@ -4,14 +4,16 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>What a transport sees of a <see cref="PartitionLog"/>: the entries of the leader's log, as long as it leads.</summary>
+/// <summary>Lets the peer transport read entries from a <see cref="PartitionLog"/> while this replica is the leader.</summary>
 /// <param name="log">The log.</param>
-/// <param name="damageFound">Told what no longer reads back as written; any thread.</param>
+/// <param name="damageFound">Receives any corruption found. Called on any thread.</param>
 internal sealed class LogEntrySource(PartitionLog log, Action<LogDamage> damageFound) : IEntrySource
 {
     private int _ledTerm = Term.None.Value;
 
-    /// <summary>The term this replica leads, or <see cref="Term.None"/>. Set by the pump before its log can become another leader's.</summary>
+    /// <summary>
+    /// The term in which this replica leads, or <see cref="Term.None"/>. The pump updates it before appending another leader's entries.
+    /// </summary>
     internal Term LedTerm
     {
         get => new(Volatile.Read(ref _ledTerm));
@@ -35,17 +37,17 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogDamage> damageF
         }
         catch (LogCorruptException e)
         {
-            // A leader that cannot read its log would keep its followers waiting for ever, and nobody else might ever look there.
+            // Report it: followers would otherwise wait forever, and no other read may ever reach these entries.
             damageFound(e.Damage);
             return false;
         }
         catch (StorageFailedException)
         {
-            // The message is only late: a disk that stays broken shows where it is written to.
+            // The message is only delayed. Writes detect a persistent disk failure.
             return false;
         }
 
-        // After the read: a leader only appends, so what was read while it led is that leader's log.
+        // Check the term after the read: a leader only appends, so entries read during its term are valid.
         if (LedTerm != term) return false;
         HandOver(lease, entries);
         return true;
@@ -53,7 +55,7 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogDamage> damageF
 
     private static void HandOver(EntryLease lease, ICollection<LogEntry> entries)
     {
-        // By position: an enumerator of the interface would be an object for every message to a follower.
+        // Use an index, because foreach over the interface would allocate for every message.
         for (var i = 0; i < lease.Entries.Count; i++)
         {
             var entry = lease.Entries[i];

@@ -4,7 +4,7 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>What the core sees of a <see cref="PartitionLog"/>: its memory-held side.</summary>
+/// <summary>Exposes the in-memory state of a <see cref="PartitionLog"/> to the Raft core.</summary>
 internal sealed class LogView(PartitionLog log) : ILogView
 {
     public LogIndex FirstIndex => log.FirstIndex;

@@ -4,7 +4,7 @@ using RaftLog.Raft;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Whether a group can do without one replica's log. Only present voters count: a learner may hold little yet, and who has left may hold nothing.
+/// Checks whether a group can do without one replica's log. Only current voters count: a learner may lag, and a former member may have no data.
 /// </summary>
 internal static class OtherCopies
 {
@@ -13,11 +13,11 @@ internal static class OtherCopies
         HasCopy(configuration.Voters, self) || HasCopy(configuration.OutgoingVoters, self);
 
     /// <summary>
-    /// True when the other voters are a majority without this replica, and one of them holds records: they can elect a leader that fills it again.
+    /// True if the other voters form a majority and at least one stores records, so they can elect a leader that refills this replica.
     /// </summary>
-    /// <param name="configuration">The members in force.</param>
+    /// <param name="configuration">The active configuration.</param>
     /// <param name="self">The replica.</param>
-    /// <param name="isAlive">Says which brokers count; null for all.</param>
+    /// <param name="isAlive">Selects the brokers to count; null counts all.</param>
     internal static bool AreMajority(RaftConfiguration configuration, Member self, Func<NodeId, bool>? isAlive = null) =>
         Exist(configuration, self)
         && AreMajority(configuration.Voters, self, isAlive)

@@ -4,14 +4,14 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Keeps what a replica has from a leader whose history it is no part of: its partition has gone on from another replica since (ADR 0013). That leader's
-/// entries would take the place of what is here, which may be the only copy. The metadata, which are on their way, say what becomes of it. For the pump only.
+/// Protects a replica's log from the leader of an unclean election that happened without it (ADR 0013). That leader would overwrite entries that may
+/// exist nowhere else. The log is kept until the metadata update arrives and determines what to do with it. Used only on the pump.
 /// </summary>
 internal sealed class OtherHistory(RaftReplica replica, ILogger logger)
 {
     private bool _isTold;
 
-    /// <summary>True when nothing is to be taken from a sender of this term. A witness has nothing to lose, and nor has an empty log.</summary>
+    /// <summary>True if messages with this term must be ignored. A witness or an empty log has nothing to protect.</summary>
     internal bool Has(Term sender)
     {
         var node = replica.Node;

@@ -4,12 +4,12 @@ using RaftLog.Replication.Peers;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Who belongs to a group, and what its leader knows of them.</summary>
+/// <summary>Queries and changes a group's membership, and exposes the leader's view of each member.</summary>
 internal sealed class RaftMembers(RaftReplica replica, PeerWatch watch)
 {
     private PeerProgress[] _progress = [];
 
-    /// <summary>Changes who votes and who learns; any thread. Accepted means begun.</summary>
+    /// <summary>Proposes a membership change. <c>Accepted</c> means that the change has started. Thread-safe.</summary>
     internal Task<ProposeResult> ChangeAsync(RaftConfigurationChange change)
     {
         var operation = new RequestOperation(replica => replica.Node.ProposeConfiguration(change, replica.NowMs));
@@ -17,7 +17,7 @@ internal sealed class RaftMembers(RaftReplica replica, PeerWatch watch)
         return operation.Task;
     }
 
-    /// <summary>The newest configuration this replica knows, by its index, and whether it has this replica. Any thread.</summary>
+    /// <summary>Returns the index of the newest local configuration, and whether this replica is a member of it. Thread-safe.</summary>
     internal Task<(LogIndex Index, bool IsMember)> DescribeOwnAsync()
     {
         var operation = new DescribeOwnOperation();
@@ -25,7 +25,7 @@ internal sealed class RaftMembers(RaftReplica replica, PeerWatch watch)
         return operation.Task;
     }
 
-    /// <summary>What this replica has in its log, whoever leads. Any thread.</summary>
+    /// <summary>Describes this replica's log, in any role. Thread-safe.</summary>
     internal Task<ReplicaDescription> DescribeLogAsync()
     {
         var operation = new DescribeLogOperation();
@@ -33,7 +33,7 @@ internal sealed class RaftMembers(RaftReplica replica, PeerWatch watch)
         return operation.Task;
     }
 
-    /// <summary>How far each has come, as the leader knows it, itself included; empty when this replica does not lead. Any thread.</summary>
+    /// <summary>Returns the progress of all members, including the leader; empty on a non-leader. Thread-safe.</summary>
     internal Task<IReadOnlyList<PeerProgress>> DescribeAsync()
     {
         var operation = new DescribeOperation();
@@ -41,7 +41,7 @@ internal sealed class RaftMembers(RaftReplica replica, PeerWatch watch)
         return operation.Task;
     }
 
-    /// <summary>The same on the pump; valid until the next call.</summary>
+    /// <summary>Like <c>DescribeAsync</c>, for callers on the pump. The span is valid until the next call.</summary>
     internal ReadOnlySpan<PeerProgress> CopyProgress()
     {
         replica.CheckOnPump();
@@ -56,12 +56,12 @@ internal sealed class RaftMembers(RaftReplica replica, PeerWatch watch)
     }
 
     /// <summary>
-    /// A broker is gone, or runs as another process; any thread. Does not wake a sleeping group for one that is gone. One that is back by now will not
-    /// return a second time, so the group has to ask it how far it is.
+    /// Reports that a broker is down or has restarted. Wakes a quiesced group only if the broker is already back, because no later event would
+    /// trigger a probe of its replica. Thread-safe.
     /// </summary>
     internal void BrokerLost(NodeId broker) => replica.Post(new BrokerLostOperation(broker, watch));
 
-    /// <summary>A new leader knows at once whom not to wait for; pump only.</summary>
+    /// <summary>Marks the members on dead brokers as lost, so that a new leader does not wait for them; pump only.</summary>
     internal void LeadershipBegan()
     {
         foreach (var member in replica.Node.Configuration.AllMembers())
@@ -71,8 +71,7 @@ internal sealed class RaftMembers(RaftReplica replica, PeerWatch watch)
     }
 
     /// <summary>
-    /// A copy that votes and keeps up; pump only. What the core says of a sleeping group's members is as of when it fell asleep; that their brokers
-    /// live is as of now.
+    /// True for an in-sync, non-witness voter; pump only. Also checks broker liveness, because the core's view is frozen while the group is quiesced.
     /// </summary>
     internal bool IsInSync(in PeerProgress peer) =>
         peer.IsVoter && !peer.IsWitness && peer.IsInSync && (peer.Member.Node == replica.Node.SelfId || watch.IsAlive(peer.Member.Node));
@@ -91,8 +90,8 @@ internal sealed class RaftMembers(RaftReplica replica, PeerWatch watch)
     }
 
     /// <summary>
-    /// True when this replica leads, and a majority of its voters lives; pump only. A leader that sleeps keeps its role when its followers die, until
-    /// somebody wants something of it.
+    /// True if this replica is the leader and a majority of voters is alive; pump only. A quiesced leader whose followers die keeps its role until a
+    /// request wakes it.
     /// </summary>
     internal bool LeadsLivingMajority =>
         replica.IsLeader && IsMajorityAlive(replica.Node.Configuration.Voters) && IsMajorityAlive(replica.Node.Configuration.OutgoingVoters);

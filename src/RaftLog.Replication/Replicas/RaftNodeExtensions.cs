@@ -3,10 +3,10 @@ using RaftLog.Raft;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Questions the driver asks of the core.</summary>
+/// <summary>Membership queries on the Raft core.</summary>
 internal static class RaftNodeExtensions
 {
-    /// <summary>True when this replica is the only member, so that it decides alone.</summary>
+    /// <summary>True if this replica is the only member of its group.</summary>
     internal static bool IsLoneVoter(this RaftNode node)
     {
         var configuration = node.Configuration;
@@ -16,7 +16,7 @@ internal static class RaftNodeExtensions
             && configuration.Voters[0] == new Member(node.SelfId, node.ReplicaUuid);
     }
 
-    /// <summary>True when somebody else votes, too: then there may be a log that holds more than the one here.</summary>
+    /// <summary>True if there is another voter, whose log may hold more entries than the local log.</summary>
     internal static bool HasOthersThan(this RaftConfiguration configuration, NodeId self) =>
         configuration.Voters.Any(v => v.Node != self) || configuration.OutgoingVoters.Any(v => v.Node != self);
 }

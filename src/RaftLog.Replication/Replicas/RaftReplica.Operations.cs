@@ -6,7 +6,7 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <content>What is posted to a group as a whole; what concerns one duty is posted by its owner.</content>
+/// <content>Mailbox operations for the replica as a whole. Each helper class defines its own operations.</content>
 internal sealed partial class RaftReplica
 {
     private sealed class StartOperation(bool isFirstOfNew) : ReplicaOperation
@@ -39,7 +39,7 @@ internal sealed partial class RaftReplica
         {
             Volatile.Write(ref _isQueued, 0);
 
-            // The group may have fallen asleep since the tick was posted. Then its clock stands still.
+            // Drop the tick if the group has quiesced since it was posted.
             if (replica.Node.IsAsleep) return;
             replica.Sleep.TickBegan();
             replica.Node.Tick();
@@ -112,7 +112,7 @@ internal sealed partial class RaftReplica
             Log.StorageFailed(replica._services.Logger, replica.Name, failure);
             replica.Stop(PartitionHealth.Failed);
 
-            // The journal is the whole node's, and stays failed; and what contradicts itself is not to be gone on with.
+            // Reopen only after a disk error. A journal failure is broker-wide and permanent, and inconsistent state must not be reused.
             if (failure.InnerException is DiskException) replica.Defer(new ReopeningWanted(replica));
         }
 

@@ -10,12 +10,11 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// One replica of one Raft group at work: carries out what its <see cref="RaftNode"/> decides, in the order <see cref="Ready"/> asks for, against its
-/// log, its state machine and its peers. Each duty has a type of its own that keeps its state; this one calls them in their order.
+/// The driver of one Raft replica. It executes the effects of its <see cref="RaftNode"/> on the log, state machine and peers, in the order that
+/// <see cref="Ready"/> requires. Each responsibility has a helper class that owns its state; this class calls the helpers in order.
 /// </summary>
 /// <remarks>
-/// Everything runs on the <see cref="ReplicaPump"/>, which never blocks: writing, syncing and cold reading happen on their own threads, which post
-/// completions.
+/// Everything runs on the <see cref="ReplicaPump"/>, which never blocks. Writes, fsyncs and cold reads run on other threads, which post completions.
 /// </remarks>
 internal sealed partial class RaftReplica : ILogObserver
 {
@@ -72,71 +71,68 @@ internal sealed partial class RaftReplica : ILogObserver
         Store.Attach(this);
     }
 
-    /// <summary>Which group this is.</summary>
     internal RaftGroupId Id { get; }
 
     /// <summary>True for a witness, which holds no records and never leads (ADR 0012).</summary>
     internal bool IsWitness => Store.Group.IsForWitness;
 
-    /// <summary>What people call it: <c>orders-0</c>.</summary>
+    /// <summary>The display name, such as <c>orders-0</c>.</summary>
     internal string Name => ReplicaFolders.NameOf(Store.Directory);
 
     internal ReplicaSettings Settings { get; }
 
     internal PartitionLog Store { get; }
 
-    /// <summary>Who belongs to the group.</summary>
     internal RaftMembers Members { get; }
 
-    /// <summary>Who should lead.</summary>
     internal LeadershipHandover Handover { get; }
 
-    /// <summary>When this replica campaigns before its timer runs out.</summary>
+    /// <summary>Starts elections before the election timeout.</summary>
     internal EarlyCampaigns Campaigns { get; }
 
-    /// <summary>Falling asleep and waking.</summary>
+    /// <summary>Quiesces and wakes the group.</summary>
     internal SleepProtocol Sleep { get; }
 
     /// <summary>Requests to the state machine.</summary>
     internal ReplicatedCommands Decisions { get; }
 
-    /// <summary>Reads that a quorum confirms.</summary>
+    /// <summary>Linearizable reads.</summary>
     internal ConfirmedReads Reads { get; }
 
-    /// <summary>What an acknowledgement stands for.</summary>
+    /// <summary>Switches between durability modes.</summary>
     internal AckDurability Durability { get; }
 
-    /// <summary>Places where its log does not read back.</summary>
+    /// <summary>Handles log corruption.</summary>
     internal DamageCare Care { get; }
 
-    /// <summary>Replaces corrupt ranges by entries from other replicas.</summary>
+    /// <summary>Replaces corrupt ranges with entries from other replicas.</summary>
     internal RangeRepair Repair { get; }
 
-    /// <summary>Knows which corrupt entries the state lacks.</summary>
+    /// <summary>Tracks the corrupt entries that replay skipped.</summary>
     internal StateReplay Replay { get; }
 
-    /// <summary>From whom it takes nothing.</summary>
+    /// <summary>Protects the log from the leader of an unclean election.</summary>
     internal OtherHistory OtherHistory { get; }
 
-    /// <summary>How far its log and those of the others are compacted.</summary>
+    /// <summary>The compaction progress of all replicas.</summary>
     internal CleanedCopies Cleaned { get; }
 
-    /// <summary>Whether the others were compacted without it.</summary>
+    /// <summary>Detects whether this replica missed compaction.</summary>
     internal CopyOrigin Origin { get; }
 
     /// <summary>The entries that wait for the disk.</summary>
     internal WriteBacklog Backlog { get; }
 
-    /// <summary>Its place among the groups that get ticks, -1 when it gets none; theirs to write.</summary>
+    /// <summary>This replica's index in <c>AwakeReplicas</c>, which maintains it; -1 if the replica gets no ticks.</summary>
     internal int AwakeSlot { get; set; } = -1;
 
-    /// <summary>True while this replica leads others that could; any thread.</summary>
+    /// <summary>True while this replica leads a group that has other members. Thread-safe.</summary>
     internal bool IsLedWithOthers => _isLedWithOthers;
 
-    /// <summary>The state to save before the log is closed; null when the last one will do. For whoever closes it.</summary>
+    /// <summary>The state that the closing thread saves before closing the log; null if the last saved state is recent enough.</summary>
     internal LogSnapshot? LastState { get; private set; }
 
-    // What follows is for the pump only.
+    // The following members are used only on the pump unless noted.
     internal RaftNode Node { get; }
 
     internal PartitionHealth Health { get; private set; }
@@ -150,53 +146,53 @@ internal sealed partial class RaftReplica : ILogObserver
 
     internal long NowMs => _services.Calendar.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>True while this replica leads. After a stop the core keeps its role, which no longer means anything.</summary>
+    /// <summary>True while this replica leads. False after a stop, although the core keeps its last role.</summary>
     internal bool IsLeader => Node.IsLeader && Health < PartitionHealth.Failed;
 
-    /// <summary>Who leads, as far as this replica knows; nobody once it has stopped.</summary>
+    /// <summary>The known leader; none once the replica has stopped.</summary>
     internal NodeId LeaderId => Health < PartitionHealth.Failed ? Node.LeaderId : NodeId.None;
 
-    /// <summary>A leader may answer reads once it has committed an entry of its own term (Raft §8), or when there is nothing to commit.</summary>
+    /// <summary>True for a running leader that has committed an entry in its term, and so may serve reads (Raft §8).</summary>
     internal bool CanServe => Node.IsLeader && Node.HasCommittedOwnTerm && Health < PartitionHealth.Failed;
 
-    /// <summary>How many messages wait until term and vote are durable.</summary>
+    /// <summary>The number of messages waiting for the term and vote to become durable.</summary>
     internal int HeldMessages => _hardState.HeldMessages;
 
-    /// <summary>True when nothing here waits for anything.</summary>
+    /// <summary>True if no pending work prevents quiescing.</summary>
     internal bool MayRest => Health == PartitionHealth.Healthy
         && _hardState.MayRest && _shipping.MayRest && _installation.MayRest && Handover.MayRest && Decisions.MayRest && Reads.MayRest
         && Care.MayRest && _listener.MayRest;
 
-    /// <summary>Posts an operation, which runs on this thread when the group is free; any thread.</summary>
+    /// <summary>Posts an operation, which runs on the calling thread if the pump is idle. Thread-safe.</summary>
     internal void Post(ReplicaOperation operation) => _pump.Post(operation);
 
-    /// <summary>Queues an answer for after the round.</summary>
+    /// <summary>Queues a callback to run after the current pump round.</summary>
     internal void Defer(IDeferred answer) => _pump.Defer(answer);
 
     internal void CheckOnPump() => _pump.CheckIsHere();
 
-    /// <summary>Starts the group; any thread.</summary>
+    /// <summary>Starts the replica. Thread-safe.</summary>
     /// <param name="isFirstOfNew">True for the first replica of a new group, which campaigns at once.</param>
     internal void Start(bool isFirstOfNew = false) => Post(new StartOperation(isFirstOfNew));
 
-    /// <summary>One tick of abstract time; at most one waits. Any thread.</summary>
+    /// <summary>Posts a tick, unless one is already queued. Thread-safe.</summary>
     internal void Tick() => _tick.PostTo(this);
 
     /// <summary>
-    /// A message from a peer; any thread. Takes over one reference on each entry's payload, and on <see cref="RaftMessage.Chunk"/>.
+    /// Posts a peer's message, taking ownership of one reference to each entry's payload and to <see cref="RaftMessage.Chunk"/>. Thread-safe.
     /// </summary>
     internal void Step(in RaftMessage message, LogEntry[] entries) => Post(new StepOperation(message, entries));
 
-    /// <summary>Messages to this peer were dropped; any thread.</summary>
+    /// <summary>Reports that messages to a peer were dropped. Thread-safe.</summary>
     internal void PeerUnreachable(NodeId peer) => Post(new PeerUnreachableOperation(peer));
 
-    /// <summary>A read found bytes that are not as they were written; any thread.</summary>
+    /// <summary>Reports corruption found by a read. Thread-safe.</summary>
     internal void DamageFound(LogDamage damage) => Post(new DamagedOperation(damage));
 
-    /// <summary>The disk, or the node's journal, takes nothing more; any thread.</summary>
+    /// <summary>Reports that the disk or the state journal no longer accepts writes. Thread-safe.</summary>
     internal void StorageFailed(StorageFailedException failure) => Post(new FailedOperation(failure));
 
-    /// <summary>What the next start has to know of this replica has changed: nothing leaves before that is on record. Pump only.</summary>
+    /// <summary>Persists the replica's flags, and holds messages until they are durable. Pump only.</summary>
     internal void SaveDoubt() => _hardState.PersistFlags();
 
     void ILogObserver.Ackable(LogIndex lastIndex, Term term, long generation) => Post(new AckableOperation(lastIndex, term, generation));
@@ -208,9 +204,9 @@ internal sealed partial class RaftReplica : ILogObserver
     void ILogObserver.Failed(StorageFailedException failure) => StorageFailed(failure);
 
     /// <summary>
-    /// Appends one entry as the leader and replays it into the state machine at once, so that the next decision of the same round sees
-    /// it. Takes over the caller's reference on <paramref name="payload"/> whatever the outcome. Whoever proposed an entry that was accepted may
-    /// still write its coordinates into the payload, right after this call: nothing has left yet.
+    /// Appends an entry as leader and applies it to the state machine immediately, so that the next command in the round sees it. Always takes
+    /// ownership of the caller's <paramref name="payload"/> reference. Right after an accepted proposal, the caller may still stamp the offset and
+    /// epoch into the payload, because it has not been written or sent yet.
     /// </summary>
     internal ProposeResult Propose(EntryKind kind, int recordSpan, long appendTimeMs, Payload? payload, out LogEntry entry)
     {
@@ -228,7 +224,7 @@ internal sealed partial class RaftReplica : ILogObserver
         return result;
     }
 
-    /// <summary>Closes the segment that is written to, unless it is empty, so that it can be compacted. From an operation, in any role.</summary>
+    /// <summary>Rolls the active segment, unless it is empty, so that it can be compacted. Call from an operation, in any role.</summary>
     internal void Roll()
     {
         CheckOnPump();
@@ -237,8 +233,8 @@ internal sealed partial class RaftReplica : ILogObserver
     }
 
     /// <summary>
-    /// What a leader sends from its log leaves only while it leads that term: afterwards the same indexes may hold other entries.
-    /// Repair messages may be sent from any thread.
+    /// Sends a message. Messages that refer to the log are dropped once this replica no longer leads their term, because the indexes may then hold
+    /// other entries. Repair messages may be sent from any thread.
     /// </summary>
     internal void Send(in RaftMessage message)
     {
@@ -250,7 +246,7 @@ internal sealed partial class RaftReplica : ILogObserver
         else _services.Transport.Send(Id, message, _entries);
     }
 
-    /// <summary>Everything up to <paramref name="index"/> (inclusive) is committed: whoever waited for it is told.</summary>
+    /// <summary>Advances the commit index to <paramref name="index"/> and completes the waiting requests.</summary>
     internal void Commit(LogIndex index)
     {
         _log.Commit(index);
@@ -259,7 +255,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Reads.Complete();
     }
 
-    /// <summary>Ends the group: nothing is answered from it any more, and everyone who waits is told.</summary>
+    /// <summary>Stops the replica and fails all waiting requests.</summary>
     internal void Stop(PartitionHealth health, bool keepsState = false)
     {
         CheckOnPump();
@@ -275,7 +271,7 @@ internal sealed partial class RaftReplica : ILogObserver
         _listener.Stopped();
     }
 
-    /// <summary>Ends the group on its pump, then its log on this thread: once the pump is over, nothing is appended any more. Blocks.</summary>
+    /// <summary>Stops the replica on its pump, so that appends have ended, and then closes the log on the calling thread. Blocks.</summary>
     internal LogCheckpoint? Close(bool keepsState = true)
     {
         using var isOver = new ManualResetEventSlim();
@@ -285,10 +281,10 @@ internal sealed partial class RaftReplica : ILogObserver
         return Store.Close();
     }
 
-    /// <summary>Runs operations, carries out what the core decided on them, and lets everyone concerned know; called by the pump.</summary>
+    /// <summary>Runs one pump round: executes the operations and the resulting Raft effects, and notifies the listener.</summary>
     internal void RunRound(ReplicaOperation? operation)
     {
-        // Again after an operation has thrown, for those behind it: they are abandoned.
+        // If an operation throws, loop again to abandon the remaining operations.
         do RunOrStop(ref operation);
         while (operation is not null);
 
@@ -299,7 +295,7 @@ internal sealed partial class RaftReplica : ILogObserver
         _listener.RoundEnded();
     }
 
-    /// <param name="next">The first operation to run; null when all have been, otherwise the one after that which threw.</param>
+    /// <param name="next">The first operation to run. On return, null or the operation after the one that threw.</param>
     private void RunOrStop(ref ReplicaOperation? next)
     {
         ReplicaOperation? running = null;
@@ -331,10 +327,10 @@ internal sealed partial class RaftReplica : ILogObserver
         }
         catch (LogCorruptException e) when (OtherCopies.AreMajority(Node.Configuration, new Member(Node.SelfId, Node.ReplicaUuid)))
         {
-            // A truncation takes the state back by what is left in the log, and this state cannot do without any of it.
+            // A truncation rebuilds the state from the remaining log, and this state machine cannot skip corrupt entries.
             Care.BeginAnew(e.Damage);
         }
-#pragma warning disable CA1031 // The group's one seam: whatever breaks here breaks this group and nothing else.
+#pragma warning disable CA1031 // An exception must stop only this replica.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -373,8 +369,8 @@ internal sealed partial class RaftReplica : ILogObserver
             var (roleChanged, snapshotWanted) = (ready.RoleChanged, ready.SnapshotWanted);
             Node.Advance();
 
-            // Before the commit: what waits here was appended as the leader of a term that is over, and the committed entries of the same
-            // indexes may be another leader's.
+            // Handle the role change before the commit. Waiting requests belong to an old term, and the entries committed at their indexes may be
+            // another leader's.
             if (roleChanged) RoleChanged();
             if (commitIndex > CommitIndex) Commit(commitIndex);
             else if (!Reads.MayRest) Reads.Complete();
@@ -387,12 +383,12 @@ internal sealed partial class RaftReplica : ILogObserver
     }
 
     /// <summary>
-    /// A segment's snapshot is the state as of its predecessor's last entry, so a full segment is rolled before the entry that does not fit
-    /// is proposed, with everything proposed before it in the log.
+    /// Rolls a full segment before proposing an entry that does not fit. The new segment's snapshot must cover exactly the preceding entries, so
+    /// earlier proposals are appended first.
     /// </summary>
     private void RollBefore(EntryKind kind, Payload? payload, long nowMs)
     {
-        // Whether the two may share a segment depends on the time of the batch that begins it.
+        // Time-based rolling depends on the timestamp of the segment's first batch, so append that batch now.
         if (_borrowed.Bytes > 0 && kind == EntryKind.Data && Store.AwaitsFirstBatch) CarryOutReady();
         if (!_log.IsFullFor(kind, payload, _borrowed.Bytes, nowMs, out _)) return;
         CarryOutReady();
@@ -434,8 +430,8 @@ internal sealed partial class RaftReplica : ILogObserver
     }
 
     /// <summary>
-    /// The log counts its own truncations, the core those it decided: a report counts only when it is of the log as it stands, and the core
-    /// has decided nothing since.
+    /// Handles a flush completion. The log and the core count truncations separately, and the completion is valid only if neither has truncated
+    /// since.
     /// </summary>
     private void EntriesAckable(LogIndex lastIndex, Term term, long logGeneration)
     {
@@ -446,17 +442,19 @@ internal sealed partial class RaftReplica : ILogObserver
         else if (!Care.Withholds(lastIndex, term, _nodeGeneration)) Node.EntriesAckable(lastIndex, term, _nodeGeneration);
     }
 
-    /// <summary>At the end of a round, with everything that was replayed in the log.</summary>
+    /// <summary>Called at the end of a round, when every replayed entry is in the log.</summary>
     private void SaveStateWhenDue()
     {
         if (_log.TakeDueState() is not { } state) return;
         SaveState(state);
     }
 
-    // A method of its own, because the closure would otherwise be allocated in each round.
+    // A separate method, so that the closure is not allocated in every round.
     private void SaveState(LogSnapshot state) => _services.Io.TryRun(new DelegateIoJob(() => Store.SaveState(state)));
 
-    /// <summary>Asleep, or leading alone, a replica needs no ticks. A lone leader that gets new members does.</summary>
+    /// <summary>
+    /// Subscribes to ticks or unsubscribes. A quiesced replica needs none, nor does a single-replica leader unless it is gaining members.
+    /// </summary>
     private void FollowNeedForTicks()
     {
         _isLedWithOthers = Health < PartitionHealth.Failed && Node.IsLeader && !Node.IsLoneVoter();

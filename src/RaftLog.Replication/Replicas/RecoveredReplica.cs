@@ -4,37 +4,37 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>A group as it was found on disk, or as it begins: the log, with the state machine already brought up to its end.</summary>
+/// <summary>A recovered or newly created replica, with its state machine replayed to the log end.</summary>
 /// <param name="Log">The opened log.</param>
-/// <param name="Restored">What the core starts from.</param>
-/// <param name="Flags">What the journal noted of the replica.</param>
-/// <param name="IsDamaged">True when the log is damaged: it is kept as it is, never served, never voted with.</param>
+/// <param name="Restored">The initial state of the Raft core.</param>
+/// <param name="Flags">The replica's flags in the state journal.</param>
+/// <param name="IsDamaged">True if the log is corrupt and unusable. It is left untouched, and the replica neither serves nor votes.</param>
 internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored, ReplicaFlags Flags, bool IsDamaged)
 {
-    /// <summary>The configuration the group was created with: in force until the log says otherwise.</summary>
+    /// <summary>The configuration the group was created with. It applies until the log contains a newer one.</summary>
     internal required RaftConfiguration Initial { get; init; }
 
-    /// <summary>Where a snapshot from a leader is gathered.</summary>
+    /// <summary>The file that receives a leader's snapshot.</summary>
     internal required IncomingSnapshot Incoming { get; init; }
 
     /// <summary>The replay that restored the state.</summary>
     internal required StateReplay Replay { get; init; }
 
-    /// <summary>Places that do not read back, and that the log is used in spite of.</summary>
+    /// <summary>The corrupt ranges that recovery skipped; the log is used despite them.</summary>
     internal IReadOnlyList<LogDamage> PassedOver { get; init; } = [];
 
     /// <summary>True if the log is in use although its corruption may hide the current members.</summary>
     internal bool MayLackConfiguration { get; init; }
 
-    /// <summary>True for a damaged log that stays as it is until another replica leads, which then sends everything again.</summary>
+    /// <summary>True for a corrupt log that is left untouched until another replica leads and can refill it.</summary>
     internal bool AwaitsLeader { get; init; }
 
-    /// <summary>The members by another account than the log's.</summary>
+    /// <summary>The membership according to a source other than the log.</summary>
     internal ReportedMembers? Reported { get; init; }
 
-    /// <summary>The log that had been open in this process before; null when there was none.</summary>
+    /// <summary>The failed instance of this log that was previously open in this process, or null.</summary>
     internal PartitionLog? Failed { get; init; }
 
-    /// <summary>False while the term and the vote it starts from may not be durable yet.</summary>
+    /// <summary>False if the initial term and vote may not be durable yet.</summary>
     internal required bool IsOnRecord { get; init; }
 }

@@ -1,20 +1,20 @@
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// One item of a group's mailbox. Runs on the group's pump, so it may touch the group's state, and must not block.
-/// Queued at most once at a time (the mailbox links operations through themselves and allocates nothing).
+/// An item in a group's mailbox. It runs on the pump, so it may access the group's state and must not block. An instance may be queued only once at a
+/// time, because the mailbox is an intrusive list that does not allocate.
 /// </summary>
 internal abstract class ReplicaOperation
 {
     internal ReplicaOperation? Next { get; set; }
 
-    /// <summary>Does its work against <paramref name="replica"/>. Answers go through <see cref="RaftReplica.Defer"/>, never straight out.</summary>
+    /// <summary>Runs the operation on <paramref name="replica"/>. Invoke callbacks through <see cref="RaftReplica.Defer"/>, never directly.</summary>
     internal abstract void Execute(RaftReplica replica);
 
-    /// <summary>The group stopped before the operation ran; whoever waits has to be told.</summary>
+    /// <summary>Called instead of <c>Execute</c> if the replica has stopped. Must complete any waiting caller.</summary>
     internal abstract void Abandon(RaftReplica replica);
 
-    /// <summary>The operation threw, which has stopped the group. Requests that still wait for it are answered now.</summary>
+    /// <summary>Called after the operation threw and stopped the replica. Must complete any waiting caller.</summary>
     internal virtual void Threw(RaftReplica replica)
     {
     }

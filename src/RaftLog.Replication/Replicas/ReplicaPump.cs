@@ -3,12 +3,11 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Runs what is posted to a group, in order, on one thread at a time: the poster that finds the group free becomes its drainer, everyone else only
-/// leaves work behind.
+/// Runs a group's operations in order, on one thread at a time. A thread that posts to an idle pump drains the mailbox; other threads only enqueue.
 /// </summary>
 /// <remarks>
-/// Answers to clients are deferred until the pump has let go of the group. A drain is bounded, then handed to the thread pool, so that a busy group
-/// never keeps a socket thread.
+/// Responses to clients are deferred until the pump has released the group. After a bounded number of rounds, draining moves to the thread pool, so
+/// that a busy group never monopolizes a socket thread.
 /// </remarks>
 internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, int roundsMax)
 {
@@ -19,7 +18,7 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
     private List<IDeferred> _deferred = [];
     private int _thread;
 
-    /// <summary>Appends an operation, and runs what waits on this thread when the group is free.</summary>
+    /// <summary>Enqueues an operation, and drains the mailbox on this thread if the pump is idle.</summary>
     internal void Post(ReplicaOperation operation)
     {
         lock (_lock)
@@ -35,14 +34,14 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
         Drain();
     }
 
-    /// <summary>Queues an answer for after the round.</summary>
+    /// <summary>Queues a callback to run after the current round.</summary>
     internal void Defer(IDeferred answer)
     {
         CheckIsHere();
         _deferred.Add(answer);
     }
 
-    /// <summary>Breaks off what is done to a group's state by a thread that does not have it.</summary>
+    /// <summary>Throws unless the calling thread is running the pump.</summary>
     internal void CheckIsHere() => Invariant.Check(_thread == Environment.CurrentManagedThreadId);
 
     private void Drain()
@@ -56,7 +55,7 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
             _thread = 0;
             if (_deferred.Count == 0) continue;
 
-            // A quiet group is let go before its answers leave; a busy one keeps its drainer, and what answers post waits its turn.
+            // If the mailbox is empty, release the pump before the callbacks. Otherwise keep it, so operations posted by callbacks are queued.
             var answers = _deferred;
             _deferred = lists.Rent();
             var isReleased = TryRelease();
@@ -67,7 +66,7 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
         ThreadPool.UnsafeQueueUserWorkItem(static pump => pump.Drain(), this, preferLocal: false);
     }
 
-    /// <summary>Takes everything that waits, oldest first; when nothing does, gives up the drainer's role and returns null.</summary>
+    /// <summary>Dequeues all operations, oldest first. If there are none, releases the pump and returns null.</summary>
     private ReplicaOperation? TakeAllOrRelease()
     {
         lock (_lock)
@@ -79,7 +78,7 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
         }
     }
 
-    /// <summary>Gives up the drainer's role unless something waits; false means that the role is kept and must be handed on.</summary>
+    /// <summary>Releases the pump if the mailbox is empty. On false, the caller must keep draining or hand off to the thread pool.</summary>
     private bool TryRelease()
     {
         lock (_lock)

@@ -8,33 +8,37 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Opens a group's replica: log, hard state and state machine brought to the same point. A replica that the journal has never heard of is
-/// new and empty; one that it knows and whose log is gone is damaged, never new.
+/// Opens a replica and brings its log, hard state and state machine to a consistent point. A replica without a journal record is new and empty. A
+/// replica with a record but a missing log is treated as corrupt, never as new.
 /// </summary>
 /// <remarks>
-/// A corrupt log stays in use and is repaired when its end is intact (<see cref="DamageCare"/>). One that cannot be used or repaired is set aside if the others are a
-/// majority without it: the replica starts again with an empty log, under the same term and vote and under suspicion, so that it does not count as a clean
-/// vote until its leader has filled it again. If they are none, it stays as it is, and closed.
-/// A replica that was moved away and comes back is known, with an empty log that is to be filled: the journal kept its term, its vote and that.
+/// A corrupt log with an intact tail stays in use and is repaired (<see cref="DamageCare"/>). A log that cannot be used or repaired is quarantined if
+/// the other voters form a majority. The replica then restarts with an empty log and the same term and vote, and is suspect until its leader has
+/// refilled it. Without such a majority, the log stays closed and untouched.
+/// A replica that was reassigned away and returns is refilled from an empty log, because the journal kept its term, vote and refilling flag.
 /// </remarks>
 internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogger logger)
 {
-    /// <summary>The members that a leader has reported, or that were in force a moment ago: for a log that cannot say who they are.</summary>
+    /// <summary>The membership reported by a leader or known before reopening. Used if the log cannot provide it.</summary>
     internal ReportedMembers? Reported { get; init; }
 
     /// <summary>See <see cref="RestoredState.ElectionFloor"/>.</summary>
     internal LogPosition? ElectionFloor { get; init; }
 
-    /// <summary>True for a witness, which a broker keeps apart from any copy of the same partition.</summary>
+    /// <summary>True for a witness, which is stored separately from any full replica of the same partition.</summary>
     internal bool IsWitness { get; init; }
 
-    /// <summary>True when one that is not on record may have been forgotten, with all that it acknowledged.</summary>
+    /// <summary>
+    /// True if a replica without a journal record starts as a suspect, because a rollback may have erased its acknowledged entries.
+    /// </summary>
     internal bool DistrustsNew { get; init; }
 
-    /// <summary>The log of this replica that the disk has failed, or whose end it did not give back, closed by now; null when there was none in this process.</summary>
+    /// <summary>
+    /// This replica's previous, closed log instance, if it had a disk failure or an unreadable tail in this process; otherwise null.
+    /// </summary>
     /// <remarks>
-    /// It knows what had been synced, so less than that is damage. What was acknowledged from memory may have left the page cache, which nothing
-    /// would show: such a replica is suspect, as after a power cut, and also when another process opens it first.
+    /// That instance knows the fsynced position, so a shorter log counts as corrupt. Entries acknowledged from memory may have been silently dropped
+    /// from the page cache. Such a replica is therefore suspect, as after a power loss, even if the broker restarts before reopening it.
     /// </remarks>
     internal PartitionLog? Failed { get; init; }
 
@@ -58,7 +62,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             PrepareFolder(directory);
         }
 
-        // One that was open in this process before, or was moved away from here, may have voted a moment ago.
+        // A replica that was recently open in this process, or was reassigned away, may have a vote that is not durable yet.
         var isYoung = isKnown && (Failed is not null || foundDamage is not null || (replica.Flags & ReplicaFlags.Refilling) != 0);
         var isOnRecord = !isYoung || environment.Journal.IsSettled;
         var flagsOnRecord = replica.Flags;
@@ -66,7 +70,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         {
             replica = replica with { Flags = replica.Flags | ReplicaFlags.Suspect };
 
-            // The opening takes the mark of the failed sync away. A broker that runs does not wait for a journal that is stuck.
+            // Opening the log clears the failed-fsync marker, so persist the flag first. A running broker does not wait for a stalled journal.
             if (Failed is null || environment.Journal.IsSettled) PutSuspicionOnRecord(key);
         }
 
@@ -78,8 +82,8 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         var isRefilled = false;
         var damagedLog = new DamagedLog(RaftConfiguration.Create(voters), Reported, new Member(environment.Directory.NodeId, replica.ReplicaUuid));
 
-        // No election relies on the log of a refilling replica, so its leader may as well begin anew. A witness has no records, but a copy may need its vote to lead: what
-        // the disk may give back later is waited for.
+        // No election relies on a refilling replica's log, so its refill can simply restart. A witness has no records, but a full replica may need
+        // its vote, so its log is kept if the read error may be transient.
         var isWaitedFor = !IsWitness || recovered.Log.Damage is { Kind: DamageKind.UnreadableEnd };
         var beginsAnew = foundDamage is not null || !isWaitedFor || (replica.Flags & ReplicaFlags.Refilling) != 0;
         if (recovered.Log.Damage is { Kind: not (DamageKind.UnsupportedFormat or DamageKind.ForeignGroup) } refusal && recovered.HasSegments && !beginsAnew)
@@ -91,17 +95,17 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             replay = TryRestoreState(recovered, state, passedOver);
         }
 
-        // What a later release has written is sound, and waits for it. Anything else goes only once another replica leads.
+        // A log written by a later release is valid and is left for that release. Other logs are quarantined only once another replica leads.
         var mayBeFilled = recovered.Log.Damage is { Kind: not DamageKind.UnsupportedFormat } && (beginsAnew || damagedLog.MayBeFilled(recovered));
         var awaitsLeader = mayBeFilled && !beginsAnew && recovered.HasSegments;
         if (mayBeFilled && !awaitsLeader)
         {
-            var reason = recovered.Log.Damage!.ToString(); // or it would not have to be filled
+            var reason = recovered.Log.Damage!.ToString(); // mayBeFilled implies that Damage is set
             if (IsWitness) Log.WitnessBeginsAnew(logger, ReplicaFolders.NameOf(directory), reason);
             else Log.ReplicaQuarantined(logger, ReplicaFolders.NameOf(directory), reason);
             recovered.Log.Close();
 
-            // It would call the empty log damaged at the next start.
+            // Drop the checkpoint, which would make the empty log look corrupt at the next startup.
             environment.Checkpoint?.Forget(key, LogIndex.Zero);
             if (IsWitness) environment.Directory.MoveToTrash(directory);
             else environment.Directory.Quarantine(directory);
@@ -111,7 +115,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             (isRefilled, replay) = (true, new StateReplay(recovered.Log, state));
         }
 
-        // The disk may give back the rest when it is asked again.
+        // The read error may be transient, so fail and allow a retry.
         if (recovered.Log.Damage is { Kind: DamageKind.UnreadableEnd } unread && !awaitsLeader)
         {
             recovered.Log.Close();
@@ -138,7 +142,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         {
             if (tolerance == DamageTolerance.GivesUpEnd)
             {
-                // What vouches for the lost end is about to go, and with it every trace of what this replica may have acknowledged.
+                // Persist the suspect flag before dropping the checkpoint, which is the only evidence of the lost tail.
                 PutSuspicionOnRecord(key);
                 environment.Checkpoint?.Forget(key, LogIndex.Zero);
             }
@@ -151,14 +155,16 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         }
     }
 
-    /// <summary>Durably, before the log loses what the suspicion rests on: a crash in between must not leave a replica that is trusted. Blocks.</summary>
+    /// <summary>
+    /// Durably marks the replica as suspect. Call it before removing the evidence, so that a crash cannot leave the replica trusted. Blocks.
+    /// </summary>
     private void PutSuspicionOnRecord(RaftGroupId key)
     {
         environment.Journal.AddFlags(key, ReplicaFlags.Suspect);
         environment.Journal.MakeDurable();
     }
 
-    /// <summary>What the logs of a broker share.</summary>
+    /// <summary>Creates the services shared by a broker's logs.</summary>
     internal static LogServices ServicesOf(ReplicationEnvironment environment) =>
         new(environment.Flusher, environment.Payloads, environment.TailBudget, environment.Checkpoint, environment.Directory.Folders)
         {
@@ -167,8 +173,8 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         };
 
     /// <summary>
-    /// What the log is known to have had durably. One that is being filled is not held to what the start of the process read: it may have been
-    /// moved away since, and have come back empty.
+    /// Returns the position up to which the log is known to be durable. A refilling replica ignores the startup checkpoint, because it may since have
+    /// been reassigned away and returned empty.
     /// </summary>
     private LogCheckpoint? LastSynced(RaftGroupId key, in JournaledReplica replica)
     {
@@ -176,7 +182,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         return (replica.Flags & ReplicaFlags.Refilling) == 0 && environment.Checkpoints.TryGetValue(key, out var known) ? known : null;
     }
 
-    /// <summary>Here and not with the first entry: the names of all partitions that are opened together become durable together.</summary>
+    /// <summary>Creates the directory now instead of at the first append, so that partitions opened together share a directory fsync.</summary>
     private void PrepareFolder(string directory)
     {
         try
@@ -185,11 +191,13 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         }
         catch (DiskException)
         {
-            // The first write makes it, and waits for room when there is none.
+            // The first write creates the directory instead, waiting for disk space if necessary.
         }
     }
 
-    /// <summary>Listed and absent means damaged: a blank replica under an old identity would vote away what it once acknowledged.</summary>
+    /// <summary>
+    /// True if the journal lists a log that is missing. An empty replica with its old identity could elect a leader that lacks acknowledged entries.
+    /// </summary>
     private static bool IsGone(RecoveredLog recovered, in JournaledReplica replica) =>
         (replica.Flags & (ReplicaFlags.HasLog | ReplicaFlags.Refilling)) == ReplicaFlags.HasLog
         && !MayHaveLostAll(recovered, replica)
@@ -198,15 +206,15 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         && recovered.LatestSnapshot is null;
 
     /// <summary>
-    /// A suspect may have lost every entry: in memory mode by a power cut, otherwise with the end of its log. Then it gets refilled. The segment that they were
-    /// in is still there, since its name and header are durable before the first of them.
+    /// A suspect may have lost every entry, through a power loss in memory mode or a dropped log tail, and is then refilled. Its segment file must
+    /// still exist, because the file name and header are durable before the first entry.
     /// </summary>
     private static bool MayHaveLostAll(RecoveredLog recovered, in JournaledReplica replica) =>
         recovered.HasSegments && (recovered.HasGivenUpEnd || (replica.Flags & ReplicaFlags.Suspect) != 0);
 
     /// <summary>
-    /// A data directory that was copied while its broker ran may have a log that is newer than the journal. That a vote is forgotten does no harm: a
-    /// suspect's does not count.
+    /// A data directory copied from a running broker may have a log that is newer than its journal. The lost vote is harmless, because a suspect's
+    /// vote does not count toward a majority.
     /// </summary>
     private static bool IsAheadOfItsVotes(PartitionLog log, in JournaledReplica replica) =>
         (replica.Flags & ReplicaFlags.Suspect) != 0 && log.Damage is null && log.LastTerm > replica.Term;
@@ -214,7 +222,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     private static LogDamage Gone(string directory) => new(
         DamageKind.Missing, directory, 0, new LogIndex(1), "the log is gone, although this node has written it; restore the folder, or delete the topic");
 
-    /// <summary>Recovery does not read what a checkpoint covers, so its corruption shows here. The log is then refused.</summary>
+    /// <summary>Recovery skips checkpointed data, so corruption there first appears during this replay. The log is then marked corrupt.</summary>
     private static StateReplay TryRestoreState(RecoveredLog recovered, IReplicatedState state, List<LogDamage> passedOver)
     {
         var replay = new StateReplay(recovered.Log, state);
@@ -251,13 +259,16 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         };
     }
 
-    /// <summary>The only voter has nobody to be compared with, though what it may have lost from memory is told when it leads.</summary>
+    /// <summary>
+    /// A sole voter has no peer to compare with, so it ignores the suspect flag, except in memory mode, where the possible loss is logged on
+    /// election.
+    /// </summary>
     private bool IsSuspect(ReplicaFlags flags, RecoveredLog recovered, RaftConfiguration inForce) => recovered.HasGivenUpEnd
         || ((flags & ReplicaFlags.Suspect) != 0 && (IsWitness || inForce.HasOthersThan(environment.Directory.NodeId) || (flags & ReplicaFlags.MemoryDurability) != 0));
 
     /// <summary>
-    /// A suspect whose log does not know of somebody's joining would help former members to elect a leader without those who have taken their places. Null when
-    /// it knows of all that was reported.
+    /// Returns the index of a reported voter addition that a suspect's log lacks, or null. Such a replica could otherwise help former members elect a
+    /// leader without their replacements.
     /// </summary>
     private LogIndex? MissedConfiguration(ReplicaFlags flags, RecoveredLog recovered, RaftConfiguration inForce)
     {
@@ -275,7 +286,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             if (!RaftConfiguration.TryRead(entry.Bytes.Span, out var configuration) || configuration is null)
                 throw new InvalidDataException($"The configuration at index {entry.Index} cannot be read by this version of RaftLog.");
             if (entry.Index <= boundary) atBoundary = configuration;
-            else if (recovered.Log.Damage is null) later.Add((entry.Index, configuration)); // one that is closed has no entries
+            else if (recovered.Log.Damage is null) later.Add((entry.Index, configuration)); // a closed log has no entries
         }
 
         return (atBoundary, later);

@@ -2,34 +2,34 @@ using RaftLog.Raft;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>How one group is run.</summary>
+/// <summary>The runtime settings of one replica.</summary>
 internal sealed record ReplicaSettings
 {
     /// <summary>The core's options.</summary>
     internal required RaftOptions Raft { get; init; }
 
-    /// <summary>A leader that has had nothing to do for this many ticks offers its followers to sleep.</summary>
+    /// <summary>The idle ticks after which a leader offers to quiesce the group.</summary>
     internal int SleepAfterTicks { get; init; } = int.MaxValue;
 
     /// <summary>The campaigns of a lost broker's groups begin within this many ticks; at least 1.</summary>
     internal int CampaignSpreadTicks { get; init; } = 1;
 
-    /// <summary>How long a survivor gives the one before it, in ticks.</summary>
+    /// <summary>The delay between the campaigns of successive surviving replicas, in ticks.</summary>
     internal int CampaignTurnTicks { get; init; } = 3;
 
-    /// <summary>How often a leader looks whether another is preferred, in ticks; at least 1.</summary>
+    /// <summary>The interval between preferred-leader checks, in ticks; at least 1.</summary>
     internal int RebalanceTicks { get; init; } = 100;
 
     /// <summary>See <see cref="ReplicationOptions.PreferredLeaderDeferralMax"/>.</summary>
     internal long DeferralTicksMax { get; init; }
 
-    /// <summary>How many bytes are appended at most before the state is saved again.</summary>
+    /// <summary>The number of appended bytes after which the state is saved again.</summary>
     internal long StateIntervalBytes { get; init; } = 64 << 20;
 
-    /// <summary>How this broker runs a group.</summary>
+    /// <summary>Derives the settings from the broker's options.</summary>
     /// <param name="environment">The broker.</param>
     /// <param name="acksFromMemory">See <see cref="AcksFromMemory"/>.</param>
-    /// <param name="isReadEverywhere">True when followers read the state as well, and so have to hear of commits at once.</param>
+    /// <param name="isReadEverywhere">True if followers also read the state, and so must learn of commits immediately.</param>
     internal static ReplicaSettings Of(ReplicationEnvironment environment, bool acksFromMemory, bool isReadEverywhere = false)
     {
         var options = environment.Options;
@@ -44,8 +44,8 @@ internal sealed record ReplicaSettings
                 MaxUncommittedBytes = options.UncommittedBytesMax,
                 AnnounceCommits = isReadEverywhere,
 
-                // Reads ask a quorum instead of relying on a lease. So a restarted replica may vote at once, and nothing has to wait for a broker
-                // that is known to be gone.
+                // Reads use a quorum round trip instead of a lease. A restarted replica may therefore vote immediately, and elections need not wait
+                // for a dead broker's lease.
                 LeaseReads = false,
             }),
             RebalanceTicks = Math.Max(1, (int)(options.LeaderRebalanceInterval / options.TickInterval)),
@@ -58,6 +58,6 @@ internal sealed record ReplicaSettings
         };
     }
 
-    /// <summary>True when the group acknowledges from the page cache (<c>quorum-memory</c>), which the journal notes.</summary>
+    /// <summary>True if the group acknowledges from the page cache (<c>quorum-memory</c>). Recorded in the state journal.</summary>
     internal bool AcksFromMemory { get; init; }
 }

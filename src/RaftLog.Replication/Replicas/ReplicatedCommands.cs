@@ -5,20 +5,20 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Runs decisions against a group's state machine, and answers each when what it wrote, or else what it read, is committed. For the pump only, unless
-/// a member says otherwise.
+/// Runs commands against a group's state machine, and completes each when the state it wrote or read is committed. Used only on the pump unless
+/// noted.
 /// </summary>
 internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
 {
     private readonly Queue<ParkedDecision> _parked = new();
 
-    /// <summary>True when nobody waits.</summary>
+    /// <summary>True if no command is pending.</summary>
     internal bool MayRest => _parked.Count == 0;
 
-    /// <summary>Has a decision made; any thread.</summary>
+    /// <summary>Submits a command. Thread-safe.</summary>
     internal void Submit(ReplicatedCommand decision) => replica.Post(new DecisionOperation(this, decision));
 
-    /// <summary>More is committed than before.</summary>
+    /// <summary>Completes the commands that are now committed.</summary>
     internal void Complete()
     {
         while (_parked.TryPeek(out var parked) && parked.Index <= log.CommitIndex)
@@ -28,7 +28,7 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
         }
     }
 
-    /// <summary>What was decided and not committed will not be by this leader.</summary>
+    /// <summary>Fails all uncommitted commands.</summary>
     internal void Fail(CommandOutcome outcome)
     {
         while (_parked.TryDequeue(out var parked)) Answer(parked.Decision, outcome);
@@ -56,7 +56,7 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
             return;
         }
 
-        // Without a command the answer still depends on what was read, which may not be committed yet.
+        // Even a read-only result must wait, because the state it read may be uncommitted.
         if (log.ReplayedIndex <= log.CommitIndex) Answer(decision, CommandOutcome.Committed);
         else _parked.Enqueue(new ParkedDecision(log.ReplayedIndex, decision));
     }
@@ -77,7 +77,7 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
         internal override void Abandon(RaftReplica replica) =>
             decisions.Answer(decision, replica.Health == PartitionHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError);
 
-        // Only deciding and proposing throw, and both come before any answer.
+        // Only Decide and Propose throw, and both run before the command is completed.
         internal override void Threw(RaftReplica replica) => Abandon(replica);
     }
 }

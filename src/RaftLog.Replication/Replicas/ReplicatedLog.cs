@@ -7,12 +7,12 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// A replica's log together with the state machine that is replayed from it: what is appended is in the state at once, what is truncated is taken
-/// back, and what is committed may be shown. For the pump only.
+/// Keeps a replica's log and state machine in step. Appended entries are applied immediately, truncated entries are rolled back, and committed
+/// entries become visible. Used only on the pump.
 /// </summary>
 internal sealed class ReplicatedLog
 {
-    /// <summary>At an orderly end this part of the usual interval is enough: thousands of idle partitions have nothing to write.</summary>
+    /// <summary>A clean shutdown saves the state after the usual byte interval divided by this number, so idle partitions write nothing.</summary>
     private const int StateIntervalParts = 64;
 
     private readonly PartitionLog _log;
@@ -24,10 +24,10 @@ internal sealed class ReplicatedLog
     private readonly Queue<AppendedEntry> _uncommitted = new();
     private LogIndex _replayedIndex;
 
-    // From here on the offset of each entry is known. A commit before it does not tell how far consumers may read.
+    // Entry offsets are tracked starting at this index. A lower commit index does not determine the high watermark.
     private LogIndex _recoveredEnd;
 
-    // Appended since the state was last saved, or written into a snapshot.
+    // Bytes appended since the last saved state or snapshot.
     private long _bytesSinceState;
 
     internal ReplicatedLog(RecoveredReplica recovered, IReplicatedState state, RaftNode node, TimeProvider time, long stateIntervalBytes)
@@ -43,19 +43,18 @@ internal sealed class ReplicatedLog
     /// <summary>The last committed entry.</summary>
     internal LogIndex CommitIndex { get; private set; }
 
-    /// <summary>The exclusive end of what is known to be committed.</summary>
+    /// <summary>The exclusive end of the offsets known to be committed.</summary>
     internal Offset HighWatermark { get; private set; }
 
-    /// <summary>False after a start, until a commit says how far consumers may read.</summary>
+    /// <summary>False after startup, until a commit establishes the high watermark.</summary>
     internal bool KnowsHighWatermark => _recoveredEnd <= CommitIndex;
 
     /// <summary>
-    /// True from <see cref="ResetTo"/> until <see cref="ReplacementIsDurable"/>: the log is empty behind a snapshot, and a crash may still take that
-    /// back.
+    /// True from <see cref="ResetTo"/> until <see cref="ReplacementIsDurable"/>, while a crash could still undo the reset to a snapshot.
     /// </summary>
     internal bool IsBeingReplaced { get; private set; }
 
-    /// <summary>What the state rests on; a leader's proposals are in it before they are in the log.</summary>
+    /// <summary>The last index applied to the state. A leader's proposals are applied before they reach the log.</summary>
     internal LogIndex ReplayedIndex => _replayedIndex;
 
     /// <summary>See <see cref="IReplicatedState.CleanedByAll"/>.</summary>
@@ -63,7 +62,7 @@ internal sealed class ReplicatedLog
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Takes a leader's proposal into the state, so that the next decision of the same round sees it.</summary>
+    /// <summary>Applies an entry to the state. A leader does this when proposing, so that the next command in the round sees it.</summary>
     internal void Replay(in LogEntry entry)
     {
         _state.Replay(entry, entry.PayloadSpan);
@@ -74,7 +73,7 @@ internal sealed class ReplicatedLog
     {
         var start = 0;
 
-        // Segments are as old as this replica made them. By their own time, old entries would each seem far from the segment that was just begun.
+        // Segment age uses the local clock. The append times of old entries would be far from a new segment's creation time.
         var nowMs = entries.IsEmpty ? 0 : NowMs;
         for (var i = 0; i < entries.Length; i++)
         {
@@ -106,12 +105,12 @@ internal sealed class ReplicatedLog
         if (start < entries.Length) _log.Append(entries[start..]);
     }
 
-    /// <summary>True when an entry that is about to be proposed belongs into another segment.</summary>
-    /// <param name="kind">Its kind.</param>
-    /// <param name="payload">Its payload.</param>
-    /// <param name="bytesBefore">What was proposed before it and is not in the log yet.</param>
-    /// <param name="nowMs">Its append time.</param>
-    /// <param name="freesTheLog">True when that segment is to stand for all before it.</param>
+    /// <summary>True if the segment must be rolled before an entry is proposed.</summary>
+    /// <param name="kind">The entry's kind.</param>
+    /// <param name="payload">The entry's payload.</param>
+    /// <param name="bytesBefore">The size of earlier proposals that are not in the log yet.</param>
+    /// <param name="nowMs">The entry's append time.</param>
+    /// <param name="freesTheLog">True if the new segment allows all earlier segments to be deleted.</param>
     internal bool IsFullFor(EntryKind kind, Payload? payload, long bytesBefore, long nowMs, out bool freesTheLog)
     {
         var bytes = payload is null ? default : payload.Span;
@@ -120,9 +119,9 @@ internal sealed class ReplicatedLog
     }
 
     /// <summary>
-    /// Begins another segment. Each snapshot is preceded by at least as many bytes of log, so that all of them together never take more than
-    /// what they describe: where many producers wrote and little is written since, most segments have none. Those of a compacted log all have
-    /// one, and lose it when they are merged.
+    /// Starts a new segment. A snapshot is written only after at least its size in log bytes, so snapshots never take more space than the log. With
+    /// many producers and few writes, most segments therefore have none. In a compacted log every segment gets a snapshot, which is dropped when
+    /// segments are merged.
     /// </summary>
     internal void Roll(bool freesTheLog)
     {
@@ -136,7 +135,7 @@ internal sealed class ReplicatedLog
         var snapshot = new ArrayBufferWriter<byte>();
         _state.WriteSnapshot(snapshot);
 
-        // A configuration that is appended only after the roll is none of the snapshot's; the log then knows those before it.
+        // Exclude a configuration that will be appended after the roll. The log then supplies the earlier configurations.
         ConfigurationEntry? configuration = _node.ConfigurationIndex > _log.LastIndex
             ? null
             : new ConfigurationEntry(_node.ConfigurationIndex, _node.Configuration.ToBytes());
@@ -145,8 +144,8 @@ internal sealed class ReplicatedLog
     }
 
     /// <param name="from">The first index to drop.</param>
-    /// <param name="replacements">What takes their place: the first says at which offset the log ends.</param>
-    /// <param name="cleanedEnd">How far this log is known to be compacted.</param>
+    /// <param name="replacements">The replacement entries. The first one's base offset is the new log end offset.</param>
+    /// <param name="cleanedEnd">The offset up to which this log is known to be compacted.</param>
     internal void Truncate(LogIndex from, ReadOnlySpan<LogEntry> replacements, Offset cleanedEnd)
     {
         RequireUncompacted(from, replacements, Offset.Max(cleanedEnd, _state.CompactionEnd));
@@ -175,12 +174,12 @@ internal sealed class ReplicatedLog
             else _uncommitted.Enqueue(new AppendedEntry(_recoveredEnd, _log.EndOffset));
         }
 
-        // Rare, and short: what is read lies after the newest snapshot, mostly in the page cache.
+        // This blocking read is rare and short: it covers only entries after the newest snapshot, mostly in the page cache.
         _replay.RestoreAfterTruncation();
         (_replayedIndex, _bytesSinceState) = (_log.LastIndex, _replay.BytesReplayed);
     }
 
-    /// <summary>Everything up to <paramref name="index"/> (inclusive) is committed.</summary>
+    /// <summary>Advances the commit index to <paramref name="index"/> and updates the high watermark.</summary>
     internal void Commit(LogIndex index)
     {
         Invariant.Check(index <= _log.LastIndex);
@@ -195,10 +194,10 @@ internal sealed class ReplicatedLog
         _state.Committed(index);
     }
 
-    /// <summary>Takes a leader's snapshot in place of all there is; what is in it counts as committed with the next <see cref="Commit"/>.</summary>
+    /// <summary>Replaces the log and state with a leader's snapshot. Its contents count as committed at the next <see cref="Commit"/>.</summary>
     internal void ResetTo(LogSnapshot snapshot)
     {
-        // A witness needs the terms alone.
+        // A witness needs only the terms.
         if (_log.Group.IsForWitness) snapshot = snapshot with { State = default };
         _log.ResetTo(snapshot, NowMs);
         _state.Restore(snapshot.LastIndex, snapshot.State.Span);
@@ -210,10 +209,10 @@ internal sealed class ReplicatedLog
     internal void ReplacementIsDurable() => IsBeingReplaced = false;
 
     /// <summary>
-    /// The state to save between two rolls, null when that is not due: a replica that is opened again, or truncates, reads its log from there on, and
-    /// not from where a segment of a gigabyte began.
+    /// Returns the state to save between segment rolls, or null if no save is due. Reopening and truncation replay from the saved state instead of
+    /// from the start of a large segment.
     /// </summary>
-    /// <param name="isEnd">True for the last thing a group does in an orderly end.</param>
+    /// <param name="isEnd">True during a clean shutdown.</param>
     internal LogSnapshot? TakeDueState(bool isEnd = false)
     {
         if (_bytesSinceState < Math.Max(isEnd ? _stateIntervalBytes / StateIntervalParts : _stateIntervalBytes, _state.SnapshotBytes)) return null;
@@ -225,8 +224,8 @@ internal sealed class ReplicatedLog
     }
 
     /// <summary>
-    /// Only committed entries are compacted, so a leader that contradicts one was elected after a loss (ADR 0006). It may still have records that went here
-    /// for the sake of those that are lost: no part of this log is its log.
+    /// Throws if a truncation reaches compacted entries. Only committed entries are compacted, so such a leader was elected after data loss (ADR
+    /// 0006). It may still have records that were removed here because now-lost records superseded them, so no prefix of this log can be reused.
     /// </summary>
     private void RequireUncompacted(LogIndex from, ReadOnlySpan<LogEntry> replacements, Offset compactedEnd)
     {
@@ -246,7 +245,7 @@ internal sealed class ReplicatedLog
         return _log.ReadEntries(index, index, 1, lease) == LogReadStatus.Hit ? lease.Entries[0].BaseOffset : _log.EndOffset;
     }
 
-    /// <summary>True when all that is before an entry may go for it, and takes more room than the snapshot that would take its place.</summary>
+    /// <summary>True if the entry trims the whole log, and the log is at least as large as the snapshot that would replace it.</summary>
     private bool FreesTheLog(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
         _state.ForgetsAll(kind, payload, endOffset) && _log.Bytes >= _state.SnapshotBytes;
 

@@ -10,7 +10,7 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>What all groups of one broker share.</summary>
+/// <summary>The services and state shared by all replicas of a broker.</summary>
 internal sealed class ReplicationServices(ReplicationOptions options)
 {
     private volatile bool _refusesWrites;
@@ -28,21 +28,21 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     /// <summary>See <see cref="ReplicationOptions.DrainRoundsMax"/>.</summary>
     internal int DrainRoundsMax { get; } = options.DrainRoundsMax;
 
-    /// <summary>Where snapshots are read and written.</summary>
+    /// <summary>Runs blocking I/O, such as snapshot reads and writes.</summary>
     internal required IIoScheduler Io { get; init; }
 
     internal required IRandom Random { get; init; }
 
     internal required TimeProvider Time { get; init; }
 
-    /// <summary>What records grow old by.</summary>
+    /// <summary>The clock that determines record age.</summary>
     internal required TimeProvider Calendar { get; init; }
 
     internal required PayloadPool Payloads { get; init; }
 
     internal required ILogger Logger { get; init; }
 
-    /// <summary>Hand-overs under way at a time at most, over all groups.</summary>
+    /// <summary>The maximum number of concurrent leadership transfers on this broker.</summary>
     internal int HandoversMax { get; } = options.HandoversMax;
 
     /// <summary>Bytes that the leaders have appended and not both committed and written.</summary>
@@ -59,7 +59,7 @@ internal sealed class ReplicationServices(ReplicationOptions options)
 
     internal void UseDiskSpace(long bytes) => Interlocked.Add(ref _diskHeadroom, -bytes);
 
-    /// <summary>What the leaders here may send per tick to learners that are behind, all together, in bytes.</summary>
+    /// <summary>The total bytes per tick that local leaders may send to lagging learners.</summary>
     internal long CatchUpBytesPerTick
     {
         get => Volatile.Read(ref _catchUpBytesPerTick);
@@ -68,13 +68,13 @@ internal sealed class ReplicationServices(ReplicationOptions options)
 
     internal DeferredListPool DeferredLists { get; } = new();
 
-    /// <summary>Who counts what happens.</summary>
+    /// <summary>Receives events for metrics.</summary>
     internal IReplicationObserver? Observer { get; init; }
 
-    /// <summary>Has a damaged replica opened anew, on a thread that may block.</summary>
+    /// <summary>Schedules a corrupt replica to be reopened for a refill, on an I/O thread.</summary>
     internal required Action<RaftReplica, LogDamage> Refill { get; init; }
 
-    /// <summary>Has a replica that the disk has failed opened anew, after a pause.</summary>
+    /// <summary>Schedules a replica to be reopened after a disk failure, with backoff.</summary>
     internal required Action<RaftReplica> ReopenLater { get; init; }
 
     /// <summary>Opens a stopped replica again on the calling thread. Blocks.</summary>
@@ -82,50 +82,48 @@ internal sealed class ReplicationServices(ReplicationOptions options)
 
     internal required DataDirectory Directory { get; init; }
 
-    /// <summary>How much snapshot state may be held to be sent.</summary>
+    /// <summary>The memory budget for outgoing snapshots.</summary>
     internal SnapshotBudget Outgoing { get; } = new(options.OutgoingSnapshotBytesMax);
 
-    /// <summary>Which brokers live, and who sleeps.</summary>
+    /// <summary>Tracks broker liveness and quiesced groups.</summary>
     internal required PeerWatch Watch { get; init; }
 
-    /// <summary>Who compacts logs.</summary>
     internal required Cleaner Cleaner { get; init; }
 
-    /// <summary>Who gets ticks.</summary>
+    /// <summary>The replicas that get ticks.</summary>
     internal AwakeReplicas Awake { get; } = new();
 
-    /// <summary>What leaders have to tell the controller.</summary>
+    /// <summary>The pending leader reports for the controller.</summary>
     internal ReportBook Reports { get; } = new();
 
-    /// <summary>How far followers are behind.</summary>
     internal FollowerLags Lags { get; } = new();
 
-    /// <summary>What was refused in the name of partitions that are not open yet.</summary>
+    /// <summary>The batches rejected because their partition was not open yet.</summary>
     internal required UnopenedRefusals Unopened { get; init; }
 
-    /// <summary>True while the disk has less room than the reserve: produces are refused before the disk is really full.</summary>
+    /// <summary>True while free disk space is below the minimum, so that produces are rejected before the disk is full.</summary>
     internal bool RefusesWrites
     {
         get => _refusesWrites;
         set => _refusesWrites = value;
     }
 
-    /// <summary>True once the broker is about to stop: leaders hand over, nobody campaigns.</summary>
+    /// <summary>True once the broker is about to stop. Leaders transfer leadership, and replicas stop campaigning.</summary>
     internal bool IsDraining
     {
         get => _isDraining;
         set => _isDraining = value;
     }
 
-    /// <summary>One group's share of what learners may be sent, in bytes per tick; at least 1.</summary>
+    /// <summary>One group's share of the learner bandwidth, in bytes per tick; at least 1.</summary>
     internal long LearnerBytesPerTick => Math.Max(1, CatchUpBytesPerTick / Math.Max(1, Volatile.Read(ref _moves)));
 
-    /// <summary>How many groups led here are being moved.</summary>
+    /// <summary>The number of locally led groups that are being reassigned.</summary>
     internal int Moves => Volatile.Read(ref _moves);
 
     internal void CountMove(int change) => Interlocked.Add(ref _moves, change);
 
-    /// <summary>False when too many leaders hand over already; true is to be followed by <see cref="EndHandover"/>.</summary>
+    /// <summary>Returns false if too many leadership transfers are in progress. After true, the caller must call <see cref="EndHandover"/>.</summary>
     internal bool TryBeginHandover()
     {
         if (Interlocked.Increment(ref _handovers) <= HandoversMax) return true;
@@ -135,7 +133,9 @@ internal sealed class ReplicationServices(ReplicationOptions options)
 
     internal void EndHandover() => Interlocked.Decrement(ref _handovers);
 
-    /// <summary>False after the wall clock jumped against the monotonic one, until <see cref="ClockGuard"/> trusts it again: nothing is deleted by age.</summary>
+    /// <summary>
+    /// False from a wall-clock jump until <see cref="ClockGuard"/> trusts the clock again. Age-based deletion is suspended while false.
+    /// </summary>
     internal bool IsClockTrusted
     {
         get => !_isClockUntrusted;

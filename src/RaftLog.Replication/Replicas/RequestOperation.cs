@@ -2,7 +2,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Asks the core for something that only a leader can begin.</summary>
+/// <summary>Runs a leader-only request on the Raft core.</summary>
 internal sealed class RequestOperation(Func<RaftReplica, ProposeResult> request) : ReplicaOperation
 {
     private readonly TaskCompletionSource<ProposeResult> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);

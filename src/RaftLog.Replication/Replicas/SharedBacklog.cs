@@ -1,6 +1,6 @@
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>A bound on the bytes that all groups of a broker have waiting, under which a stalled group cannot block the others. Thread-safe.</summary>
+/// <summary>Limits the pending bytes of all groups on a broker, without letting a stalled group block the others. Thread-safe.</summary>
 internal sealed class SharedBacklog(long bytesMax)
 {
     private const int SmallBytesMax = 16 << 10;

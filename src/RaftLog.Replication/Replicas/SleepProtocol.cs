@@ -6,8 +6,8 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Falling asleep and waking (ADR 0010). The leader offers, its followers sleep and say so, then it sleeps itself. Any operation that asks
-/// something of the core wakes it; at the end of the round the <see cref="Peers.PeerWatch"/> is told, and a follower tells its leader.
+/// Quiesces and wakes a group (ADR 0010). The leader sends an offer, the followers quiesce and confirm, and then the leader quiesces. Any input to
+/// the core wakes the replica. At the end of that round it notifies the <see cref="Peers.PeerWatch"/>, and a follower also notifies its leader.
 /// </summary>
 internal sealed class SleepProtocol(RaftReplica replica, ReplicationServices services)
 {
@@ -21,27 +21,27 @@ internal sealed class SleepProtocol(RaftReplica replica, ReplicationServices ser
     private int _idleTicks;
     private int _ticksSinceHeartbeat;
 
-    /// <summary>A leader's broker offers to sleep; any thread.</summary>
+    /// <summary>Handles a leader's offer to quiesce. Thread-safe.</summary>
     internal void Offered(NodeId from, Guid incarnation, in SleepTie tie) => replica.Post(new OfferedOperation(this, from, incarnation, tie));
 
-    /// <summary>A follower's replica sleeps; any thread.</summary>
+    /// <summary>Handles a follower's confirmation that it has quiesced. Thread-safe.</summary>
     internal void Agreed(NodeId from, in SleepTie tie) => replica.Post(new AgreedOperation(this, from, tie));
 
-    /// <summary>A follower's replica that slept is awake; any thread.</summary>
+    /// <summary>Handles a follower's notice that it has woken. Thread-safe.</summary>
     internal void FollowerWoke(in SleepTie tie) => replica.Post(new FollowerWokeOperation(this, tie));
 
-    /// <summary>The watch ends the nap of this number; any thread.</summary>
+    /// <summary>Wakes the replica if it is still in the quiescent period numbered <c>nap</c>. Thread-safe.</summary>
     internal void WakeUp(long nap, SleepWakeCause cause) => replica.Post(new WakeUpOperation(this, nap, cause));
 
-    /// <summary>A tick begins; pump only, as all that follows.</summary>
+    /// <summary>Called at the start of a tick. This and the following members are used only on the pump.</summary>
     internal void TickBegan() => _ticksSinceHeartbeat++;
 
-    /// <summary>A heartbeat leaves: its answers would wake this replica again.</summary>
+    /// <summary>Cancels the offer when a heartbeat is sent, because the responses would wake this replica again.</summary>
     internal void HeartbeatLeaves() => (_ticksSinceHeartbeat, _offer) = (0, null);
 
     /// <summary>
-    /// At the end of a tick. Offers midway between two heartbeats: the answers to the last one are in, which would wake this replica again, and the
-    /// next one, which would wake the followers, is yet to come.
+    /// Called at the end of a tick. Offers to quiesce midway between heartbeats: after the last heartbeat's responses, which would wake the leader,
+    /// and before the next heartbeat, which would wake the followers.
     /// </summary>
     internal void TickEnded()
     {
@@ -62,7 +62,7 @@ internal sealed class SleepProtocol(RaftReplica replica, ReplicationServices ser
         }
     }
 
-    /// <summary>At the end of each round: whatever woke the replica in it, those who count on its sleep hear of it.</summary>
+    /// <summary>Notifies the <c>PeerWatch</c> and the leader if the replica woke during this pump round.</summary>
     internal void RoundEnded()
     {
         if (!_isTied || (_node.IsAsleep && replica.Health < PartitionHealth.Failed)) return;
@@ -70,7 +70,7 @@ internal sealed class SleepProtocol(RaftReplica replica, ReplicationServices ser
         _idleTicks = 0;
         services.Watch.Forget(replica.Id);
 
-        // A stopped replica says so, too. Otherwise its leader would go on counting on it.
+        // A failed replica also notifies its leader, which would otherwise keep counting on it.
         if (!_tiedTo.IsNone && replica.Health != PartitionHealth.Closed) services.Transport.SendSleep(_tiedTo, SleepStep.Woke, _tie);
     }
 
@@ -91,8 +91,8 @@ internal sealed class SleepProtocol(RaftReplica replica, ReplicationServices ser
     }
 
     /// <summary>
-    /// All members whose brokers live have to agree, and they have to be a quorum, so that enough of them notice when the leader is gone. The core has to
-    /// have heard them, too: one that it takes for lost, because its broker has only just come back, would stay out of sync for as long as the group sleeps.
+    /// Quiesces the leader once all members on live brokers have agreed. They must form a quorum, so that enough replicas notice a leader failure.
+    /// The core must also see them as active; otherwise a member whose broker just returned would stay out of the ISR until the group wakes.
     /// </summary>
     private void SleepAsLeader(NodeId from, in SleepTie tie)
     {

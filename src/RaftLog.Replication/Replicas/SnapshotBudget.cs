@@ -1,13 +1,13 @@
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>Bounds the snapshot bytes that all leaders of a broker hold in memory to send. One is always let in, however large. Thread-safe.</summary>
+/// <summary>Limits the memory that a broker's leaders use for outgoing snapshots. One snapshot of any size is always allowed. Thread-safe.</summary>
 internal sealed class SnapshotBudget(long bytesMax)
 {
     private long _taken;
 
     internal long Taken => Interlocked.Read(ref _taken);
 
-    /// <summary>True when the bytes may be held; they are to be returned.</summary>
+    /// <summary>Tries to reserve bytes. After success, the caller must release them with <c>Return</c>.</summary>
     internal bool TryTake(long bytes)
     {
         var before = Interlocked.Read(ref _taken);

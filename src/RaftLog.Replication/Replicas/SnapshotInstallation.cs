@@ -7,8 +7,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Snapshots that arrive (Raft §7): gathers a leader's, and puts it in the place of this replica's log. Written and read on I/O threads, which post
-/// what became of it. For the pump only.
+/// Receives a leader's snapshot and replaces this replica's log with it (Raft §7). File access runs on I/O threads, which post their results. Used
+/// only on the pump.
 /// </summary>
 internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServices services, IncomingSnapshot incoming, ReplicatedLog log)
 {
@@ -17,7 +17,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
     private readonly Queue<IIoJob> _jobs = new();
     private SnapshotDescriptor? _installing;
 
-    /// <summary>True when nothing arrives.</summary>
+    /// <summary>True if no snapshot is being written or installed.</summary>
     internal bool MayRest => _installing is null && _jobs.Count == 0;
 
     internal void Write(ReadOnlySpan<SnapshotChunk> chunks)
@@ -29,10 +29,10 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
         }
     }
 
-    /// <summary>All of it is written: it is to take the log's place.</summary>
+    /// <summary>Starts installing a fully written snapshot.</summary>
     internal void Install(SnapshotDescriptor snapshot) => Run(new CompleteJob(this, replica, snapshot));
 
-    /// <summary>The log is empty behind the snapshot, durably.</summary>
+    /// <summary>Completes the install once the log reset is durable.</summary>
     internal void Finish()
     {
         var snapshot = _installing!;
@@ -43,7 +43,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
         replica.Commit(snapshot.LastIndex);
     }
 
-    /// <summary>One at a time, in order, whatever the number of I/O threads.</summary>
+    /// <summary>Runs jobs one at a time and in order, regardless of the number of I/O threads.</summary>
     private void Run(IIoJob job)
     {
         _jobs.Enqueue(job);
@@ -52,7 +52,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
 
     private void RunNext()
     {
-        // A refused job is as a disk that fails: it is tried again with the next tick of the leader's retries.
+        // Treat a full I/O queue like a disk failure. The leader retries the transfer.
         while (_jobs.TryPeek(out var job) && !services.Io.TryRun(job))
         {
             _jobs.Dequeue();
@@ -99,7 +99,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
             }
             catch (DiskException)
             {
-                // The leader begins again; a disk that stays broken shows in the log.
+                // The leader restarts the transfer. Log writes detect a persistent disk failure.
             }
 
             owner.Post(this);
@@ -134,7 +134,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
             }
             catch (DiskException)
             {
-                // As a snapshot that did not arrive whole.
+                // Treated as an incomplete snapshot.
             }
 
             owner.Post(this);

@@ -7,8 +7,8 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Snapshots that leave (Raft §7): what a segment begins behind is what a follower gets whose next entry is gone. Read on I/O threads, which post what
-/// they found. For the pump only.
+/// Sends the snapshot at the log's start to a follower whose next entry has been trimmed (Raft §7). Snapshots are read on I/O threads, which post
+/// their results. Used only on the pump.
 /// </summary>
 internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices services, IEntrySource entries, RaftConfiguration initialConfiguration)
 {
@@ -20,7 +20,7 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
     private bool _isReading;
     private long _idleTicks;
 
-    /// <summary>True when nothing is held or read to be sent.</summary>
+    /// <summary>True if no snapshot is cached or being read.</summary>
     internal bool MayRest => _outgoingBytes.Length == 0 && !_isReading;
 
     /// <summary>Reads the snapshot the log starts from, so that the core can send it. It was durable and committed before the log was trimmed to it.</summary>
@@ -30,14 +30,13 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
         _isReading = services.Io.TryRun(new DelegateIoJob(() => replica.Post(Read(firstIndex))));
     }
 
-    /// <summary>Fills a message of the core with its part of the snapshot, and sends it.</summary>
+    /// <summary>Attaches the chunk's bytes to the core's message and sends it.</summary>
     internal void SendChunk(in RaftMessage message)
     {
         if (message.Snapshot is not { } snapshot) return;
         if (_outgoing is null || _outgoing.LastIndex < snapshot.LastIndex || _outgoingBytes.Length == 0)
         {
-            // Never read here, because an earlier leader sent it, or let go of with an earlier leadership; the core asks for the same
-            // chunk again when no answer comes.
+            // The snapshot is not in memory: it came from an earlier leader, or was released. Load it; the core resends the chunk after a timeout.
             Read();
             return;
         }
@@ -55,20 +54,20 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
         if (message.SnapshotDone) services.Observer?.SnapshotSent();
     }
 
-    /// <summary>Tells the core, once it has handed out all it had to, whom no snapshot was left for.</summary>
+    /// <summary>Reports to the core the followers whose snapshot no longer exists. Called after the Ready has been advanced.</summary>
     internal void ReportUnavailable()
     {
         foreach (var node in _unavailable) _node.SnapshotUnavailable(node);
         _unavailable.Clear();
     }
 
-    /// <summary>Lets go of what nobody has asked for in a while.</summary>
+    /// <summary>Releases the cached snapshot after two idle election timeouts.</summary>
     internal void Ticked()
     {
         if (++_idleTicks > 2 * replica.Settings.Raft.ElectionTimeoutTicks) Drop();
     }
 
-    /// <summary>Lets go of the bytes; they are read again when somebody needs them again.</summary>
+    /// <summary>Releases the cached snapshot. It is reloaded on demand.</summary>
     internal void Drop()
     {
         if (_outgoingBytes.Length == 0) return;
@@ -77,8 +76,8 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
     }
 
     /// <summary>
-    /// The oldest there is: what the log keeps behind it is shipped as entries. A later one would take records from a follower that are
-    /// still retained, and from everybody once it leads (ADR 0007).
+    /// Selects the oldest snapshot, so that the whole retained log is sent as entries. With a later snapshot the follower would lack retained
+    /// records, which consumers would lose if it became leader (ADR 0007).
     /// </summary>
     private LogIndex? SnapshotBoundary()
     {
@@ -95,14 +94,14 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
         }
         catch (StorageFailedException)
         {
-            // Asked for again at the next tick.
+            // The core requests the snapshot again at the next tick.
             return new ReadOperation(this, snapshot: null, lostAt: null);
         }
     }
 
     /// <summary>
-    /// Without the snapshot its log starts from, a leader could never help a follower that needs it. Where others vote, one of them can lead and
-    /// refill this replica. A lone voter goes on with its log.
+    /// Reports a missing start snapshot as corruption, because this leader could never catch up a follower that needs it. Another voter can then lead
+    /// and refill this replica. A sole voter keeps its log.
     /// </summary>
     private void Lost(LogIndex firstIndex)
     {
@@ -120,7 +119,7 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
         if (snapshot.LastTerm != _log.TermAt(snapshot.LastIndex)) return;
         var bytes = snapshot.Encode(replica.Id);
 
-        // Without room for it now, it is asked for again at the next tick.
+        // If the budget is exhausted, the core requests the snapshot again at the next tick.
         if (!services.Outgoing.TryTake(bytes.Length)) return;
         _outgoingBytes = bytes;
         _idleTicks = 0;
@@ -138,9 +137,9 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
             : throw new InvalidDataException($"The configuration of the snapshot at {snapshot.LastIndex} cannot be read by this version of RaftLog.");
     }
 
-    /// <param name="shipping">Who wanted it.</param>
-    /// <param name="snapshot">What was read; null when that failed.</param>
-    /// <param name="lostAt">Where the log starts whose snapshot is not there, or not as it was written.</param>
+    /// <param name="shipping">The requester.</param>
+    /// <param name="snapshot">The snapshot; null if the read failed.</param>
+    /// <param name="lostAt">The log's first index, if its snapshot is missing or corrupt.</param>
     private sealed class ReadOperation(SnapshotShipping shipping, LogSnapshot? snapshot, LogIndex? lostAt) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)

@@ -5,8 +5,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Brings a state machine from a snapshot to the end of its log. If the state can do without entries, corrupt ranges are skipped and noted on disk, so that
-/// the state and its snapshots are rebuilt after the repair. Blocks.
+/// Replays a state machine from a snapshot to the log end. If the state tolerates missing entries, corrupt ranges are skipped and recorded on disk,
+/// so that the state and its snapshots are rebuilt after the repair. Blocks.
 /// </summary>
 internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
 {
@@ -21,7 +21,7 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
     /// <summary>A copy of the indexes for <see cref="StateRepair.TrySaveSkipped"/>.</summary>
     internal IReadOnlyList<LogIndex> Skipped => [.. _skipped];
 
-    /// <summary>Adds the ranges that the state itself shows as skipped: the note may be lost, and release 0.1.0 wrote none.</summary>
+    /// <summary>Adds the ranges that the state itself shows as skipped. The on-disk record may be lost, and release 0.1.0 wrote none.</summary>
     internal void NoteUndecided(IEnumerable<LogDamage> ranges) =>
         _skipped.UnionWith(ranges.Where(range => state.HasLeftOutRecords(range.Offset)).Select(static range => range.Index));
 
@@ -39,7 +39,7 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
         Restore(saved?.LastIndex > (snapshot?.LastIndex ?? LogIndex.Zero) ? saved : snapshot, corrupt);
     }
 
-    /// <summary>Takes the state back to the end of the truncated log.</summary>
+    /// <summary>Rolls the state back to the end of the truncated log.</summary>
     /// <inheritdoc cref="RestoreAtOpen" path="/exception"/>
     internal void RestoreAfterTruncation()
     {
@@ -67,7 +67,7 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
         WriteSnapshotsUpTo(log.LastIndex + 1);
         log.Repairer.States.DeleteSavedStates();
 
-        // Last, so that a crash repeats the rebuild.
+        // Save this last, so that the rebuild is repeated after a crash.
         log.Repairer.States.TrySaveSkipped(Skipped);
         return true;
 
@@ -112,7 +112,7 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
     {
         foreach (var segment in log.SegmentBoundaries.Reverse().Where(segment => segment.FirstIndex <= index && segment.FirstIndex > newerThan))
         {
-            // A file of the same name may be left from a segment that was truncated away; an equal term makes it equal (log matching).
+            // The file may be left over from a truncated segment. A matching term proves that it is valid (log matching).
             if (log.ReadSnapshot(segment.FirstIndex) is { } snapshot && snapshot.LastTerm == log.TermAt(snapshot.LastIndex)) return snapshot;
         }
 

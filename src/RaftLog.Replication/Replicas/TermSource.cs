@@ -4,11 +4,9 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>
-/// What a transport sends a witness of a leader's log (ADR 0012): a gap for each run of equal terms, whatever the range. Never reads from disk.
-/// </summary>
+/// <summary>Provides the entries that a leader sends to a witness: one gap entry per run of equal terms (ADR 0012). Never reads from disk.</summary>
 /// <param name="log">The log.</param>
-/// <param name="records">Knows which term is led.</param>
+/// <param name="records">Provides the term in which this replica leads.</param>
 internal sealed class TermSource(PartitionLog log, LogEntrySource records) : IEntrySource
 {
     public bool TryReadFromMemory(LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries)
@@ -19,7 +17,7 @@ internal sealed class TermSource(PartitionLog log, LogEntrySource records) : IEn
 
     public bool TryRead(Term term, LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries)
     {
-        // The terms are taken first: a leader only appends, so what was taken while it led is its own.
+        // Read the epochs before checking the term: a leader only appends, so epochs read during its term are valid.
         var epochs = log.Epochs;
         if (records.LedTerm != term) return false;
         AddGaps(epochs, from, last, entries);

@@ -5,20 +5,22 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas;
 
-/// <summary>The entries of one replica that wait for the disk. For the pump only, unless a member says otherwise.</summary>
+/// <summary>Tracks a replica's entries that are waiting to be written to disk. Used only on the pump unless noted.</summary>
 internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices services)
 {
     private volatile DiskException? _stallCause;
     private long _countedBytes;
 
-    /// <summary>The error that stalls the log; null while it accepts writes. Any thread.</summary>
+    /// <summary>The error that stalls the log; null while it accepts writes. Thread-safe.</summary>
     internal DiskException? StallCause => _stallCause;
 
-    /// <summary>True unless the log is stalled, and the disk reserve cannot cover a command and the entries before it.</summary>
+    /// <summary>True if the log is not stalled, or if the disk reserve can cover a command and the entries before it.</summary>
     internal bool AcceptsCommands => _stallCause is not { } cause
         || (cause.Failure == DiskFailure.Full && services.Directory.Reserve.CanRelease(replica.Store.PendingBytes, ReservePriority.Command));
 
-    /// <summary>Counts entries from the leader. False when there is no memory for them: the message is then dropped, as the network may do.</summary>
+    /// <summary>
+    /// Accounts for entries from the leader. Returns false if they exceed the memory limit; the message is then dropped, like a network loss.
+    /// </summary>
     internal bool TryAccept(ReadOnlySpan<LogEntry> entries)
     {
         var bytes = 0L;
@@ -37,7 +39,7 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
         _countedBytes = bytes;
     }
 
-    /// <summary>Records and logs the start of a stall, or with null its end.</summary>
+    /// <summary>Records and logs the start of a stall, or its end if the cause is null.</summary>
     internal void SetStallCause(DiskException? cause)
     {
         _stallCause = cause;
@@ -46,7 +48,7 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
         else Log.OutOfResources(services.Logger, replica.Name, cause.Message);
     }
 
-    /// <summary>Retries the stalled writes, if any. Any thread.</summary>
+    /// <summary>Retries any stalled writes. Thread-safe.</summary>
     internal void Retry()
     {
         if (_stallCause is not null) replica.Store.RetryAfterDiskFull();

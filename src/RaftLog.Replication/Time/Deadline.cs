@@ -1,6 +1,6 @@
 namespace RaftLog.Replication.Time;
 
-/// <summary>Something that must not wait for ever. Queued in at most one <see cref="DeadlineWheel"/>, at most once at a time.</summary>
+/// <summary>An operation with a timeout. It may be queued in only one <see cref="DeadlineWheel"/>, and only once at a time.</summary>
 public abstract class Deadline
 {
     internal long DueTick { get; set; }
@@ -11,6 +11,6 @@ public abstract class Deadline
 
     internal bool IsQueued { get; set; }
 
-    /// <summary>The time is up. Called once, on the wheel's timer thread; must not block.</summary>
+    /// <summary>Called once when the deadline expires, on the wheel's timer thread; must not block.</summary>
     protected internal abstract void Expired();
 }

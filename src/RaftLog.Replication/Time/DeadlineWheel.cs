@@ -3,13 +3,12 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Time;
 
 /// <summary>
-/// Deadlines of parked operations: one coarse wheel for many instead of a timer each. Adding and cancelling are
-/// O(1) under a short lock; a deadline fires up to one tick late and never early.
+/// A timing wheel for parked operations, which avoids one timer per operation. Adding and canceling are O(1) under a short lock. A deadline fires up
+/// to one tick late and never early.
 /// </summary>
 /// <remarks>
-/// The timer is armed for the earliest deadline, so that a consumer that waits for records costs one wake-up for each of its deadlines at most.
-/// Expired deadlines are called on the timer's thread, outside the lock. Time is <see cref="TimeProvider"/>'s monotonic timestamp: wall-clock
-/// jumps move nothing.
+/// The timer is armed for the earliest deadline, so a waiting consumer costs at most one wake-up per deadline. Callbacks run on the timer thread,
+/// outside the lock. The wheel uses <see cref="TimeProvider"/>'s monotonic timestamp, so wall-clock jumps have no effect.
 /// </remarks>
 public sealed class DeadlineWheel : IDisposable
 {
@@ -26,7 +25,7 @@ public sealed class DeadlineWheel : IDisposable
     private int _waiting;
     private bool _disposed;
 
-    /// <summary>Creates a wheel whose slots are <paramref name="tick"/> apart (10 ms unless said otherwise).</summary>
+    /// <summary>Creates a wheel whose slots are <paramref name="tick"/> apart (10 ms by default).</summary>
     public DeadlineWheel(TimeProvider time, TimeSpan? tick = null)
     {
         _time = time;
@@ -36,7 +35,7 @@ public sealed class DeadlineWheel : IDisposable
             static state => ((DeadlineWheel)state!).Turn(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>How many deadlines wait.</summary>
+    /// <summary>The number of pending deadlines.</summary>
     public int Count
     {
         get
@@ -45,7 +44,7 @@ public sealed class DeadlineWheel : IDisposable
         }
     }
 
-    /// <summary>Has <paramref name="deadline"/> expire after <paramref name="delay"/> unless it is cancelled before.</summary>
+    /// <summary>Schedules <paramref name="deadline"/> to expire after <paramref name="delay"/>.</summary>
     public void Add(Deadline deadline, TimeSpan delay)
     {
         lock (_lock)
@@ -61,7 +60,7 @@ public sealed class DeadlineWheel : IDisposable
         }
     }
 
-    /// <summary>Takes a deadline back. False when it has fired, is firing, or was never added.</summary>
+    /// <summary>Cancels a deadline. Returns false if it has fired, is firing, or was never added.</summary>
     public bool Cancel(Deadline deadline)
     {
         lock (_lock)
@@ -73,7 +72,7 @@ public sealed class DeadlineWheel : IDisposable
         }
     }
 
-    /// <summary>Stops the timer; what still waits never fires.</summary>
+    /// <summary>Stops the timer. Pending deadlines never fire.</summary>
     public void Dispose()
     {
         lock (_lock) _disposed = true;
@@ -87,7 +86,7 @@ public sealed class DeadlineWheel : IDisposable
         if (_disposed) return;
         _armedFor = tick;
 
-        // Timers take whole milliseconds. One that fires early would have to be set again.
+        // Round up to whole milliseconds, because a timer that fires early would have to be rearmed.
         var wait = (tick * _tick) - _time.GetElapsedTime(_startTimestamp);
         _timer.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(wait.TotalMilliseconds))), Timeout.InfiniteTimeSpan);
     }
@@ -121,7 +120,7 @@ public sealed class DeadlineWheel : IDisposable
         return expired;
     }
 
-    /// <summary>When the earliest deadline is due; a turn of the wheel from now when none is within one.</summary>
+    /// <summary>Returns the tick of the earliest deadline, at most one full rotation ahead.</summary>
     private long NextDue()
     {
         for (var tick = _currentTick + 1; tick < _currentTick + Slots; tick++)

@@ -1,10 +1,10 @@
 namespace RaftLog.Replication.Time;
 
 /// <summary>
-/// Calls its owner once per interval, on a thread of its own, by the machine's clock. A timer of the runtime does the same with two wake-ups of
-/// its own thread and one or two of the pool's for every call, which is most of what an idle broker would cost.
+/// Invokes a callback at a fixed interval on a dedicated thread, using the system clock. A .NET timer would cost two timer-thread wake-ups and one or
+/// two thread-pool wake-ups per call, which would dominate an idle broker's CPU time.
 /// </summary>
-/// <remarks>Calls never overlap. One that comes late is not made up for: the next is due an interval after the last one began.</remarks>
+/// <remarks>Calls never overlap. Missed ticks are not made up: the next call is due one interval after the previous call began.</remarks>
 internal sealed class TickThread : IDisposable
 {
     [ThreadStatic]
@@ -21,19 +21,21 @@ internal sealed class TickThread : IDisposable
         new Thread(Run) { Name = "raftlog-tick", IsBackground = true }.Start();
     }
 
-    /// <summary>Begins to call, by a thread when <paramref name="time"/> is the machine's clock and by a timer of it when it is another.</summary>
+    /// <summary>
+    /// Starts ticking. Uses a dedicated thread if <paramref name="time"/> is the system clock, and that provider's timer otherwise.
+    /// </summary>
     /// <param name="time">The clock.</param>
-    /// <param name="tick">What is called; it must not throw.</param>
+    /// <param name="tick">The callback; must not throw.</param>
     /// <param name="interval">The time between two calls, and before the first; above zero.</param>
-    /// <returns>Ends the calls.</returns>
+    /// <returns>A handle that stops the ticks when disposed.</returns>
     internal static IDisposable Start(TimeProvider time, Action tick, TimeSpan interval) => time == TimeProvider.System
         ? new TickThread(tick, interval)
         : time.CreateTimer(static tick => ((Action)tick!)(), tick, interval, interval);
 
-    /// <summary>True on such a thread: while it sleeps, no group of the broker gets a tick.</summary>
+    /// <summary>True on a tick thread. While that thread blocks, none of the broker's groups gets ticks.</summary>
     internal static bool IsCurrent => _isCurrent;
 
-    /// <summary>No call begins after this; one that is under way may still be.</summary>
+    /// <summary>Stops further calls. Does not wait for a call in progress.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -63,7 +65,7 @@ internal sealed class TickThread : IDisposable
                 var left = _interval - TimeProvider.System.GetElapsedTime(last);
                 if (left <= TimeSpan.Zero) return true;
 
-                // The wait takes whole milliseconds and cuts the rest off, which would end it early and have it come again.
+                // Round up: Monitor.Wait truncates to whole milliseconds, which would cause an early wake-up.
                 Monitor.Wait(_gate, (int)Math.Ceiling(left.TotalMilliseconds));
             }
 
