@@ -1,14 +1,11 @@
 namespace RaftLog.Net;
 
-/// <summary>
-/// A bound on bytes held by many holders at once. Who is refused waits, in order, until others give back.
-/// </summary>
+/// <summary>A byte limit shared by many holders. A holder that does not fit waits, in FIFO order, until other holders return bytes.</summary>
 /// <remarks>
-/// Holders grow piece by piece (a frame is charged as it arrives, so that announcing a length takes nothing from anybody). So that many
-/// half-grown holders cannot wait for each other for ever, one at a time may exceed the bound; what is held is therefore at
-/// most the bound plus one holder's own limit. Thread-safe.
+/// Holders acquire bytes incrementally: a frame is charged as it arrives, so a length prefix alone costs nothing. To prevent a deadlock among holders
+/// of partial frames, one holder at a time may exceed the limit. The total is therefore at most the limit plus one holder's maximum. Thread-safe.
 /// </remarks>
-/// <param name="bytesMax">The bound.</param>
+/// <param name="bytesMax">The limit.</param>
 public sealed class ByteBudget(long bytesMax)
 {
     private readonly Lock _lock = new();
@@ -20,23 +17,25 @@ public sealed class ByteBudget(long bytesMax)
     /// <summary>Bytes held at the moment.</summary>
     public long HeldBytes => Interlocked.Read(ref _held);
 
-    /// <summary>True while more is held than the bound.</summary>
+    /// <summary>True while the held bytes exceed the limit.</summary>
     public bool IsExceeded => HeldBytes > bytesMax;
 
-    /// <summary>Takes <paramref name="bytes"/> whatever the bound: they are in memory already.</summary>
+    /// <summary>Acquires <paramref name="bytes"/> regardless of the limit, for data that is already in memory.</summary>
     public void Take(long bytes)
     {
         lock (_lock) _held += bytes;
     }
 
-    /// <summary>Takes <paramref name="bytes"/> for <paramref name="holder"/>; false when it has to wait first.</summary>
+    /// <summary>Acquires <paramref name="bytes"/> for <paramref name="holder"/>. Returns false if the holder must wait.</summary>
     public bool TryTake(object holder, long bytes)
     {
         lock (_lock) return TryTakeLocked(holder, bytes);
     }
 
-    /// <summary>Takes <paramref name="bytes"/> for <paramref name="holder"/> as soon as there is room; 0 waits until the bound is kept.</summary>
-    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> came first; nothing has been taken.</exception>
+    /// <summary>
+    /// Acquires <paramref name="bytes"/> for <paramref name="holder"/> as soon as they fit. With 0, waits until the limit is no longer exceeded.
+    /// </summary>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled; no bytes were acquired.</exception>
     public Task TakeAsync(object holder, long bytes, CancellationToken cancellation)
     {
         Waiter waiter;
@@ -51,7 +50,7 @@ public sealed class ByteBudget(long bytesMax)
         return waiter.Task;
     }
 
-    /// <summary>Gives bytes back that <paramref name="holder"/> took, or that were taken for it.</summary>
+    /// <summary>Releases bytes that were acquired by or for <paramref name="holder"/>.</summary>
     public void Return(object holder, long bytes)
     {
         lock (_lock)
@@ -67,7 +66,7 @@ public sealed class ByteBudget(long bytesMax)
     {
         while (waiters.TryPeek(out var next))
         {
-            var isCancelled = next.IsCancelled; // Once: it may be cancelled at any moment, and what was taken for it is given back then.
+            var isCancelled = next.IsCancelled; // Read once: cancellation can race. Bytes taken for a cancelled waiter are returned below.
             if (!isCancelled && !TryTakeLocked(next.Holder, next.Bytes)) return;
             waiters.Dequeue();
             if (isCancelled || next.TryAdmit()) continue;

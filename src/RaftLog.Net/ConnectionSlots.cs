@@ -3,11 +3,12 @@ using Microsoft.AspNetCore.Connections;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Bounds the sockets of one or more listeners from <c>accept</c> on. Once the regular slots are taken, a new connection gets a reserved slot, and closes the
-/// oldest connection there. So idle connections cannot lock out a probe, an administrative client or another broker. Thread-safe.
+/// Limits the sockets of one or more listeners, counted from <c>accept</c>. Once the regular slots are full, a new connection gets a reserved slot,
+/// evicting the oldest reserved connection if necessary. Idle connections therefore cannot lock out a probe, an admin client or another broker.
+/// Thread-safe.
 /// </summary>
 /// <param name="capacity">The number of slots, including the reserved ones.</param>
-/// <param name="evicted">Called for each connection that is closed.</param>
+/// <param name="evicted">Called for each evicted connection.</param>
 public sealed class ConnectionSlots(int capacity, Action<ConnectionContext> evicted)
 {
     private const int ReservedMax = 32;
@@ -23,7 +24,7 @@ public sealed class ConnectionSlots(int capacity, Action<ConnectionContext> evic
         get { lock (_lock) return _regular.Count + _reservedByAge.Count; }
     }
 
-    /// <summary>Connection middleware that frees a connection's slot at its end. Every listener with these slots needs it first.</summary>
+    /// <summary>Middleware that frees the slot when a connection closes. Must come first on every listener that uses these slots.</summary>
     public ConnectionDelegate ReleaseAfter(ConnectionDelegate next) => async connection =>
     {
         try

@@ -4,8 +4,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Net;
 
 /// <summary>
-/// A frame's content as one piece of memory: the pipe's own when it lies in one segment, otherwise a <see cref="Payload"/>. Valid until
-/// <see cref="Dispose"/>, and no longer than the pipe is left unadvanced.
+/// A frame's content as contiguous memory: the pipe's buffer if the frame fits in one segment, otherwise a <see cref="Payload"/>. Valid until
+/// <see cref="Dispose"/> is called or the pipe is advanced.
 /// </summary>
 public readonly struct ContiguousFrame : IDisposable
 {
@@ -23,7 +23,7 @@ public readonly struct ContiguousFrame : IDisposable
         Memory = Payload.Memory;
     }
 
-    /// <summary>A frame that is in one piece already; takes over the reference.</summary>
+    /// <summary>Wraps a frame that is already contiguous, and takes ownership of the reference.</summary>
     public ContiguousFrame(Payload content)
     {
         Payload = content;
@@ -36,6 +36,6 @@ public readonly struct ContiguousFrame : IDisposable
     /// <summary>The payload that holds the content, for callers that need a part of it longer; null when the pipe holds it.</summary>
     public Payload? Payload { get; }
 
-    /// <summary>Gives the content back.</summary>
+    /// <summary>Releases the payload, if any.</summary>
     public void Dispose() => Payload?.Release();
 }

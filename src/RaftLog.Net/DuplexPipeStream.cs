@@ -2,7 +2,7 @@ using System.IO.Pipelines;
 
 namespace RaftLog.Net;
 
-/// <summary>Two pipes as one stream, which is what TLS wants to sit on. Asynchronous use only.</summary>
+/// <summary>Adapts a duplex pipe to the stream that <c>SslStream</c> requires. Asynchronous use only.</summary>
 /// <param name="transport">The pipes.</param>
 public sealed class DuplexPipeStream(IDuplexPipe transport) : Stream
 {

@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 
 namespace RaftLog.Net;
 
-/// <summary>Recognises what people point at the wrong port: its first bytes read as an absurd frame length (KIP-498).</summary>
+/// <summary>Detects other protocols sent to the wrong port, whose first bytes would parse as a huge frame length (KIP-498).</summary>
 public static class ForeignProtocol
 {
     /// <summary>The name of TLS.</summary>
@@ -17,7 +17,7 @@ public static class ForeignProtocol
     private static readonly byte[][] HttpMethods =
         ["GET "u8.ToArray(), "POST"u8.ToArray(), "HEAD"u8.ToArray(), "PUT "u8.ToArray(), "OPTI"u8.ToArray(), "PRI "u8.ToArray()];
 
-    /// <summary>The protocol that four bytes at the start of a connection belong to; null when they are none we know.</summary>
+    /// <summary>Identifies the protocol from a connection's first four bytes. Returns null if it is unknown.</summary>
     /// <param name="start">The first bytes of a connection, at least four.</param>
     public static string? Recognise(ReadOnlySpan<byte> start)
     {
@@ -32,8 +32,8 @@ public static class ForeignProtocol
         return null;
     }
 
-    /// <summary>Waits for the first bytes of a connection, recognises them, and leaves them where they are.</summary>
-    /// <exception cref="IOException">The other end has left before it said anything.</exception>
+    /// <summary>Waits for the first bytes of a connection and identifies the protocol without consuming them.</summary>
+    /// <exception cref="IOException">The remote end disconnected before sending four bytes.</exception>
     public static async ValueTask<string?> RecogniseAsync(PipeReader input, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(input);
@@ -54,10 +54,10 @@ public static class ForeignProtocol
     }
 
     /// <summary>
-    /// True for a frame that is a SASL token and no request. Clients from before there were requests for it (KIP-152), and those that are told to
-    /// be like them, send their credentials so.
+    /// True if the frame is a raw SASL token rather than a request. Clients that predate SaslAuthenticate (KIP-152), or are configured for such old
+    /// brokers, send their credentials this way.
     /// </summary>
-    /// <param name="frame">A frame without its length.</param>
+    /// <param name="frame">A frame without its length prefix.</param>
     public static bool IsSaslToken(ReadOnlySpan<byte> frame)
     {
         // RFC 5801 §4: SCRAM and OAUTHBEARER begin with the channel binding flag.
@@ -66,7 +66,7 @@ public static class ForeignProtocol
         // RFC 2743 §3.1: GSSAPI begins with an ASN.1 tag and a length in more than one byte.
         if (frame.Length > 1 && frame[0] == 0x60 && frame[1] > 0x80) return true;
 
-        // RFC 4616: PLAIN is [who to act as] NUL user NUL password, and text otherwise. The header of a request has more zeros than that.
+        // RFC 4616: PLAIN is [authzid] NUL user NUL password, where all fields are text. A request header has more zero bytes.
         return frame.Length > 4 && frame.Count(Nul) == 2 && frame[^1] != Nul && !frame.ContainsAnyInRange((byte)1, (byte)31);
     }
 }

@@ -4,18 +4,18 @@ using RaftLog.Primitives;
 namespace RaftLog.Net;
 
 /// <summary>
-/// The frames of one connection, each in one piece. A large one is moved to its place piece by piece as it arrives, while its bytes are in
-/// the processor's cache; a small one is looked at where it lies.
+/// Assembles a connection's frames into contiguous memory. A large frame is copied to its buffer as it arrives, while the bytes are in the CPU cache.
+/// A small frame is read in place.
 /// </summary>
 /// <remarks>
-/// A place for all of a large frame is taken when a sixteenth of it is there, so that announcing a length takes no memory. Between two reads
-/// the owner first accounts for <see cref="WantedBytes"/> and then calls <see cref="Prepare"/>. Not thread-safe.
+/// The buffer for a large frame is rented only after a sixteenth of the frame has arrived, so a length prefix alone costs no memory. Between two
+/// reads, the owner first accounts for <see cref="WantedBytes"/> and then calls <see cref="Prepare"/>. Not thread-safe.
 /// </remarks>
-/// <param name="pool">Where places are rented.</param>
+/// <param name="pool">The pool for frame buffers.</param>
 /// <param name="contentBytesMax">The longest content to accept.</param>
 public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
 {
-    /// <summary>The shortest content that is collected: a block of the pipe holds what is shorter.</summary>
+    /// <summary>The content length above which a frame gets a separate buffer. Shorter content fits in one pipe block.</summary>
     public const int CollectedBytesMin = 64 << 10;
 
     private const int AnnouncedPerArrivedMax = 16;
@@ -27,13 +27,11 @@ public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
     /// <summary>The longest content to accept; may change between frames.</summary>
     public int ContentBytesMax { get; set; } = contentBytesMax;
 
-    /// <summary>
-    /// Memory that the frame in arrival takes, or will after <see cref="Prepare"/>: what has arrived of it, or all of its content.
-    /// </summary>
+    /// <summary>The memory that the incoming frame needs after <see cref="Prepare"/>: either the bytes received so far or its full length.</summary>
     public int WantedBytes { get; private set; }
 
     /// <summary>Takes the next frame off the front of <paramref name="buffer"/>.</summary>
-    /// <param name="buffer">What has arrived; afterwards what has not been taken.</param>
+    /// <param name="buffer">The received bytes; on return, the unconsumed remainder.</param>
     /// <param name="frame">The frame, to be disposed of before the pipe is advanced.</param>
     /// <param name="contentBytes">As with <see cref="FrameReader.TryRead"/>.</param>
     public FrameStatus TryRead(ref ReadOnlySequence<byte> buffer, out ContiguousFrame frame, out int contentBytes)
@@ -47,7 +45,7 @@ public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
         return status;
     }
 
-    /// <summary>Takes a place for the frame in arrival if it is time for that.</summary>
+    /// <summary>Rents the buffer for the incoming frame, if enough of the frame has arrived.</summary>
     public void Prepare()
     {
         if (_dueBytes == 0) return;
@@ -55,7 +53,7 @@ public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
         _dueBytes = 0;
     }
 
-    /// <summary>Gives up what has arrived of a frame.</summary>
+    /// <summary>Discards a partially received frame.</summary>
     public void Abandon()
     {
         _collected?.Release();
@@ -64,7 +62,7 @@ public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
 
     private FrameStatus Collect(Payload collected, ref ReadOnlySequence<byte> buffer, out ContiguousFrame frame, out int contentBytes)
     {
-        // What was there when the place was taken is offered again, length and all.
+        // Bytes that arrived before the buffer was rented were not consumed, so they still start with the length prefix.
         if (_collectedBytes == 0) buffer = buffer.Slice(FrameReader.PrefixBytes);
         var piece = buffer.Slice(0, Math.Min(buffer.Length, collected.Length - _collectedBytes));
         piece.CopyTo(collected.Span[_collectedBytes..]);

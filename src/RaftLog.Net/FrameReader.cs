@@ -4,25 +4,23 @@ using System.Buffers.Binary;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Cuts a stream into frames.
+/// Splits a stream into frames.
 /// <code>
 /// 0            4                     4 + length
 /// | int32      | content             |     big-endian; the length counts the content only
 /// </code>
-/// A length is judged before anything waits for the content it announces.
+/// The length is validated before waiting for the content.
 /// </summary>
 public static class FrameReader
 {
-    /// <summary>Length of the length.</summary>
+    /// <summary>The size of the length prefix.</summary>
     public const int PrefixBytes = sizeof(int);
 
     /// <summary>Takes the next frame off the front of <paramref name="buffer"/>.</summary>
-    /// <param name="buffer">What has arrived; after <see cref="FrameStatus.Done"/> what follows the frame, otherwise unchanged.</param>
+    /// <param name="buffer">The received bytes. Advanced past the frame on <see cref="FrameStatus.Done"/>, otherwise unchanged.</param>
     /// <param name="contentBytesMax">The longest content to accept.</param>
     /// <param name="content">The frame's content; may span segments.</param>
-    /// <param name="contentBytes">
-    /// The announced length as soon as its four bytes are there, also when it is invalid; -1 before that when more data is needed.
-    /// </param>
+    /// <param name="contentBytes">The value of the length prefix, even if invalid; -1 if the prefix has not fully arrived.</param>
     public static FrameStatus TryRead(
         ref ReadOnlySequence<byte> buffer, int contentBytesMax, out ReadOnlySequence<byte> content, out int contentBytes)
     {

@@ -1,6 +1,6 @@
 namespace RaftLog.Net;
 
-/// <summary>What came of looking for a frame.</summary>
+/// <summary>The result of trying to read a frame.</summary>
 public enum FrameStatus : byte
 {
     /// <summary>A whole frame.</summary>
@@ -9,6 +9,6 @@ public enum FrameStatus : byte
     /// <summary>The length, or a part of the content, has not arrived.</summary>
     NeedMoreData,
 
-    /// <summary>The length is negative, zero or above the limit: not a frame, or not one to wait for.</summary>
+    /// <summary>The length is negative, zero or above the limit.</summary>
     InvalidLength,
 }

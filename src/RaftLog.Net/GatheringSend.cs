@@ -6,15 +6,15 @@ using RaftLog.Primitives;
 namespace RaftLog.Net;
 
 /// <summary>
-/// What one flush of a <see cref="GatheringWriter"/> sends: parts in order, some in blocks of its own, some where others keep them. Used by one
-/// writer at a time, again and again.
+/// The data of one <see cref="GatheringWriter"/> flush: an ordered list of parts, each either copied into a rented block or referenced in the
+/// caller's memory. Pooled; used by one writer at a time.
 /// </summary>
 internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesMax)
 {
-    /// <summary>Any pool has blocks of this size; ours are larger.</summary>
+    /// <summary>A block size that every memory pool supports. RaftLog's default blocks are larger.</summary>
     private const int BlockBytesMin = 4096;
 
-    /// <summary>With more parts than this its list is too large to be kept.</summary>
+    /// <summary>An instance whose part list has grown beyond this capacity is not pooled.</summary>
     private const int KeptPartsMax = 1024;
 
     private readonly List<IMemoryOwner<byte>> _blocks = [];
@@ -28,16 +28,16 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
     /// <summary>Bytes of all parts.</summary>
     internal long Bytes { get; private set; }
 
-    /// <summary>Bytes of its own blocks.</summary>
+    /// <summary>The total size of the rented blocks.</summary>
     internal long BufferedBytes { get; private set; }
 
-    /// <summary>Bytes that the system has accepted so far. Any thread.</summary>
+    /// <summary>Bytes that the kernel has accepted so far. Thread-safe.</summary>
     internal long SentBytes => Volatile.Read(ref _sentBytes);
 
-    /// <summary>True when it is worth keeping for another time.</summary>
+    /// <summary>True if this instance may return to the pool.</summary>
     internal bool IsReusable => SocketError == SocketError.Success && _parts.Capacity <= KeptPartsMax;
 
-    /// <summary>Room for at least <paramref name="bytesMin"/> bytes, and never none.</summary>
+    /// <summary>Returns a non-empty buffer of at least <paramref name="bytesMin"/> bytes.</summary>
     internal Memory<byte> GetMemory(int bytesMin, MemoryPool<byte> pool)
     {
         if (_block.Count - _blockUsed < Math.Max(bytesMin, 1))
@@ -61,7 +61,7 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
         Bytes += bytes;
     }
 
-    /// <summary>Adds bytes that stay where they are until the send is over.</summary>
+    /// <summary>Adds bytes without copying them. They must stay valid until the send completes.</summary>
     internal void AddReference(ReadOnlyMemory<byte> bytes)
     {
         ClosePart();
@@ -69,14 +69,14 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
         Bytes += bytes.Length;
     }
 
-    /// <summary>Sends all parts; no more will come.</summary>
+    /// <summary>Sends all parts. No part may be added afterwards.</summary>
     internal ValueTask SendAsync(Socket socket)
     {
         ClosePart();
         return SendAsync(socket, _parts);
     }
 
-    /// <summary>Writes all parts to a stream; no more will come.</summary>
+    /// <summary>Writes all parts to a stream. No part may be added afterwards.</summary>
     internal async ValueTask WriteAsync(Stream stream)
     {
         ClosePart();
@@ -93,7 +93,7 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
         await stream.FlushAsync();
     }
 
-    /// <summary>Gives its blocks back and forgets the parts, so that an idle connection holds no memory. No send is under way.</summary>
+    /// <summary>Returns the blocks and drops the parts, so that an idle connection holds no memory. Must not be called during a send.</summary>
     internal void Clear()
     {
         ForgetSegments();

@@ -6,18 +6,17 @@ using System.Net.Sockets;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Writes to a connection's socket past its pipe, which copies every byte once more: what is small is copied into blocks, what is large is
-/// sent from where it lies, and a flush sends all of it in order, many parts in one call. Under TLS it is encrypted from where it lies.
+/// Writes directly to a connection's socket, avoiding the pipe's extra copy. Small writes are copied into blocks and large writes are referenced in
+/// place. A flush sends all parts in order with vectored I/O. With TLS, the parts go directly to the <c>SslStream</c>.
 /// </summary>
 /// <remarks>
-/// Not thread-safe. Nothing may be written while a flush is under way, and one that has begun cannot be taken back. It completes when the
-/// system has taken every byte, or with <see cref="FlushResult.IsCompleted"/> when the connection is gone; either way nobody reads the parts any
-/// more. The pipe carries nothing but its end, upon which Kestrel closes the socket in the orderly way.
-/// Between flushes it holds no memory but its own.
+/// Not thread-safe. Nothing may be written during a flush, and a flush cannot be cancelled. A flush completes when the kernel has accepted every
+/// byte, or with <see cref="FlushResult.IsCompleted"/> when the connection is lost. In both cases the referenced memory is no longer read. The pipe
+/// only signals completion, which makes Kestrel close the socket gracefully. The writer releases its buffers after each flush.
 /// </remarks>
 public sealed class GatheringWriter : PipeWriter
 {
-    /// <summary>From this length on, a part is cheaper to refer to than to copy.</summary>
+    /// <summary>The minimum length at which referencing a part is cheaper than copying it.</summary>
     public const int ReferenceBytesMin = 4096;
 
     private readonly Socket? _socket;
@@ -50,7 +49,7 @@ public sealed class GatheringWriter : PipeWriter
     /// <summary>The memory that holds the copied part of the unflushed bytes.</summary>
     public long BufferedBytes => _send?.BufferedBytes ?? 0;
 
-    /// <summary>The progress of the current flush. Any thread.</summary>
+    /// <summary>Bytes sent so far by the current flush. Thread-safe.</summary>
     public long SentBytes => Volatile.Read(ref _send)?.SentBytes ?? 0;
 
     private GatheringSend Send => _send ??= _shared.Rent();
@@ -65,7 +64,8 @@ public sealed class GatheringWriter : PipeWriter
     public override void Advance(int bytes) => Send.Advance(bytes);
 
     /// <summary>
-    /// Writes bytes in an array that stay as they are until the next flush is over, or the writer is completed; few bytes are copied.
+    /// Writes array-backed bytes by reference; short inputs are copied. The bytes must not change until the next flush finishes or the writer is
+    /// completed.
     /// </summary>
     public void WriteReference(ReadOnlyMemory<byte> bytes)
     {
@@ -80,7 +80,7 @@ public sealed class GatheringWriter : PipeWriter
         {
             try
             {
-                if (!_isBroken) await (_secured is null ? send.SendAsync(_socket!) : send.WriteAsync(_secured)); // there is one of the two
+                if (!_isBroken) await (_secured is null ? send.SendAsync(_socket!) : send.WriteAsync(_secured)); // exactly one is set
             }
             catch (Exception e) when (e is IOException or ObjectDisposedException)
             {
@@ -97,7 +97,7 @@ public sealed class GatheringWriter : PipeWriter
     public override void CancelPendingFlush() =>
         throw new NotSupportedException("What the system has been given cannot be taken back: abort the connection.");
 
-    /// <summary>Forgets what was not flushed, and ends the connection's output. No flush is under way.</summary>
+    /// <summary>Discards unflushed bytes and completes the connection's output. Must not be called during a flush.</summary>
     public override void Complete(Exception? exception = null)
     {
         if (_send is { } send) End(send);

@@ -6,8 +6,7 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Makes the <see cref="GatheringWriter"/>s of connections, and keeps for all of them what one needs only while it has something to send.
-/// Thread-safe.
+/// Creates each connection's <see cref="GatheringWriter"/>, and pools the state that a writer needs only while sending. Thread-safe.
 /// </summary>
 public sealed class GatheringWriters
 {
@@ -22,9 +21,7 @@ public sealed class GatheringWriters
 
     private static int DefaultSendBytesMax { get; } = new SocketBuffers().SendBytesMax;
 
-    /// <summary>
-    /// The writer to use for a connection's output; its pipe's own where neither a socket nor TLS lies right beneath.
-    /// </summary>
+    /// <summary>Returns the writer for a connection's output. Falls back to the pipe's writer if the transport is neither a socket nor TLS.</summary>
     public PipeWriter WriterOf(ConnectionContext connection)
     {
         var output = connection.Transport.Output;
@@ -45,7 +42,7 @@ public sealed class GatheringWriters
         return new GatheringSend(SendBytesMax);
     }
 
-    /// <summary>Takes one back, of which no call is under way.</summary>
+    /// <summary>Returns <c>send</c> to the pool. It must have no socket call in progress.</summary>
     internal void Return(GatheringSend send)
     {
         var isReusable = send.IsReusable;
@@ -71,7 +68,7 @@ public sealed class GatheringWriters
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // The client has left, or a sandbox lacks the option.
+            // The client has disconnected, or a sandbox does not support the option.
         }
     }
 }

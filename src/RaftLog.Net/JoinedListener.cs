@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Connections;
 
 namespace RaftLog.Net;
 
-/// <summary>Several listeners that are one to the server: whichever has a connection gives it. Ends when all have ended.</summary>
-/// <param name="listeners">At least one; the first says what address it is.</param>
+/// <summary>Combines several listeners into one that accepts connections from any of them, until all have stopped.</summary>
+/// <param name="listeners">At least one listener. The first provides the reported endpoint.</param>
 internal sealed class JoinedListener(IReadOnlyList<IConnectionListener> listeners) : IConnectionListener
 {
     private readonly List<Source> _open = [.. listeners.Select(static l => new Source(l))];
@@ -18,11 +18,11 @@ internal sealed class JoinedListener(IReadOnlyList<IConnectionListener> listener
         while (_open.Count > 0)
         {
             var accepted = await Task.WhenAny(_open.Select(s => s.Next ??= s.Listener.AcceptAsync(cancellationToken).AsTask()));
-            var source = _open.Find(s => s.Next == accepted)!; // one of those that were waited for
+            var source = _open.Find(s => s.Next == accepted)!; // WhenAny returns one of these tasks
             _open.Remove(source);
             if (await accepted is not { } connection) continue;
 
-            // It goes behind the others, so that many connections at one address do not hold up the rest.
+            // Move this listener to the end, so that a busy address cannot starve the others.
             source.Next = null;
             _open.Add(source);
             return connection;
@@ -47,7 +47,7 @@ internal sealed class JoinedListener(IReadOnlyList<IConnectionListener> listener
     {
         internal IConnectionListener Listener => listener;
 
-        /// <summary>The connection that is waited for, also after another source was quicker.</summary>
+        /// <summary>The pending accept, which is kept when another listener completes first.</summary>
         internal Task<ConnectionContext?>? Next { get; set; }
     }
 }

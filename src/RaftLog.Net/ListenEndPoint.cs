@@ -5,30 +5,30 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace RaftLog.Net;
 
 /// <summary>
-/// An address a server is to listen on, whose sockets can be opened before the server starts: whoever does so knows what the address is for and can
-/// say what is wrong with it. <see cref="SocketListenerFactory"/> takes the sockets over.
+/// A listen address whose sockets can be opened before the server starts, so that the caller, which knows the address's purpose, can report a precise
+/// error. <see cref="SocketListenerFactory"/> then takes ownership of the sockets.
 /// </summary>
-/// <remarks><c>localhost</c> is two addresses, 127.0.0.1 and ::1, with one port. Where only one can be had, it serves that one.</remarks>
+/// <remarks><c>localhost</c> means 127.0.0.1 and ::1 on the same port. If only one address is available, only that address is used.</remarks>
 public sealed class ListenEndPoint : IPEndPoint, IDisposable
 {
-    /// <summary>Ports that are tried until one is free on both addresses of localhost.</summary>
+    /// <summary>The maximum number of attempts to find a port that is free on both localhost addresses.</summary>
     private const int PortsTriedMax = 50;
 
     private readonly IPAddress[] _addresses;
     private List<Socket> _sockets = [];
 
-    /// <summary>One address.</summary>
-    /// <param name="address">The address; <c>::</c> takes IPv4 as well.</param>
-    /// <param name="port">The port; 0 for one that is free.</param>
+    /// <summary>Creates an endpoint for a single address.</summary>
+    /// <param name="address">The address; <c>::</c> also accepts IPv4.</param>
+    /// <param name="port">The port; 0 picks a free port.</param>
     public ListenEndPoint(IPAddress address, int port) : this([address], port)
     {
     }
 
-    /// <summary>Several addresses with one port, of which those that the machine does not have are left out.</summary>
+    /// <summary>Creates an endpoint for several addresses on one port. Addresses that the machine does not have are skipped.</summary>
     internal ListenEndPoint(IPAddress[] addresses, int port) : base(addresses[0], port) => _addresses = addresses;
 
-    /// <summary>Both addresses of this machine's loopback.</summary>
-    /// <param name="port">The port; 0 for one that is free on both.</param>
+    /// <summary>Creates an endpoint for the IPv4 and IPv6 loopback addresses.</summary>
+    /// <param name="port">The port; 0 picks a port that is free on both addresses.</param>
     public static ListenEndPoint Localhost(int port) => new([IPAddress.Loopback, IPAddress.IPv6Loopback], port);
 
     /// <summary>The bound on accepted connections; null for none. Set before the server starts.</summary>
@@ -37,14 +37,14 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
     /// <summary>True for <see cref="Localhost"/>.</summary>
     public bool IsLocalhost => _addresses.Length > 1;
 
-    /// <summary>The other address of localhost, when another program has the port there; null when none has.</summary>
+    /// <summary>The localhost address that was skipped because another process uses the port; null if none.</summary>
     public IPEndPoint? TakenByOthers { get; private set; }
 
-    /// <summary>How many addresses are open; 0 before <see cref="Open"/> and after the sockets were taken.</summary>
+    /// <summary>The number of open sockets; 0 before <see cref="Open"/> and after <c>Take</c>.</summary>
     internal int OpenCount => _sockets.Count;
 
-    /// <summary>Opens the sockets: from here on connections are accepted by the system, and wait for the server.</summary>
-    /// <exception cref="ListenException">An address cannot be had.</exception>
+    /// <summary>Opens the sockets. The kernel then queues incoming connections until the server accepts them.</summary>
+    /// <exception cref="ListenException">An address cannot be bound.</exception>
     public void Open()
     {
         for (var tried = 1; ; tried++)
@@ -67,14 +67,14 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
         }
     }
 
-    /// <summary>Closes what nobody has taken over.</summary>
+    /// <summary>Closes the sockets that this endpoint still owns.</summary>
     public void Dispose()
     {
         foreach (var socket in _sockets) socket.Dispose();
         _sockets = [];
     }
 
-    /// <summary>Hands the sockets over; opens them when nobody has.</summary>
+    /// <summary>Transfers ownership of the sockets to the caller, opening them first if necessary.</summary>
     internal IReadOnlyList<Socket> Take()
     {
         if (_sockets.Count == 0) Open();
@@ -117,7 +117,7 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
         {
             socket = SocketTransportOptions.CreateDefaultBoundListenSocket(address);
 
-            // Two who have bound the same port learn of each other only here.
+            // If two sockets have bound the same port, the conflict is only reported here.
             socket.Listen(SocketTransport.Backlog);
             return socket;
         }

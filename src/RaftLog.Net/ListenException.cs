@@ -3,14 +3,14 @@ using System.Net.Sockets;
 
 namespace RaftLog.Net;
 
-/// <summary>An address cannot be listened on.</summary>
+/// <summary>Thrown when binding or listening on an address fails.</summary>
 /// <param name="address">The address.</param>
-/// <param name="cause">What the system said.</param>
+/// <param name="cause">The socket error.</param>
 public sealed class ListenException(IPEndPoint address, SocketException cause) : IOException($"{address}: {cause.Message}", cause)
 {
-    /// <summary>The address that cannot be had: of localhost the one of the two.</summary>
+    /// <summary>The address that failed. For localhost, the specific loopback address.</summary>
     public IPEndPoint Address => address;
 
-    /// <summary>What the system said.</summary>
+    /// <summary>The socket error code.</summary>
     public SocketError Error => cause.SocketErrorCode;
 }

@@ -3,21 +3,20 @@ using System.Buffers;
 namespace RaftLog.Net;
 
 /// <summary>
-/// The memory of socket pipes: pinned 64 KiB blocks that are kept for reuse up to a bound. With the 4 KiB blocks that are usual, a
-/// received batch is cut into many segments and costs several times the CPU per byte.
+/// The memory pool for socket pipes: pinned 64 KiB blocks, retained for reuse up to a limit. With Kestrel's usual 4 KiB blocks, a received batch is
+/// split into many segments and costs several times the CPU per byte.
 /// </summary>
 /// <remarks>
-/// Thread-safe. The block returned last is rented first: its memory is in the processor's caches, and those that are not needed stay untouched.
-/// Larger requests than a block are allocated and left to the collector; pipes do not make them. A block that is
-/// returned after <see cref="Dispose(bool)"/> is dropped.
+/// Thread-safe. Blocks are reused in LIFO order, so a rented block is likely in the CPU cache and surplus blocks stay untouched. Requests larger than
+/// a block are not pooled; pipes never make such requests. A block returned after <see cref="Dispose(bool)"/> is dropped.
 /// </remarks>
-/// <param name="retainedBytesMax">How many idle bytes are kept at most.</param>
+/// <param name="retainedBytesMax">The maximum idle bytes to retain.</param>
 public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMemoryPool.DefaultRetainedBytesMax) : MemoryPool<byte>
 {
     /// <summary>The default length of a block in bytes.</summary>
     public const int BlockBytes = 64 * 1024;
 
-    /// <summary>How many idle bytes are kept unless said otherwise.</summary>
+    /// <summary>The default limit on retained idle bytes.</summary>
     public const long DefaultRetainedBytesMax = 8L << 20;
 
     private readonly Lock _lock = new();
@@ -43,8 +42,8 @@ public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMem
         }
     }
 
-    /// <summary>Rents a block; one larger than a block is allocated for the occasion.</summary>
-    /// <param name="minBufferSize">The least length in bytes; -1 for a block.</param>
+    /// <summary>Rents a block. A larger request gets an unpooled allocation.</summary>
+    /// <param name="minBufferSize">The minimum length in bytes; -1 for one block.</param>
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
     {
         if (minBufferSize > BlockLength) return new Unpooled(minBufferSize);
@@ -109,7 +108,7 @@ public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMem
 
         public void Dispose()
         {
-            // Left to the collector.
+            // The garbage collector frees the array.
         }
     }
 }

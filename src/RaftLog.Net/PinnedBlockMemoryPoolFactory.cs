@@ -4,15 +4,15 @@ using Microsoft.AspNetCore.Connections;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Gives Kestrel our pools instead of its own. Register it as <c>IMemoryPoolFactory&lt;byte&gt;</c> before the server is built; it
-/// hands the same pool to every part of one server, so that blocks idle in one are used by the other.
+/// Replaces Kestrel's memory pools. Register it as <c>IMemoryPoolFactory&lt;byte&gt;</c> before the server is built. All components of a server get
+/// the same pool, so they share idle blocks.
 /// </summary>
 public sealed class PinnedBlockMemoryPoolFactory : IMemoryPoolFactory<byte>, IDisposable
 {
     private readonly PinnedBlockMemoryPool _pool;
 
-    /// <summary>A factory of one pool.</summary>
-    /// <param name="retainedBytesMax">How many idle bytes the pool keeps at most.</param>
+    /// <summary>Creates a factory with a new pool.</summary>
+    /// <param name="retainedBytesMax">The maximum idle bytes that the pool retains.</param>
     public PinnedBlockMemoryPoolFactory(long retainedBytesMax = PinnedBlockMemoryPool.DefaultRetainedBytesMax) =>
         _pool = new PinnedBlockMemoryPool(retainedBytesMax);
 
@@ -22,10 +22,10 @@ public sealed class PinnedBlockMemoryPoolFactory : IMemoryPoolFactory<byte>, IDi
     /// <inheritdoc/>
     public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new Share(_pool);
 
-    /// <summary>Lets the idle blocks go; blocks still rented go when they are returned.</summary>
+    /// <summary>Drops the idle blocks. Rented blocks are dropped when they are returned.</summary>
     public void Dispose() => _pool.Dispose();
 
-    /// <summary>What one part of the server sees: it may dispose its share without taking the pool from the others.</summary>
+    /// <summary>A non-owning view of the pool, which one server component can dispose without affecting the others.</summary>
     private sealed class Share(PinnedBlockMemoryPool pool) : MemoryPool<byte>
     {
         public override int MaxBufferSize => pool.MaxBufferSize;
@@ -34,7 +34,7 @@ public sealed class PinnedBlockMemoryPoolFactory : IMemoryPoolFactory<byte>, IDi
 
         protected override void Dispose(bool disposing)
         {
-            // The pool outlives its shares.
+            // The factory owns the pool.
         }
     }
 }

@@ -4,11 +4,11 @@ using System.Threading.Tasks.Sources;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Sends segments over a socket in as few system calls as they allow. Completions run on the socket's own thread, and what the system takes at
-/// once completes without any hop and without an allocation.
+/// Sends segments over a socket in as few system calls as possible. Completions run on the socket thread. A send that the kernel accepts immediately
+/// completes synchronously and does not allocate.
 /// </summary>
 /// <remarks>One send at a time; the next may be over another socket.</remarks>
-/// <param name="callBytesMax">What one call is given at most: a larger segment is cut.</param>
+/// <param name="callBytesMax">The maximum bytes per system call. Larger segments are split.</param>
 public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValueTaskSource
 {
     internal const int CallSegmentsMax = 64;
@@ -16,7 +16,9 @@ public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValu
     private readonly List<ArraySegment<byte>> _call = [];
     private ManualResetValueTaskSourceCore<bool> _completion;
 
-    /// <summary>Sends all segments in order. They must stay as they are until the task completes: then the system has taken every byte.</summary>
+    /// <summary>
+    /// Sends all segments in order. They must not change until the task completes, which means that the kernel has accepted every byte.
+    /// </summary>
     /// <exception cref="IOException">The connection is gone.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
     public async ValueTask SendAsync(Socket socket, List<ArraySegment<byte>> segments)
@@ -60,12 +62,12 @@ public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValu
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _completion.OnCompleted(continuation, state, token, flags);
 
-    /// <summary>So many bytes more have gone through.</summary>
+    /// <summary>Called after each socket call with the number of bytes sent.</summary>
     protected virtual void Sent(int bytes)
     {
     }
 
-    /// <summary>Lets go of what was sent last. No send is under way.</summary>
+    /// <summary>Drops the references to the last segments sent. Must not be called during a send.</summary>
     protected void ForgetSegments()
     {
         _call.Clear();

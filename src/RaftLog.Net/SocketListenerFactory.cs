@@ -8,15 +8,14 @@ using Microsoft.Extensions.Options;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Kestrel's sockets, with a choice for each connection. One that takes no block before data has come asks the system twice for whatever it
-/// reads; so the first connections of a listener keep a block each while they wait, and only those beyond them, of which there may be thousands
-/// idle, do not.
+/// Kestrel's socket transport, with <c>WaitForDataBeforeAllocatingBuffer</c> chosen per connection. That option costs a second system call per read.
+/// A listener's first connections therefore each hold a block while they wait for data. Further connections, of which thousands may be idle, do not.
 /// </summary>
-/// <param name="options">Makes options as the host has configured them.</param>
-/// <param name="loggers">For the connections.</param>
+/// <param name="options">Creates the transport options that the host has configured.</param>
+/// <param name="loggers">The logger factory for connections.</param>
 public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions> options, ILoggerFactory loggers) : IConnectionListenerFactory
 {
-    /// <summary>Connections of one listener that keep a block: 16 MiB of them.</summary>
+    /// <summary>The number of connections per listener that hold a block while idle: 16 MiB in total.</summary>
     public const int EagerMax = 256;
 
     /// <inheritdoc/>
@@ -30,7 +29,7 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
 
     private async Task<IConnectionListener> ListenAsync(EndPoint endpoint, Socket? socket, ConnectionSlots? slots, CancellationToken cancellationToken)
     {
-        // Both take connections from the same queue.
+        // Both listeners accept from the same socket.
         Socket Shared(EndPoint address) => socket ??= SocketTransportOptions.CreateDefaultBoundListenSocket(address);
         var eager = await Factory(Shared, waits: false).BindAsync(endpoint, cancellationToken);
         var patient = await Factory(Shared, waits: true).BindAsync(endpoint, cancellationToken);

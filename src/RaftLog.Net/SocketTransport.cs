@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RaftLog.Net;
 
-/// <summary>How the socket transport is set up for the binary protocols.</summary>
+/// <summary>Configures the socket transport for the binary protocols.</summary>
 public static class SocketTransport
 {
     /// <summary>
@@ -18,12 +18,12 @@ public static class SocketTransport
     public const int Backlog = 1024;
 
     /// <summary>
-    /// Makes the host serve connections with Kestrel over sockets, with our memory and our listeners. Kestrel registers a pool of its own, of 4 KiB
-    /// blocks, and the last registration counts: so all of it is said here, in order.
+    /// Configures Kestrel's socket transport with RaftLog's memory pool and listeners. Kestrel registers its own pool of 4 KiB blocks and the last
+    /// registration wins, so the order of these calls matters.
     /// </summary>
     public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host) => host.UseSocketTransport(new SocketBuffers());
 
-    /// <summary>The same with other buffer sizes. The <see cref="PinnedBlockMemoryPool"/> is registered as a service.</summary>
+    /// <summary>Configures the transport with the given buffer sizes, and registers the <see cref="PinnedBlockMemoryPool"/> as a service.</summary>
     public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host, SocketBuffers buffers) =>
         host.UseKestrelCore().UseSockets(options => Tune(options, buffers)).ConfigureServices(services =>
         {
@@ -34,8 +34,8 @@ public static class SocketTransport
         });
 
     /// <summary>
-    /// Requests are parsed and executed on the thread that received them, and answers leave on the thread that completed them: nothing
-    /// on those paths may block.
+    /// Enables inline scheduling: a request runs on the thread that received it, and a response is sent on the thread that completed it. Nothing on
+    /// those paths may block.
     /// </summary>
     private static void Tune(SocketTransportOptions options, SocketBuffers buffers)
     {

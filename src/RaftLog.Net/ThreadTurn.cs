@@ -3,22 +3,22 @@ using System.Diagnostics;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Keeps a connection from having a thread to itself. The thread that sees a socket's bytes works on them and then looks for more, so as long as a
-/// client keeps sending, nobody is read whose socket the same thread watches: other clients, and other brokers with their heartbeats. One for each
-/// connection, used by whoever reads it.
+/// Prevents one connection from monopolising a thread. A socket thread processes received bytes inline and then reads again. A client that keeps
+/// sending would therefore starve the thread's other sockets, including those that carry broker heartbeats. Each connection's read loop has one
+/// instance.
 /// </summary>
 public sealed class ThreadTurn
 {
-    /// <summary>Below this much there is nobody who keeps sending.</summary>
+    /// <summary>A connection does not yield before it has processed this many bytes in a row.</summary>
     private const long BytesMin = 64 << 10;
 
-    /// <summary>How long the receiving side of the pipe is left alone, so that it finds the socket empty or the pipe full, and lets go of its thread.</summary>
+    /// <summary>The delay that lets the pipe's receive loop drain the socket or fill the pipe, and so release its thread.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
 
     private static readonly long SocketThreadTicks = Stopwatch.Frequency / 20;
     private static readonly long PoolThreadTicks = Stopwatch.Frequency / 500;
 
-    /// <summary>Whom this thread has read last.</summary>
+    /// <summary>The connection that this thread served last.</summary>
     [ThreadStatic]
     private static ThreadTurn? _last;
 
@@ -26,10 +26,11 @@ public sealed class ThreadTurn
     private long _bytes;
 
     /// <summary>
-    /// Says that bytes were worked on. Completes at once, unless this thread has read nobody else for 50 ms, or 2 ms on a thread of the pool: others may
-    /// have waited all that time, and nothing but letting go of the thread shows it. Then it completes on a thread of the pool, behind what waits there.
+    /// Records processed bytes, and yields if this thread has served no other connection for 50 ms (2 ms on a thread-pool thread). Other connections
+    /// may be waiting, which cannot be detected without yielding. After yielding, the caller resumes on the thread pool, after the work already
+    /// queued there.
     /// </summary>
-    /// <param name="bytes">How many, at least 0.</param>
+    /// <param name="bytes">The number of bytes processed; at least 0.</param>
     public ValueTask WorkedOnAsync(long bytes)
     {
         if (_last != this)

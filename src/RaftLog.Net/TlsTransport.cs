@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace RaftLog.Net;
 
-/// <summary>An accepted connection under TLS, to be put in the place of its <see cref="ConnectionContext.Transport"/>.</summary>
-/// <remarks>While the connection is idle, it holds no memory for what may come.</remarks>
+/// <summary>The TLS layer of an accepted connection. Replaces the connection's <see cref="ConnectionContext.Transport"/>.</summary>
+/// <remarks>An idle connection holds no receive buffer.</remarks>
 public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
 {
     private const int ReadBytesMin = 4096;
@@ -27,16 +27,16 @@ public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
     /// <inheritdoc/>
     public PipeWriter Output { get; }
 
-    /// <summary>What the client has shown; null when it has shown nothing.</summary>
+    /// <summary>The certificate that the client presented; null if none.</summary>
     public X509Certificate2? ClientCertificate => Stream.RemoteCertificate as X509Certificate2;
 
-    /// <summary>For writers that have no use for a pipe's copy.</summary>
+    /// <summary>The underlying stream, for writers that bypass the pipe to avoid a copy.</summary>
     internal SslStream Stream { get; }
 
-    /// <summary>Waits for the client's handshake and answers it.</summary>
-    /// <exception cref="System.Security.Authentication.AuthenticationException">The two do not come to terms.</exception>
-    /// <exception cref="IOException">The client has left.</exception>
-    /// <exception cref="OperationCanceledException">It took too long.</exception>
+    /// <summary>Performs the server side of the TLS handshake.</summary>
+    /// <exception cref="System.Security.Authentication.AuthenticationException">The handshake failed.</exception>
+    /// <exception cref="IOException">The client disconnected.</exception>
+    /// <exception cref="OperationCanceledException">The handshake timed out.</exception>
     public static async Task<TlsTransport> AcceptAsync(ConnectionContext connection, SslServerAuthenticationOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(connection);
@@ -53,7 +53,7 @@ public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
         }
     }
 
-    /// <summary>Tells the client that nothing more will come, so that it does not take the end for an attack. Nobody reads or writes any more.</summary>
+    /// <summary>Sends close_notify, so that the client does not suspect a truncation attack. All reads and writes must have finished.</summary>
     public async ValueTask DisposeAsync()
     {
         try
@@ -62,7 +62,7 @@ public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or InvalidOperationException or OperationCanceledException)
         {
-            // The client has left before, or the connection was cut off.
+            // The client has already disconnected, or the connection was aborted.
         }
 
         await Stream.DisposeAsync();
