@@ -1,23 +1,23 @@
 namespace RaftLog.PeerProtocol;
 
 /// <summary>
-/// How old data directories are. A directory's age is a number that only grows; one that comes with an age that was passed before went back in time, and
-/// has forgotten what its broker promised since.
+/// Tracks data directory generations ("ages"). A generation only increases. A directory that presents an outdated generation was rolled back, and has
+/// lost the votes and acknowledged writes made since.
 /// </summary>
 public interface IDirectoryAges
 {
-    /// <summary>The age of this broker's directory; 0 for one that has none, which is asked nothing.</summary>
+    /// <summary>The generation of this broker's directory. 0 means none, and peers then skip the rollback check.</summary>
     long Own { get; }
 
-    /// <summary>The highest age heard from a peer's directory in other starts than the one it is in; 0 for none.</summary>
+    /// <summary>Returns the highest generation seen from the peer's earlier incarnations; 0 if none.</summary>
     long HighestBefore(PeerIdentity peer);
 
-    /// <summary>Remembers the age of a peer's directory; completes when that is durable.</summary>
+    /// <summary>Records the generation of a peer's directory. Completes when the record is durable.</summary>
     Task RememberAsync(PeerIdentity peer, long age);
 
     /// <summary>
-    /// A peer remembers an age of this broker's directory that it has not reached again. Completes when the directory is older than that, and when no vote
-    /// from here counts that should not; the peer gets no Raft message before. May be called several times for the same age.
+    /// Handles a peer's report that this broker's directory was rolled back. Completes when the generation exceeds <c>remembered</c> and this broker
+    /// can no longer cast an unsafe vote. Until then, the peer gets no Raft messages. May be called repeatedly with the same generation.
     /// </summary>
     Task PassAsync(PeerIdentity peer, long remembered);
 }

@@ -2,20 +2,22 @@ using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol;
 
-/// <summary>Requests between brokers that are not Raft's: forming the cluster, decisions of the controller. Any thread.</summary>
+/// <summary>Non-Raft RPCs between brokers, such as cluster bootstrap and controller requests. Thread-safe.</summary>
 public interface IPeerCalls
 {
-    /// <summary>The most bytes of a request, and of an answer.</summary>
+    /// <summary>The maximum size of a request or a response.</summary>
     const int BytesMax = 64 << 20;
 
     /// <summary>
-    /// Asks a broker. The answer's bytes are the caller's own. Requests and answers are bounded by 64 MiB; they share a lane with bulk
-    /// traffic, never with heartbeats and votes.
+    /// Sends an RPC to a broker. The caller owns the response bytes. Requests and responses are limited to 64 MiB. They use the bulk lane, never the
+    /// lane for heartbeats and votes.
     /// </summary>
     /// <param name="to">A known peer.</param>
-    /// <param name="kind">What is asked; the caller's numbering.</param>
+    /// <param name="kind">The request type, as numbered by the caller.</param>
     /// <param name="request">Not kept after the call returns its task.</param>
-    /// <param name="cancellationToken">Gives up waiting; the peer may carry the request out nevertheless.</param>
-    /// <exception cref="PeerCallException">The peer cannot be reached, its connection broke, or it could not answer. It may have acted.</exception>
+    /// <param name="cancellationToken">Cancels the wait. The peer may still execute the request.</param>
+    /// <exception cref="PeerCallException">
+    /// The peer is unreachable, the connection was lost, or the handler failed. The request may have been executed.
+    /// </exception>
     Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);
 }

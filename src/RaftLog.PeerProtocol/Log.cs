@@ -5,7 +5,7 @@ using RaftLog.PeerProtocol.Handshake;
 
 namespace RaftLog.PeerProtocol;
 
-/// <summary>What the peer protocol writes to the log. Event ids 3000-3099.</summary>
+/// <summary>Log messages of the peer protocol. Event ids 3000-3099.</summary>
 internal static partial class Log
 {
     [LoggerMessage(3000, LogLevel.Information, "peer[{Peer}] connected at {Address} ({Lane}), protocol version {Version}")]

@@ -3,7 +3,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol;
 
-/// <summary>The transport of a broker that has no peers: a group with one voter sends nothing, and saying otherwise is a bug.</summary>
+/// <summary>The transport of a broker without peers. A single-voter group sends nothing, so any call is a bug.</summary>
 public sealed class NoPeers : IPeerTransport
 {
     /// <inheritdoc/>

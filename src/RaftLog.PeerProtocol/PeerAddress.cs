@@ -1,7 +1,7 @@
 namespace RaftLog.PeerProtocol;
 
-/// <summary>Where a broker accepts connections of other brokers.</summary>
-/// <param name="Host">A name or an address.</param>
+/// <summary>The address of a broker's peer listener.</summary>
+/// <param name="Host">A host name or IP address.</param>
 /// <param name="Port">1 to 65,535.</param>
 public sealed record PeerAddress(string Host, int Port)
 {

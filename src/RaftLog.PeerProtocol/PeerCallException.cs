@@ -1,15 +1,15 @@
 namespace RaftLog.PeerProtocol;
 
-/// <summary>A request to another broker has no answer. Blast radius: the request. It may have been carried out.</summary>
+/// <summary>An RPC to another broker failed, but may have been executed. Blast radius: the request.</summary>
 public sealed class PeerCallException : Exception
 {
-    /// <summary>A request without answer.</summary>
+    /// <summary>Creates the exception with a message.</summary>
     public PeerCallException(string message)
         : base(message)
     {
     }
 
-    /// <summary>A request without answer, and why.</summary>
+    /// <summary>Creates the exception with a message and a cause.</summary>
     public PeerCallException(string message, Exception innerException)
         : base(message, innerException)
     {

@@ -3,8 +3,8 @@ using System.Security.Authentication;
 namespace RaftLog.PeerProtocol;
 
 /// <summary>
-/// For the check of certificates in <see cref="PeerTransportOptions.ClientTls"/> to throw, when it does not believe that of the other broker. It becomes
-/// the <see cref="PeerStatus.LastFailure"/>, which is what operators are shown.
+/// Thrown by the validation callback of <see cref="PeerTransportOptions.ClientTls"/> to reject the peer's certificate. Operators see the message as
+/// <see cref="PeerStatus.LastFailure"/>.
 /// </summary>
-/// <param name="problem">What is wrong with the certificate.</param>
+/// <param name="problem">The reason for rejecting the certificate.</param>
 public sealed class PeerCertificateException(string problem) : AuthenticationException($"its certificate is refused: {problem}");

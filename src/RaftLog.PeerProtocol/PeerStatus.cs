@@ -2,48 +2,48 @@ using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol;
 
-/// <summary>How the connections to one broker do, for metrics and administration. Counters run from the start of this process.</summary>
+/// <summary>The state of the connections to one broker, for metrics and administration. Counters are cumulative since this process started.</summary>
 /// <param name="Node">The broker.</param>
-/// <param name="Address">Where it is dialled.</param>
+/// <param name="Address">The address of the broker's peer listener.</param>
 public sealed record PeerStatus(NodeId Node, PeerAddress Address)
 {
-    /// <summary>The urgent lane to it is up and carries Raft messages.</summary>
+    /// <summary>True if the urgent lane is connected and carries Raft messages.</summary>
     public bool IsConnected { get; init; }
 
-    /// <summary>The bulk lane to it is up.</summary>
+    /// <summary>True if the bulk lane is connected.</summary>
     public bool IsBulkConnected { get; init; }
 
-    /// <summary>One of the two brokers belongs to no cluster yet: calls only.</summary>
+    /// <summary>True if only RPCs are allowed, for example because one of the two brokers has not joined a cluster yet.</summary>
     public bool IsCallsOnly { get; init; }
 
-    /// <summary>The protocol's version on the urgent lane; 0 while there is none.</summary>
+    /// <summary>The protocol version on the urgent lane; 0 while disconnected.</summary>
     public int Version { get; init; }
 
     /// <summary>Bytes sent on both lanes.</summary>
     public long BytesSent { get; init; }
 
-    /// <summary>Bytes received from it, on all connections between the two.</summary>
+    /// <summary>Bytes received from the peer on all connections.</summary>
     public long BytesReceived { get; init; }
 
-    /// <summary>Bytes that wait to be sent.</summary>
+    /// <summary>Bytes queued for sending.</summary>
     public long QueueBytes { get; init; }
 
-    /// <summary>Messages dropped: over budget, or while there was no connection.</summary>
+    /// <summary>Messages dropped because a queue was full or there was no connection.</summary>
     public long MessagesDropped { get; init; }
 
-    /// <summary>Heartbeats and acknowledgements that a later one made superfluous before they were sent.</summary>
+    /// <summary>Heartbeats and acknowledgements that were replaced by a newer one before being sent.</summary>
     public long MessagesSuperseded { get; init; }
 
-    /// <summary>Connections made to it, minus the first of each lane.</summary>
+    /// <summary>Connections opened to the peer, excluding the first on each lane.</summary>
     public long Reconnects { get; init; }
 
-    /// <summary>Writes to sockets; messages divided by this says how much shares a write.</summary>
+    /// <summary>The number of socket writes. Messages per write shows how well messages are batched.</summary>
     public long Writes { get; init; }
 
-    /// <summary>The last measured round trip on the urgent lane; null before the first.</summary>
+    /// <summary>The latest round-trip time measured on either lane; null before the first measurement.</summary>
     public TimeSpan? RoundTrip { get; init; }
 
-    /// <summary>Why the last attempt failed or the last connection ended; null when nothing did.</summary>
+    /// <summary>The reason for the last connection failure or disconnect; null if there has been none.</summary>
     public string? LastFailure { get; init; }
 
     /// <summary><see cref="LastFailure"/> was a <see cref="PeerCertificateException"/>.</summary>

@@ -7,9 +7,9 @@ using RaftLog.PeerProtocol.Connections;
 namespace RaftLog.PeerProtocol;
 
 /// <summary>
-/// The peer protocol over TCP (docs/internals/replication-protocol.md). For each direction between two brokers there are two connections, dialled by
-/// who sends: an urgent one for votes, heartbeats, acknowledgements and entries from memory, and a bulk one for snapshots, entries read
-/// from disk and requests. Any thread, unless said otherwise.
+/// The peer protocol over TCP (docs/internals/replication-protocol.md). A broker opens two connections (lanes) to each peer. The urgent lane carries
+/// votes, heartbeats, acknowledgements and entries from memory. The bulk lane carries snapshots, entries read from disk and RPCs. Thread-safe unless
+/// noted otherwise.
 /// </summary>
 public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 {
@@ -24,10 +24,10 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     private ITimer? _timer;
     private bool _isDisposed;
 
-    /// <summary>A transport that knows no peers and has not been started.</summary>
-    /// <param name="options">What it is made of.</param>
-    /// <param name="receiver">Takes what peers send.</param>
-    /// <param name="calls">Answers their requests.</param>
+    /// <summary>Creates a transport that has no peers and is not yet started.</summary>
+    /// <param name="options">The settings and dependencies.</param>
+    /// <param name="receiver">Receives the peers' messages.</param>
+    /// <param name="calls">Handles the peers' RPCs.</param>
     /// <exception cref="ArgumentException">The options are out of bounds.</exception>
     public PeerTransport(PeerTransportOptions options, IPeerReceiver receiver, IPeerCallHandler calls)
     {
@@ -40,8 +40,8 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     }
 
     /// <summary>
-    /// Who the other brokers are. Those not named any more are disconnected; a changed address is dialled anew; this node itself is
-    /// ignored. At any time.
+    /// Replaces the set of peers. Removed peers are disconnected, and peers with a changed address are reconnected. An entry for this node is
+    /// ignored. May be called at any time.
     /// </summary>
     public void SetPeers(IReadOnlyDictionary<NodeId, PeerAddress> peers)
     {
@@ -76,12 +76,9 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// This node belongs to a cluster from now on. Before, its connections carried requests only; they are replaced, after the answers under
-    /// way.
-    /// </summary>
-    /// <param name="clusterId">1 to 255 bytes in UTF-8. The same again changes nothing.</param>
-    /// <exception cref="InvalidOperationException">It belongs to another cluster.</exception>
+    /// <summary>Records that this node has joined a cluster. Existing connections allow only RPCs, so they are drained and replaced.</summary>
+    /// <param name="clusterId">1 to 255 bytes of UTF-8. Repeating the same id has no effect.</param>
+    /// <exception cref="InvalidOperationException">The node already belongs to a different cluster.</exception>
     public void BindToCluster(string clusterId)
     {
         ArgumentException.ThrowIfNullOrEmpty(clusterId);
@@ -101,7 +98,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         }
     }
 
-    /// <summary>Starts to dial. Once.</summary>
+    /// <summary>Starts connecting to the peers. Further calls have no effect.</summary>
     public void Start()
     {
         lock (_gate)
@@ -115,12 +112,12 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     }
 
     /// <summary>
-    /// Completes when each peer that is known by now has been heard, or could not be reached at the first attempt: whoever remembers more of this broker's
-    /// directory than it holds has said so.
+    /// Completes when each currently known peer has completed a handshake or failed a connection attempt. By then, every reachable peer that can
+    /// detect a rollback of this broker's data directory has reported it.
     /// </summary>
     public Task HeardAsync() => Task.WhenAll(Links.Values.Select(static link => link.Urgent.Tried));
 
-    /// <summary>How the connections to each peer do, by node.</summary>
+    /// <summary>Returns the connection status of each peer, ordered by node id.</summary>
     public IReadOnlyList<PeerStatus> ListPeers() => [.. Links.Values.OrderBy(static link => link.Node.Value).Select(static link => link.Status())];
 
     /// <inheritdoc/>
@@ -159,7 +156,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         }
     }
 
-    /// <summary>Closes all connections and waits for what runs on them.</summary>
+    /// <summary>Closes all connections and waits for their tasks.</summary>
     public async ValueTask DisposeAsync()
     {
         Task[] stopping;
@@ -178,7 +175,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         _blocks.Dispose();
     }
 
-    /// <summary>Called when a lane connected, lost its connection or measured a round trip; for tests, which wait for that.</summary>
+    /// <summary>Test hook, called when a lane connects, disconnects or measures a round trip.</summary>
     internal Action? LanesChanged
     {
         get => _context.LanesChanged;

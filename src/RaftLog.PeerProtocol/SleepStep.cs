@@ -1,17 +1,17 @@
 namespace RaftLog.PeerProtocol;
 
-/// <summary>A step of how a group falls asleep. The numbers are on the peer wire: they are never reused.</summary>
+/// <summary>A step of the protocol that quiesces a Raft group. The values are part of the wire format and are never reused.</summary>
 public enum SleepStep : byte
 {
     /// <summary>Not a step.</summary>
     None = 0,
 
-    /// <summary>From the leader: this is what we would agree on.</summary>
+    /// <summary>The leader proposes to quiesce at the given term and last index.</summary>
     Offer = 1,
 
-    /// <summary>From a follower: my replica sleeps.</summary>
+    /// <summary>A follower confirms that it has quiesced.</summary>
     Agreed = 2,
 
-    /// <summary>From a follower: my replica, which slept under this tie, is awake. Its leader should be too.</summary>
+    /// <summary>A follower that had quiesced at the given term and index has woken. The leader should wake too.</summary>
     Woke = 3,
 }

@@ -6,9 +6,8 @@ using RaftLog.PeerProtocol.Wire;
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// Appends to one peer whose entries have to be read from disk, in the order in which they were sent. While a group has any here, all
-/// its appends come here, or a later one would overtake them on the urgent lane and be refused; it is let go again when the peer has taken
-/// the last of them.
+/// A FIFO queue of appends to one peer whose entries must be read from disk. While a group has an append queued, all its later appends are queued
+/// too. Otherwise they would overtake on the urgent lane and be rejected. The group is released once the peer has received its last queued append.
 /// </summary>
 internal sealed class CatchUpQueue(PeerLink link, TransportContext context, CatchUpReader reader)
 {
@@ -23,14 +22,14 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     private bool _isScheduled;
     private bool _isStopped;
 
-    /// <summary>True while the group's appends have to come here.</summary>
+    /// <summary>True while the group's appends must go through this queue.</summary>
     internal bool Holds(RaftGroupId group)
     {
         if (Volatile.Read(ref _groupCount) == 0) return false;
         lock (_gate) return _groups.ContainsKey(group);
     }
 
-    /// <summary>Queues a range. False when there are too many.</summary>
+    /// <summary>Queues a range. Returns false if the queue is full or stopped.</summary>
     internal bool TryAdd(RaftGroupId group, in RaftMessage message, IEntrySource source)
     {
         lock (_gate)
@@ -50,7 +49,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         return true;
     }
 
-    /// <summary>Has ranges read if there are any and the lane takes more.</summary>
+    /// <summary>Schedules a read if ranges are queued and the bulk lane has room.</summary>
     internal void Schedule()
     {
         lock (_gate)
@@ -63,7 +62,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         reader.Add(this);
     }
 
-    /// <summary>Reads a piece and sends it. Blocks; called by the reader's thread only.</summary>
+    /// <summary>Reads and sends one chunk. Blocks; called only on the reader thread.</summary>
     internal void ReadNext()
     {
         if (TryTake(out var range))
@@ -80,7 +79,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         Schedule();
     }
 
-    /// <summary>The peer has taken everything sent before the fence.</summary>
+    /// <summary>Handles a pong, which confirms that the peer has received everything sent before that fence.</summary>
     internal void OnPong(ulong number)
     {
         if (Volatile.Read(ref _groupCount) == 0) return;
@@ -95,7 +94,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         }
     }
 
-    /// <summary>The bulk lane broke: all is dropped.</summary>
+    /// <summary>Drops all queued ranges after the bulk lane has disconnected.</summary>
     internal void Clear()
     {
         int dropped;
@@ -132,7 +131,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         }
     }
 
-    /// <summary>Sends a piece of a range; answers the rest.</summary>
+    /// <summary>Sends one chunk of a range. Returns the remainder, or null if the range is finished or dropped.</summary>
     private CatchUpRange? Read(CatchUpRange range)
     {
         var message = range.Message;
@@ -164,7 +163,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
             if (range.Source.TryRead(message.Term, message.PrevIndex + 1, message.LastIndex, context.Options.AppendBytesMax, _entries) && _entries.Count > 0)
                 return true;
         }
-#pragma warning disable CA1031 // The reader serves all groups: what one of them does must not end it.
+#pragma warning disable CA1031 // The reader thread serves all groups, so one group's exception must not stop it.
         catch (Exception exception)
 #pragma warning restore CA1031
         {
@@ -196,10 +195,10 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     }
 }
 
-/// <summary>An append that names entries to be read.</summary>
+/// <summary>An append whose entries have yet to be read from disk.</summary>
 internal sealed record CatchUpRange(RaftGroupId Group, RaftMessage Message, IEntrySource Source);
 
-/// <summary>The thread that reads entries from disk for lagging peers: what may block has a thread of its own.</summary>
+/// <summary>Reads entries from disk for lagging peers, on a dedicated thread because the reads may block.</summary>
 internal sealed class CatchUpReader : IDisposable
 {
     private readonly BlockingCollection<CatchUpQueue> _due = [];
@@ -211,7 +210,7 @@ internal sealed class CatchUpReader : IDisposable
         _thread.Start();
     }
 
-    /// <summary>Has one piece of the queue read. Each queue is here at most once, so the peers take turns.</summary>
+    /// <summary>Schedules the read of one chunk. Each queue is scheduled at most once, so peers are served round-robin.</summary>
     internal void Add(CatchUpQueue queue)
     {
         try
@@ -224,7 +223,7 @@ internal sealed class CatchUpReader : IDisposable
         }
     }
 
-    /// <summary>Ends the thread after the read under way.</summary>
+    /// <summary>Stops the thread and waits for the scheduled reads.</summary>
     public void Dispose()
     {
         _due.CompleteAdding();

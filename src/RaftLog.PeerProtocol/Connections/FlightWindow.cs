@@ -1,14 +1,14 @@
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// Counts the bytes of entries that a connection has written and the peer has not taken. They lie in the buffers of both kernels, some 30 MB when a
-/// peer is slow, and every heartbeat comes in behind them: so there is a bound, and what is over it waits here, where heartbeats go first.
+/// Limits the entry bytes that a connection has written but the peer has not yet read. With a slow peer, the two kernels would buffer about 30 MB,
+/// and heartbeats would queue behind that data. Data over the limit waits in the sender instead, where heartbeats have priority.
 /// </summary>
-/// <remarks>Now and then a ping goes behind the entries, whose number says how many bytes were written before it. Not thread-safe.</remarks>
-/// <param name="bytesMax">From how many on nothing more is written; what is written at once may go beyond.</param>
+/// <remarks>A ping periodically follows the entries. Its number encodes the total bytes written before it. Not thread-safe.</remarks>
+/// <param name="bytesMax">The in-flight bytes at which writing pauses. A single write may overshoot this limit.</param>
 internal struct FlightWindow(long bytesMax)
 {
-    /// <summary>Tells these pings from others, which are numbered from 1.</summary>
+    /// <summary>Distinguishes flow-control pings from other pings, which are numbered from 1.</summary>
     private const ulong Mark = 1UL << 63;
 
     private long _written;
@@ -18,8 +18,8 @@ internal struct FlightWindow(long bytesMax)
     /// <summary>True when more may be written.</summary>
     internal readonly bool IsOpen => _written - _taken < bytesMax;
 
-    /// <summary>Counts what is about to be written.</summary>
-    /// <returns>The number of a ping to be sent behind it, or null.</returns>
+    /// <summary>Counts bytes that are about to be written.</summary>
+    /// <returns>The number of a ping to send after these bytes, or null if no ping is due.</returns>
     internal ulong? Write(long bytes)
     {
         _written += bytes;
@@ -28,7 +28,7 @@ internal struct FlightWindow(long bytesMax)
         return Mark | (ulong)_written;
     }
 
-    /// <summary>Takes the number of a ping that came back. False when it was another's.</summary>
+    /// <summary>Handles a pong. Returns false if it does not belong to a flow-control ping.</summary>
     internal bool TryTake(ulong number)
     {
         if ((number & Mark) == 0) return false;

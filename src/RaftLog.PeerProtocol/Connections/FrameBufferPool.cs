@@ -4,8 +4,8 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Frame buffers for reuse; an idle one holds no block. Any thread.</summary>
-/// <param name="blocks">Where their blocks come from.</param>
+/// <summary>A pool of frame buffers. An idle buffer holds no block. Thread-safe.</summary>
+/// <param name="blocks">The pool from which the buffers rent blocks.</param>
 internal sealed class FrameBufferPool(MemoryPool<byte> blocks)
 {
     private const int IdleMax = 256;

@@ -7,7 +7,7 @@ namespace RaftLog.PeerProtocol.Connections;
 internal static class FrameLoop
 {
     /// <summary>Runs until the other end closes between two frames.</summary>
-    /// <exception cref="PeerProtocolException">It sent what is no frame.</exception>
+    /// <exception cref="PeerProtocolException">The peer sent an invalid frame.</exception>
     /// <exception cref="IOException">The connection broke, or ended within a frame.</exception>
     internal static async Task RunAsync(PipeReader input, FrameReceiver frames, Liveness liveness, PeerCounters counters)
     {

@@ -7,8 +7,8 @@ using RaftLog.PeerProtocol.Wire;
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// Takes the frames of one connection off its stream and has them decoded. The body of a large one is put together as it arrives, while its
-/// bytes are in the processor's cache, and its checksum taken on the way. Bytes in, calls to a sink out. One thread at a time.
+/// Splits one connection's bytes into frames, decodes them and calls the sink. A large body is assembled and checksummed as it arrives, while its
+/// bytes are in the CPU cache. Not thread-safe.
 /// </summary>
 internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int bodyBytesMax, PayloadPool pool)
 {
@@ -17,11 +17,11 @@ internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int b
     private int _bodyBytes;
     private uint _bodyCrc;
 
-    /// <summary>True when a part of a frame has been taken.</summary>
+    /// <summary>True while a frame is partially consumed.</summary>
     internal bool IsWithinFrame => _body is not null;
 
-    /// <summary>Takes what can be taken off the front of <paramref name="buffer"/>; the rest is to be offered again with what follows.</summary>
-    /// <exception cref="PeerProtocolException">It is no frame.</exception>
+    /// <summary>Consumes as much of <paramref name="buffer"/> as possible. The caller passes the remainder again when more data arrives.</summary>
+    /// <exception cref="PeerProtocolException">A frame is invalid.</exception>
     internal void Take(ref ReadOnlySequence<byte> buffer)
     {
         while (_body is null || TryComplete(_body, ref buffer))
@@ -43,7 +43,7 @@ internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int b
         }
     }
 
-    /// <summary>Gives up what has been taken of a frame.</summary>
+    /// <summary>Discards a partially received frame.</summary>
     internal void Abandon()
     {
         _body?.Release();

@@ -6,35 +6,35 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>What a <see cref="FrameSender"/> tells its connection. Called without locks.</summary>
+/// <summary>Callbacks from a <see cref="FrameSender"/> to its connection. Called with no lock held.</summary>
 internal interface IFrameSenderOwner
 {
-    /// <summary>A write failed: the connection is of no use any more.</summary>
+    /// <summary>Called when a write fails. The connection is then unusable.</summary>
     void OnSendFailed(Exception exception);
 
-    /// <summary>Less than half of what may wait is waiting.</summary>
+    /// <summary>Called when the data queue has drained to half its limit.</summary>
     void OnRoom();
 }
 
-/// <summary>How much may wait in a <see cref="FrameSender"/>.</summary>
-/// <param name="ControlBytesMax">Bytes of small messages.</param>
-/// <param name="DataBytesMax">Bytes of entries, chunks and requests.</param>
+/// <summary>The queue limits of a <see cref="FrameSender"/>.</summary>
+/// <param name="ControlBytesMax">The maximum queued bytes of control messages, such as votes and heartbeats.</param>
+/// <param name="DataBytesMax">The maximum queued bytes of entries, chunks and requests.</param>
 /// <param name="FrameBytesMax">The longest frame.</param>
-/// <param name="InFlightBytesMax">Bytes of data that are written before the peer has taken them; see <see cref="FlightWindow"/>.</param>
+/// <param name="InFlightBytesMax">The maximum data bytes written but not yet read by the peer; see <see cref="FlightWindow"/>.</param>
 internal readonly record struct SenderLimits(long ControlBytesMax, long DataBytesMax, int FrameBytesMax, long InFlightBytesMax = long.MaxValue);
 
 /// <summary>
-/// The sending half of one connection: two queues, of which the small messages always go first. Whatever gathers while a write is under
-/// way leaves in the next one. Never blocks; any thread.
+/// The sending half of a connection. It has a control queue and a data queue, and control messages always go first. Messages queued during a write
+/// are batched into the next write. Thread-safe; never blocks.
 /// </summary>
 /// <remarks>
-/// A message is encoded when it is queued, so that nothing of it is kept but bytes and payload references. Whoever finds a lane that has
-/// been at rest writes by itself, which saves a wake-up; on a busy lane that would be a system call for each message, so there the write is
-/// left to a pool thread, and what comes before it runs is gathered.
+/// A message is encoded when it is queued, so only bytes and payload references are retained. On an idle lane the calling thread writes inline, which
+/// saves a thread wake-up. On a busy lane that would cost one system call per message, so a thread-pool thread writes instead and batches the
+/// messages queued in the meantime.
 /// </remarks>
 internal sealed class FrameSender : IThreadPoolWorkItem
 {
-    /// <summary>Entries are gathered into frames of about this size, and a round takes about as much: that is how long a vote waits.</summary>
+    /// <summary>The approximate size of a frame of entries, and of the data in one write round. This bounds how long a vote can be delayed.</summary>
     internal const int FrameBytesTarget = 256 * 1024;
 
     private const int BeatBytes = 24;
@@ -73,7 +73,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         _counters = counters;
     }
 
-    /// <summary>Bytes that wait, those being written not included.</summary>
+    /// <summary>Queued bytes, excluding those being written.</summary>
     internal long QueueBytes
     {
         get
@@ -82,7 +82,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>True while another message of the data queue would be taken.</summary>
+    /// <summary>True if the data queue would accept another message.</summary>
     internal bool HasDataRoom
     {
         get
@@ -98,7 +98,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
 
     private long ControlBytes => (_control?.Length ?? 0) + ((long)_beats.Count * BeatBytes);
 
-    /// <summary>Queues a small message. False when it was dropped.</summary>
+    /// <summary>Queues a control message. Returns false if it was dropped.</summary>
     internal bool TrySend(RaftGroupId group, in RaftMessage message)
     {
         bool isFirst;
@@ -125,7 +125,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         return true;
     }
 
-    /// <summary>Queues an AppendEntries with its entries, whose payload references are taken over. False when it was dropped.</summary>
+    /// <summary>Queues an AppendEntries and takes ownership of the entries' payload references. Returns false if it was dropped.</summary>
     internal bool TryAppend(RaftGroupId group, in RaftMessage message, List<LogEntry> entries)
     {
         bool isFirst;
@@ -149,7 +149,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         return true;
     }
 
-    /// <summary>Queues a message behind the entries: a snapshot's chunk. False when it was dropped.</summary>
+    /// <summary>Adds a message with a chunk, such as a snapshot chunk, to the data queue. Returns false if it was dropped.</summary>
     internal bool TrySendData(RaftGroupId group, in RaftMessage message)
     {
         bool isFirst;
@@ -167,10 +167,12 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         return true;
     }
 
-    /// <summary>Queues a request; its bytes' reference is taken over. False when it was dropped.</summary>
+    /// <summary>Queues a request and takes ownership of its payload reference. Returns false if it was dropped.</summary>
     internal bool TryCall(ulong id, byte kind, Payload request) => TrySendCall(id, kind, failed: false, request, isResponse: false);
 
-    /// <summary>Queues an answer, whatever waits already: requests in progress are bounded. False when the connection is gone.</summary>
+    /// <summary>
+    /// Queues a response, ignoring the queue limit because in-progress requests are already bounded. Returns false if the connection is closed.
+    /// </summary>
     internal bool TryAnswer(ulong id, bool failed, Payload response) => TrySendCall(id, kind: 0, failed, response, isResponse: true);
 
     /// <summary>Queues a heartbeat. It replaces one that was not sent yet, because only the newest digest counts.</summary>
@@ -202,9 +204,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         return true;
     }
 
-    /// <summary>Asks for a <see cref="FrameType.Pong"/>.</summary>
-    /// <param name="number">What comes back.</param>
-    /// <param name="behindData">The answer shall mean that all data queued before was taken.</param>
+    /// <summary>Sends a ping, to which the peer responds with a <see cref="FrameType.Pong"/>.</summary>
+    /// <param name="number">The number that the pong echoes.</param>
+    /// <param name="behindData">True to send the ping after all queued data, so that the pong confirms receipt of that data.</param>
     internal void SendPing(ulong number, bool behindData = false)
     {
         bool isFirst;
@@ -240,7 +242,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         if (isFirst) Write(mayWriteHere: true);
     }
 
-    /// <summary>Hears that a ping came back. False when it was none of the sender's own.</summary>
+    /// <summary>Handles a pong. Returns false if it does not belong to one of this sender's flow-control pings.</summary>
     internal bool TryTakePong(ulong number)
     {
         bool isFirst;
@@ -267,7 +269,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         if (isFirst) Write(mayWriteHere: false);
     }
 
-    /// <summary>Takes nothing more; what waits is dropped.</summary>
+    /// <summary>Drops the queued messages and rejects new ones.</summary>
     internal void Close()
     {
         lock (_gate)
@@ -290,7 +292,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
                 return false;
             }
 
-            // In a buffer of its own frame sequence: behind the data that waits, before what follows.
+            // A call gets a separate frame, in order with the other queued data.
             var data = _openData ??= _buffers.Rent();
             if (isResponse) FrameEncoder.WriteCallResponse(data, id, failed, bytes);
             else FrameEncoder.WriteCallRequest(data, id, kind, bytes);
@@ -302,7 +304,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         return true;
     }
 
-    /// <summary>Nothing is said of it when the connection is gone: its owner knows.</summary>
+    /// <summary>Rejects a message and, unless the connection is closed, arranges an <c>OnRoom</c> callback.</summary>
     private bool Refuse()
     {
         _wasHalfFull |= !_isClosed;
@@ -328,7 +330,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         _openData = null;
     }
 
-    /// <summary>True for the caller that has to see to the write.</summary>
+    /// <summary>Returns true if the caller must start the write loop.</summary>
     private bool BeginWriting()
     {
         if (_isWriting) return false;
@@ -342,7 +344,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         else ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
-    /// <summary>Writes until nothing waits; once only when it runs on the thread of a sender, which has other things to do.</summary>
+    /// <summary>
+    /// Writes until the queues are empty. When run inline on a caller's thread, writes one round and leaves the rest to the thread pool.
+    /// </summary>
     private async Task WriteRoundsAsync(bool once)
     {
         try
@@ -361,7 +365,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
                 return;
             }
         }
-#pragma warning disable CA1031 // The seam of a connection: whatever happened to it, it is over.
+#pragma warning disable CA1031 // The connection's exception boundary: any error closes the connection.
         catch (Exception exception)
 #pragma warning restore CA1031
         {
@@ -435,7 +439,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         if (_window.Write(bytes) is { } number) FrameEncoder.WritePing(_round[^1], number);
     }
 
-    /// <summary>Outside the lock: a thousand rows take a while.</summary>
+    /// <summary>Encodes the round's heartbeat rows. Runs outside the lock, because a thousand rows are slow to encode.</summary>
     private void EncodeBeats()
     {
         if (!_roundHasBeats) return;

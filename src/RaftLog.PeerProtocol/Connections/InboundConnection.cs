@@ -9,7 +9,7 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>A connection a peer dialled: its messages and requests come in; pongs and answers go out.</summary>
+/// <summary>A connection opened by a peer. Receives the peer's messages and requests, and sends pongs and responses.</summary>
 internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDisposable
 {
     private readonly TransportContext _context;
@@ -37,12 +37,12 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
             new SenderLimits(options.ControlQueueBytesMax, options.BulkQueueBytesMax, options.FrameBytesMax), context.Buffers, output, this, counters);
     }
 
-    /// <summary>What was agreed.</summary>
+    /// <summary>The result of the handshake.</summary>
     internal HandshakeResult Handshake { get; }
 
     private PeerIdentity Peer => Handshake.Peer;
 
-    /// <summary>Reads until the end.</summary>
+    /// <summary>Reads frames until the connection closes.</summary>
     internal async Task RunAsync()
     {
         var reason = "the other broker closed it";
@@ -61,7 +61,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         {
             reason = _reason ?? broken.Message;
         }
-#pragma warning disable CA1031 // The seam of a connection.
+#pragma warning disable CA1031 // The connection's exception boundary.
         catch (Exception unforeseen)
 #pragma warning restore CA1031
         {
@@ -74,17 +74,17 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         Log.InboundEnded(_context.Logger, Peer.Node, $"{_transport.RemoteEndPoint}", reason);
     }
 
-    /// <summary>After <see cref="RunAsync"/>.</summary>
+    /// <summary>Call only after <see cref="RunAsync"/> has completed.</summary>
     public void Dispose() => _gone.Dispose();
 
-    /// <summary>Called once per ping interval. A peer that was silent for long is gone, because its pings would have come.</summary>
+    /// <summary>Called once per ping interval. Closes the connection after a long silence, because a live peer would have sent pings.</summary>
     internal void Tick()
     {
         if (_liveness.TickIsTooSilent(_context.Options.SilentTicksMax))
             Close($"nothing was heard for {_context.Options.SilenceMax.TotalMilliseconds:F0} ms");
     }
 
-    /// <summary>Asks the peer to dial again and to close this one when its requests are answered.</summary>
+    /// <summary>Asks the peer to reconnect, and to close this connection once its pending requests have completed.</summary>
     internal void Retire() => _sender.SendGoAway();
 
     internal void Close(string reason)
@@ -99,7 +99,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
 
     void IFrameSenderOwner.OnRoom()
     {
-        // Nothing waits for room here: answers are bounded by the requests in progress.
+        // Responses never wait for queue space: the limit on in-progress requests bounds them.
     }
 
     void IFrameSink.OnMessage(RaftGroupId group, in RaftMessage message, LogEntry[] entries)
@@ -130,7 +130,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
 
     void IFrameSink.OnPong(ulong number)
     {
-        // Pings go one way; an answer to none is harmless.
+        // Only the dialler sends pings. An unsolicited pong is harmless.
     }
 
     void IFrameSink.OnCallRequest(ulong id, byte kind, in ReadOnlySequence<byte> request)
@@ -169,9 +169,9 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         }
         catch (OperationCanceledException) when (_gone.IsCancellationRequested)
         {
-            // Nobody waits for the answer.
+            // The connection is closed, so no response is needed.
         }
-#pragma warning disable CA1031 // The seam of a request: what the handler throws goes to who asked.
+#pragma warning disable CA1031 // The request's exception boundary: handler errors are returned to the remote caller.
         catch (Exception failure)
 #pragma warning restore CA1031
         {

@@ -1,19 +1,21 @@
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// Whether a connection still shows that the other end lives. Silence is counted in this broker's own ticks, not by the clock: a broker that
-/// was stopped for a while must not take its own absence for that of all others. Any thread.
+/// Tracks whether a connection's peer is alive. Silence is counted in this broker's ticks rather than by the clock, so that a broker that was paused
+/// does not consider all its peers dead. Thread-safe.
 /// </summary>
 internal sealed class Liveness
 {
     private int _silentTicks;
 
-    /// <summary>Bytes arrived, or a large write went through, which a kernel's buffer alone could not have taken for long.</summary>
+    /// <summary>
+    /// Records a sign of life: bytes arrived, or a large write completed. Kernel buffers alone cannot absorb large writes for long.
+    /// </summary>
     internal void Touch()
     {
         if (Volatile.Read(ref _silentTicks) != 0) Volatile.Write(ref _silentTicks, 0);
     }
 
-    /// <summary>A ping interval has passed. True when there was nothing in more than <paramref name="ticksMax"/> of them.</summary>
+    /// <summary>Counts one ping interval. Returns true after more than <paramref name="ticksMax"/> consecutive silent intervals.</summary>
     internal bool TickIsTooSilent(int ticksMax) => Interlocked.Increment(ref _silentTicks) > ticksMax;
 }

@@ -9,8 +9,8 @@ using RaftLog.PeerProtocol.Wire;
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// A connection this node dialled: messages and requests go out; pongs and answers come back. Its end is final, whoever brings it about; a
-/// <see cref="OutboundLane"/> makes the next.
+/// A connection opened by this node. Sends messages and requests, and receives pongs and responses. It is never reopened; the
+/// <see cref="OutboundLane"/> creates a new connection instead.
 /// </summary>
 internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 {
@@ -49,22 +49,22 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         Sender = new FrameSender(limits, context.Buffers, output, this, _counters);
     }
 
-    /// <summary>What was agreed.</summary>
+    /// <summary>The result of the handshake.</summary>
     internal HandshakeResult Handshake { get; }
 
-    /// <summary>Where messages go in.</summary>
+    /// <summary>The queue for outgoing messages.</summary>
     internal FrameSender Sender { get; }
 
-    /// <summary>Requests without answer.</summary>
+    /// <summary>Requests that await a response.</summary>
     internal PendingCalls Calls { get; } = new();
 
-    /// <summary>Completes when the connection is over, or only finishes what it has begun.</summary>
+    /// <summary>Completes when the connection closes or starts draining.</summary>
     internal Task Over => _over.Task;
 
-    /// <summary>Why it ended; null while it has not, or when it was retired.</summary>
+    /// <summary>The reason for closing; null if the connection is open or was retired.</summary>
     internal string? Reason => _isRetiring ? null : _reason;
 
-    /// <summary>Reads until the end.</summary>
+    /// <summary>Reads frames until the connection closes.</summary>
     internal async Task RunAsync()
     {
         var reason = "the other broker closed it";
@@ -83,7 +83,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         {
             reason = broken.Message;
         }
-#pragma warning disable CA1031 // The seam of a connection.
+#pragma warning disable CA1031 // The connection's exception boundary.
         catch (Exception unforeseen)
 #pragma warning restore CA1031
         {
@@ -98,7 +98,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         (_output as IDisposable)?.Dispose();
     }
 
-    /// <summary>Once per ping interval: looks whether the other end lives, and asks it.</summary>
+    /// <summary>Called once per ping interval. Checks the peer's liveness and sends a ping.</summary>
     internal void Tick()
     {
         if (_liveness.TickIsTooSilent(_context.Options.SilentTicksMax))
@@ -111,7 +111,9 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         Sender.SendPing(TimePing());
     }
 
-    /// <summary>Asks for a sign that everything queued so far was taken; <see cref="OutboundLane.PongReceived"/> is told.</summary>
+    /// <summary>
+    /// Sends a ping after all queued data. The pong confirms receipt of that data and is passed to <see cref="OutboundLane.PongReceived"/>.
+    /// </summary>
     internal ulong SendFence()
     {
         var number = NextPing();
@@ -119,7 +121,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         return number;
     }
 
-    /// <summary>Takes nothing more, waits for the answers it has asked for, then closes.</summary>
+    /// <summary>Drains the connection: takes it out of use, and closes it once the pending responses have arrived.</summary>
     internal void Retire()
     {
         _isRetiring = true;
@@ -127,7 +129,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         if (Calls.TryEnd()) Close("replaced");
     }
 
-    /// <summary>Ends it.</summary>
+    /// <summary>Closes the connection and fails its pending requests.</summary>
     internal void Close(string reason)
     {
         if (Interlocked.Exchange(ref _isClosed, 1) == 1) return;
@@ -135,7 +137,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         Sender.Close();
         Calls.FailAll($"The connection to node {Handshake.Peer.Node} broke before the answer came: {reason}.");
 
-        // Not the stream: a read under way ends when its socket does, and only then may it be disposed.
+        // Dispose only the socket. That ends the pending read, and the stream must not be disposed before then.
         _socket.Dispose();
         _over.TrySetResult();
     }
@@ -182,7 +184,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
     private static PeerProtocolException Unexpected(string what) => new($"{what} on a connection that was dialled from here");
 
-    /// <summary>The number of the next ping, whose round trip is measured unless another's is.</summary>
+    /// <summary>Returns the next ping number, and times that ping's round trip unless another ping is being timed.</summary>
     private ulong TimePing()
     {
         var number = NextPing();

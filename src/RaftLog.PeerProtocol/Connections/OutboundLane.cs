@@ -5,8 +5,8 @@ using RaftLog.PeerProtocol.Handshake;
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// Keeps one connection to a peer: dials, waits for its end, dials again. The first attempt after a connection that lasted comes at once,
-/// later ones after a delay that doubles up to a bound below an election timeout, with jitter.
+/// Maintains one connection to a peer. If a stable connection is lost, the lane reconnects immediately. Further attempts use exponential backoff with
+/// jitter, capped below the election timeout.
 /// </summary>
 internal sealed class OutboundLane : IAsyncDisposable
 {
@@ -35,20 +35,22 @@ internal sealed class OutboundLane : IAsyncDisposable
 
     internal PeerCounters Counters => _link.Counters;
 
-    /// <summary>The connection, when there is one that takes messages.</summary>
+    /// <summary>The connection that accepts messages; null if none.</summary>
     internal OutboundConnection? Current => Volatile.Read(ref _current);
 
-    /// <summary>The connection for Raft messages; null while there is none, or one that takes requests only.</summary>
+    /// <summary>The connection for Raft messages; null if the lane is disconnected or its connection allows only RPCs.</summary>
     internal OutboundConnection? ForRaft => Current is { Handshake.IsCallsOnly: false } current ? current : null;
 
-    /// <summary>Completes when the peer has said what it remembers of this broker's directory, or could not be reached at the first attempt.</summary>
+    /// <summary>
+    /// Completes when a handshake has passed the peer's rollback check of this broker's data directory, or a connection attempt has failed.
+    /// </summary>
     internal Task Tried => _tried.Task;
 
     internal void Start() => _loop = Task.Run(RunAsync);
 
     /// <summary>
-    /// The peer was just heard: dials at once if it is waiting to. A connection to an earlier start of the same node is to a process that
-    /// is no more, whatever TCP believes.
+    /// Called when the peer has connected to this broker. Ends any reconnect backoff. Also closes a connection to an earlier incarnation of the peer:
+    /// that process is dead, even if TCP has not noticed.
     /// </summary>
     internal void Heard(PeerIdentity peer)
     {
@@ -57,7 +59,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         lock (_gate) _kick.TrySetResult();
     }
 
-    /// <summary>The connection, or the next one made.</summary>
+    /// <summary>Returns the current connection, or waits for the next connection attempt.</summary>
     /// <exception cref="PeerCallException">The next attempt failed.</exception>
     internal Task<OutboundConnection> GetAsync()
     {
@@ -80,7 +82,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         if (Lane == PeerLane.Bulk && connection == Current) _link.CatchUp.OnPong(number);
     }
 
-    /// <summary>Closes the connection and waits until nothing runs any more.</summary>
+    /// <summary>Closes the connections and waits for the reconnect loop to stop.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
@@ -99,7 +101,7 @@ internal sealed class OutboundLane : IAsyncDisposable
     {
         var next = new TaskCompletionSource<OutboundConnection>(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // Nobody need be waiting when an attempt fails.
+        // Observe the exception, because a failed attempt may have no waiter.
         _ = next.Task.ContinueWith(static task => task.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         return next;
     }
@@ -136,7 +138,7 @@ internal sealed class OutboundLane : IAsyncDisposable
             failure = LinkFailure.Of(refused);
             LogRefusal(refused);
 
-            // What is configured wrongly does not mend within milliseconds.
+            // Back off further: a misconfiguration is not fixed within milliseconds.
             _failures += 8;
         }
         catch (Exception failed) when (failed is IOException or SocketException or AuthenticationException or OperationCanceledException or ObjectDisposedException)
@@ -144,7 +146,7 @@ internal sealed class OutboundLane : IAsyncDisposable
             failure = LinkFailure.Of(failed);
             if (!_stop.IsCancellationRequested) Log.Unreachable(_context.Logger, _link.Node, _link.Address, failure.Reason);
         }
-#pragma warning disable CA1031 // The seam of a lane: it must go on dialling whatever happens to one attempt.
+#pragma warning disable CA1031 // The lane's exception boundary: it must keep reconnecting after any error.
         catch (Exception unforeseen)
 #pragma warning restore CA1031
         {
@@ -177,7 +179,7 @@ internal sealed class OutboundLane : IAsyncDisposable
 
         if (_stop.IsCancellationRequested) connection.Close("this broker closed it");
 
-        // It may have been made just before this node joined its cluster.
+        // The handshake may have started just before this node joined its cluster.
         if (connection.Handshake.IsBeforeCluster && _context.ClusterId is not null) connection.Retire();
         _link.OnConnected(this, connection);
         if (connection.Handshake.RememberedAge > 0) _ = PassAsync(connection);
@@ -199,7 +201,9 @@ internal sealed class OutboundLane : IAsyncDisposable
         _ = ForgetAsync(connection, reading);
     }
 
-    /// <summary>This broker's directory went back in time, as the peer remembers: it gets Raft messages on the next connection, once they are to be trusted.</summary>
+    /// <summary>
+    /// Handles the peer's report that this broker's data directory was rolled back. Reconnects once it is safe to send Raft messages.
+    /// </summary>
     private async Task PassAsync(OutboundConnection connection)
     {
         try
@@ -207,7 +211,7 @@ internal sealed class OutboundLane : IAsyncDisposable
             await _context.Options.Ages!.PassAsync(connection.Handshake.Peer, connection.Handshake.RememberedAge);
             connection.Retire();
         }
-#pragma warning disable CA1031 // Whatever it was: this connection carries no Raft message, and so nothing that the peer could believe.
+#pragma warning disable CA1031 // Any failure is safe here, because this connection carries no Raft messages.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
@@ -226,7 +230,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         var delay = _context.Options.ReconnectDelayMin * Math.Pow(2, Math.Min(_failures - 1, 16));
         if (delay > _context.Options.ReconnectDelayMax) delay = _context.Options.ReconnectDelayMax;
 
-        // Jitter of a half, so that the brokers of a cluster do not dial a returning one in step.
+        // Up to 50% jitter, so that the brokers do not all reconnect to a restarted broker at once.
 #pragma warning disable CA5394 // Not a secret.
         delay *= 0.5 + (Random.Shared.NextDouble() / 2);
 #pragma warning restore CA5394

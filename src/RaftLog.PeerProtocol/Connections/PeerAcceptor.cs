@@ -9,20 +9,20 @@ using RaftLog.PeerProtocol.Handshake;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Takes accepted connections through TLS and the handshake, and keeps those that pass until they end.</summary>
-/// <param name="context">What connections share.</param>
-/// <param name="onHeard">A peer completed a handshake: it can be dialled.</param>
-/// <param name="countersOf">Where a peer's bytes are counted.</param>
+/// <summary>Runs the TLS and peer handshakes on accepted connections, and tracks the established connections until they close.</summary>
+/// <param name="context">The state shared by all connections.</param>
+/// <param name="onHeard">Called when a peer completes a handshake, which shows that the peer is up.</param>
+/// <param name="countersOf">Returns a peer's counters.</param>
 internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity> onHeard, Func<NodeId, PeerCounters> countersOf)
 {
     private readonly ConcurrentDictionary<InboundConnection, Task> _connections = [];
     private int _pending;
     private volatile bool _isStopped;
 
-    /// <summary>Connections past their handshake.</summary>
+    /// <summary>The number of connections that have completed the handshake.</summary>
     internal int Count => _connections.Count;
 
-    /// <summary>Serves one connection until its end.</summary>
+    /// <summary>Serves one connection until it closes.</summary>
     internal async Task AcceptAsync(ConnectionContext transport)
     {
         if (_isStopped)
@@ -75,7 +75,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         }
     }
 
-    /// <summary>This node joined its cluster: peers that could only make requests dial again.</summary>
+    /// <summary>Asks peers with RPC-only connections to reconnect. Called when this node joins its cluster.</summary>
     internal void RetireCallsOnly()
     {
         foreach (var connection in _connections.Keys)
@@ -99,7 +99,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
     private static async ValueTask<bool> SpeaksTlsAsync(PipeReader input, CancellationToken cancellationToken) =>
         await ForeignProtocol.RecogniseAsync(input, cancellationToken) == ForeignProtocol.Tls;
 
-    /// <summary>What an earlier start of the same node dialled leads nowhere.</summary>
+    /// <summary>Closes stale connections from earlier incarnations of the peer.</summary>
     private void CloseEarlier(PeerIdentity peer)
     {
         foreach (var connection in _connections.Keys)
@@ -109,7 +109,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         }
     }
 
-    /// <summary>Null when the connection was refused, which is logged and was said to the other end.</summary>
+    /// <summary>Runs the handshake. Returns null on a rejection, which is logged and reported to the peer.</summary>
     private async Task<HandshakeResult?> ShakeHandsAsync(
         ConnectionContext transport, PipeReader input, IPeerOutput output, bool isAdmitted, CancellationToken cancellationToken)
     {
@@ -139,7 +139,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         Log.Accepted(context.Logger, result.Peer.Node, $"{transport.RemoteEndPoint}", result.Lane, result.Version);
         try
         {
-            // It may have been made just before this node joined its cluster.
+            // The handshake may have started just before this node joined its cluster.
             if (result.IsBeforeCluster && context.ClusterId is not null) connection.Retire();
             CloseEarlier(result.Peer);
             onHeard(result.Peer);

@@ -1,6 +1,6 @@
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>What is counted of one peer. Any thread.</summary>
+/// <summary>Traffic counters for one peer. Thread-safe.</summary>
 internal sealed class PeerCounters
 {
     internal long BytesSent;

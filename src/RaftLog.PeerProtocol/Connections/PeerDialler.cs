@@ -8,18 +8,18 @@ using RaftLog.PeerProtocol.Handshake;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Makes one connection: socket, TLS, handshake.</summary>
-/// <param name="context">What connections share.</param>
+/// <summary>Opens a connection to a peer: TCP connect, TLS, then the peer handshake.</summary>
+/// <param name="context">The state shared by all connections.</param>
 internal sealed class PeerDialler(TransportContext context)
 {
-    // Linux: a write is refused while more than this was not sent, so that a vote does not queue up behind megabytes in the kernel.
+    // Linux's TCP_NOTSENT_LOWAT limits unsent bytes, so that a vote does not queue behind megabytes in the kernel.
     private const int TcpLevel = 6;
     private const int TcpNotSentLowWater = 25;
     private const int NotSentBytesMax = 256 * 1024;
 
     /// <summary>Connects to a peer, or throws.</summary>
-    /// <exception cref="HandshakeRefusedException">One of the two refused.</exception>
-    /// <exception cref="IOException">The peer cannot be reached, or not in time.</exception>
+    /// <exception cref="HandshakeRefusedException">Either side rejected the handshake.</exception>
+    /// <exception cref="IOException">The peer is unreachable, or the attempt timed out.</exception>
     internal async Task<OutboundConnection> DialAsync(OutboundLane lane, PeerAddress address, NodeId peer, CancellationToken stopping)
     {
         try
@@ -108,7 +108,7 @@ internal sealed class PeerDialler(TransportContext context)
         }
         catch (IOException e) when (isSecured)
         {
-            // With TLS 1.3 the peer judges the certificate when this end has finished, and refuses it by closing.
+            // With TLS 1.3, the peer validates the client certificate after this side's handshake has finished, and rejects it by disconnecting.
             throw new NoTlsException(e);
         }
     }
@@ -129,6 +129,6 @@ internal sealed class PeerDialler(TransportContext context)
         if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(TcpLevel, TcpNotSentLowWater, BitConverter.GetBytes(NotSentBytesMax));
     }
 
-    /// <summary>The peer was reached, and the two did not come to TLS.</summary>
+    /// <summary>The peer was reachable, but TLS could not be established.</summary>
     private sealed class NoTlsException(Exception cause) : IOException(cause.Message, cause);
 }

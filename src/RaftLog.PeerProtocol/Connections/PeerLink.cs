@@ -5,7 +5,7 @@ using RaftLog.PeerProtocol.Handshake;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>The way to one peer: two lanes, what waits for the disk, and the word to the groups when messages are lost.</summary>
+/// <summary>The outbound link to one peer: two lanes and the catch-up queue. Notifies the Raft groups when messages are lost.</summary>
 internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 {
     private readonly TransportContext _context;
@@ -43,7 +43,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         Bulk.Start();
     }
 
-    /// <summary>Closes both lanes and waits until nothing runs any more.</summary>
+    /// <summary>Closes both lanes and waits for them to stop.</summary>
     public async ValueTask DisposeAsync()
     {
         CatchUp.Stop();
@@ -80,7 +80,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         else if (!urgent.Sender.TrySendSleep(step, tie)) OnDropped();
     }
 
-    /// <summary>Asks the peer; see <see cref="IPeerCalls.CallAsync"/>.</summary>
+    /// <summary>Sends an RPC to the peer; see <see cref="IPeerCalls.CallAsync"/>.</summary>
     internal async Task<ReadOnlyMemory<byte>> CallAsync(byte kind, Payload request, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(_context.Options.CallTimeout, _context.Options.Time);
@@ -92,7 +92,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
                 var connection = await Bulk.GetAsync().WaitAsync(either.Token);
                 if (connection.Calls.TryAdd(out var id) is { } answer) return await AskAsync(connection, id, kind, request, answer, either.Token);
 
-                // It ended in between; the next one, or the failure to make it, comes.
+                // The connection has just closed. Wait for the outcome of the next connection attempt.
                 await connection.Over.WaitAsync(either.Token);
                 await Task.Yield();
             }
@@ -103,7 +103,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         }
     }
 
-    /// <summary>A connection is up. What was dropped before is to be sent again: leaders probe.</summary>
+    /// <summary>Called when a lane connects. If messages were dropped, notifies the groups so that leaders probe and resend.</summary>
     internal void OnConnected(OutboundLane lane, OutboundConnection connection)
     {
         _context.LanesChanged?.Invoke();
@@ -112,7 +112,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         if (Interlocked.Exchange(ref _droppedWhileDown, 0) == 1) TellUnreachable();
     }
 
-    /// <summary>A connection is gone, and with it whatever was under way on it.</summary>
+    /// <summary>Called when a lane disconnects. Its in-flight messages are lost.</summary>
     internal void OnDisconnected(OutboundLane lane, OutboundConnection connection)
     {
         _context.LanesChanged?.Invoke();
@@ -121,21 +121,21 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         if (!connection.Handshake.IsCallsOnly) TellUnreachable();
     }
 
-    /// <summary>A lane has room again: the next message that finds none begins another episode.</summary>
+    /// <summary>Called when a lane's queue has room again. The next overflow then notifies the groups again.</summary>
     internal void OnRoom(PeerLane lane)
     {
         Volatile.Write(ref _isOverBudget, 0);
         if (lane == PeerLane.Bulk) CatchUp.Schedule();
     }
 
-    /// <summary>A message was dropped though there is a connection: the groups are told once until there is room.</summary>
+    /// <summary>Counts a message dropped because a queue is full. Notifies the groups only once until the queue has room again.</summary>
     internal void OnDropped()
     {
         CountDropped(1);
         if (Interlocked.Exchange(ref _isOverBudget, 1) == 0) TellUnreachable();
     }
 
-    /// <summary>Messages were dropped because there is no connection: that is known.</summary>
+    /// <summary>Counts dropped messages. The groups are notified when a lane next connects.</summary>
     internal void CountDropped(int count)
     {
         Interlocked.Add(ref Counters.Dropped, count);
@@ -169,7 +169,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 
     void IThreadPoolWorkItem.Execute() => _context.Receiver.PeerUnreachable(Node);
 
-    /// <summary>On a thread of its own: the sender may be a group's pump, which must not be entered again from below.</summary>
+    /// <summary>Notifies the groups on the thread pool, because the caller may be a group's pump, which is not reentrant.</summary>
     private void TellUnreachable() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
     private static async Task<ReadOnlyMemory<byte>> AskAsync(
@@ -202,7 +202,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         else if (!CatchUp.TryAdd(group, rest, source)) OnDropped();
     }
 
-    /// <summary>Sends what is in memory; false when <paramref name="rest"/> has to be read from disk.</summary>
+    /// <summary>Sends the entries that are in memory. Returns false if <paramref name="rest"/> must be read from disk.</summary>
     private bool TrySendFromMemory(OutboundConnection connection, RaftGroupId group, ref RaftMessage rest, IEntrySource source)
     {
         if (!_lists.TryTake(out var entries)) entries = [];

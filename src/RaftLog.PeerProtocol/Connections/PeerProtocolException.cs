@@ -1,5 +1,5 @@
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>A peer sent what this protocol does not have. Blast radius: the connection.</summary>
-/// <param name="message">What it sent.</param>
+/// <summary>A peer violated the protocol. Blast radius: the connection.</summary>
+/// <param name="message">A description of the invalid data.</param>
 internal sealed class PeerProtocolException(string message) : Exception(message);

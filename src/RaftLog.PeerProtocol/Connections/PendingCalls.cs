@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Requests of one connection that wait for their answers. Any thread.</summary>
+/// <summary>The requests on one connection that await a response. Thread-safe.</summary>
 internal sealed class PendingCalls
 {
     private readonly Lock _gate = new();
@@ -11,7 +11,7 @@ internal sealed class PendingCalls
     private ulong _lastId;
     private string? _ended;
 
-    /// <summary>Ends it if nobody waits; no request is registered afterwards.</summary>
+    /// <summary>If no request is pending, stops accepting requests and returns true.</summary>
     internal bool TryEnd()
     {
         lock (_gate)
@@ -22,7 +22,7 @@ internal sealed class PendingCalls
         }
     }
 
-    /// <summary>Registers a request; null when the connection takes none any more.</summary>
+    /// <summary>Registers a request. Returns null if the connection no longer accepts requests.</summary>
     internal Task<ReadOnlyMemory<byte>>? TryAdd(out ulong id)
     {
         var completion = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -36,13 +36,13 @@ internal sealed class PendingCalls
         return completion.Task;
     }
 
-    /// <summary>Nobody waits for it any more; a late answer is ignored.</summary>
+    /// <summary>Unregisters a request. A late response is ignored.</summary>
     internal void Remove(ulong id)
     {
         lock (_gate) _calls.Remove(id);
     }
 
-    /// <summary>An answer arrived.</summary>
+    /// <summary>Completes a request with its response.</summary>
     internal void Complete(ulong id, bool failed, in ReadOnlySequence<byte> response)
     {
         TaskCompletionSource<ReadOnlyMemory<byte>>? completion;
@@ -55,7 +55,7 @@ internal sealed class PendingCalls
         else completion.TrySetResult(response.ToArray());
     }
 
-    /// <summary>No answer will come any more.</summary>
+    /// <summary>Fails all pending requests and rejects new ones.</summary>
     internal void FailAll(string reason)
     {
         List<TaskCompletionSource<ReadOnlyMemory<byte>>> failed;

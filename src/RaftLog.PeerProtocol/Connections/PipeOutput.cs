@@ -3,9 +3,9 @@ using System.IO.Pipelines;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Writes to a pipe, as Kestrel's connections have one; the flush waits when the other end does not read.</summary>
+/// <summary>Writes to a Kestrel connection's pipe. The flush waits while the peer is not reading.</summary>
 /// <param name="pipe">The connection's output.</param>
-/// <param name="liveness">Told of large writes that went through.</param>
+/// <param name="liveness">Notified when a large write completes.</param>
 internal sealed class PipeOutput(PipeWriter pipe, Liveness liveness) : IPeerOutput
 {
     private const int PieceBytesMax = 256 * 1024;

@@ -3,12 +3,12 @@ using RaftLog.Net;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Writes to the socket itself: segments are sent from where they lie.</summary>
+/// <summary>Writes directly to the socket, without copying the segments.</summary>
 /// <param name="socket">The connection.</param>
-/// <param name="liveness">Told of large writes that went through.</param>
+/// <param name="liveness">Notified when a large write completes.</param>
 internal sealed class SocketOutput(Socket socket, Liveness liveness) : SegmentSender(CallBytesMax), IPeerOutput
 {
-    /// <summary>A large segment is cut, so that it is seen to move.</summary>
+    /// <summary>Large segments are split, so that the liveness check sees progress.</summary>
     private const int CallBytesMax = 256 * 1024;
     private const int LargeBytesMin = 64 * 1024;
 

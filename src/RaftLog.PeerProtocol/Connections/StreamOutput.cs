@@ -1,8 +1,8 @@
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Writes to a stream: TLS, which copies whatever it is given.</summary>
+/// <summary>Writes to a TLS stream, which always copies the data.</summary>
 /// <param name="stream">The connection.</param>
-/// <param name="liveness">Told of large writes that went through.</param>
+/// <param name="liveness">Notified when a large write completes.</param>
 internal sealed class StreamOutput(Stream stream, Liveness liveness) : IPeerOutput
 {
     private const int PieceBytesMax = 256 * 1024;

@@ -4,7 +4,7 @@ using RaftLog.PeerProtocol.Handshake;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>What all connections of a broker share.</summary>
+/// <summary>The state shared by all peer connections of a broker.</summary>
 internal sealed class TransportContext
 {
     private string? _clusterId;
@@ -16,7 +16,7 @@ internal sealed class TransportContext
         Buffers = new FrameBufferPool(blocks);
         Receiver = receiver;
         CallHandler = calls;
-        // Scripts and filters know the log by this name.
+        // Scripts and log filters depend on this category name.
         Logger = options.LoggerFactory.CreateLogger("RaftLog.Transport");
     }
 
@@ -32,17 +32,17 @@ internal sealed class TransportContext
 
     internal ILogger Logger { get; }
 
-    /// <summary>The cluster this node belongs to; null until it does. Set once.</summary>
+    /// <summary>The id of this node's cluster; null until the node has joined. Set once.</summary>
     internal string? ClusterId
     {
         get => Volatile.Read(ref _clusterId);
         set => Volatile.Write(ref _clusterId, value);
     }
 
-    /// <summary>Called when a lane connected, lost its connection or measured a round trip; for tests, which wait for that.</summary>
+    /// <summary>Test hook, called when a lane connects, disconnects or measures a round trip.</summary>
     internal Action? LanesChanged { get; set; }
 
-    /// <summary>A handshake as this node is now.</summary>
+    /// <summary>Creates a handshake with this node's current identity.</summary>
     internal PeerHandshake NewHandshake() => new(
         new HandshakeIdentity(Options.SelfId, Options.NodeUuid, Options.Incarnation, ClusterId), Options.Versions, Options.SharedSecret, Options.Ages);
 }

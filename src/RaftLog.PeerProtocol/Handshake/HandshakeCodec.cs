@@ -20,7 +20,7 @@ namespace RaftLog.PeerProtocol.Handshake;
 ///  refusal    5 u8 · code u8 · versions min u16, max u16 · text length u16 · text UTF-8
 ///  identity   node i32 · node uuid 16 B · incarnation 16 B · cluster id length u8 (0 for none) · cluster id UTF-8
 /// </code>
-/// Bytes behind the last field are skipped: a later version may add some. An age of 0 is left out.
+/// Bytes after the last field are ignored, so later versions can add fields. "Age" is the data directory's generation, omitted if 0.
 /// </summary>
 internal static class HandshakeCodec
 {
@@ -83,19 +83,19 @@ internal static class HandshakeCodec
         return writer.Finish();
     }
 
-    /// <summary>Judges the 16 bytes before a body. False for a wrong magic or a length over the bound.</summary>
+    /// <summary>Validates the 16-byte prefix. Returns false if the magic is wrong or the length is out of range.</summary>
     internal static bool TryReadPrefix(ReadOnlySpan<byte> prefix, out int bodyBytes)
     {
         bodyBytes = BinaryPrimitives.ReadUInt16LittleEndian(prefix[LengthOffset..]);
         return prefix[..Magic.Length].SequenceEqual(Magic) && bodyBytes is > 0 and <= BodyBytesMax;
     }
 
-    /// <summary>True when the checksum of a whole message is right.</summary>
+    /// <summary>True if the checksum of a complete message matches.</summary>
     internal static bool IsIntact(ReadOnlySpan<byte> message) =>
         BinaryPrimitives.ReadUInt32LittleEndian(message[CrcOffset..])
             == Crc32C.Append(Crc32C.Compute(message[..CrcOffset]), message[PrefixBytes..]);
 
-    /// <summary>What a whole message is.</summary>
+    /// <summary>Returns the type of a complete message.</summary>
     internal static byte TypeOf(ReadOnlySpan<byte> message) => message[PrefixBytes];
 
     internal static bool TryReadHello(ReadOnlySpan<byte> message, out Hello? hello)
@@ -227,7 +227,7 @@ internal static class HandshakeCodec
             return isThere;
         }
 
-        /// <summary>The last field, which earlier releases do not send.</summary>
+        /// <summary>Reads the trailing directory generation. Returns 0 if it is absent, as in earlier releases.</summary>
         internal long AgeOrNone() => Bytes(sizeof(long), out var bytes) ? Math.Max(0, BinaryPrimitives.ReadInt64LittleEndian(bytes)) : 0;
 
         internal bool Versions(out PeerVersionRange versions)

@@ -1,13 +1,13 @@
 namespace RaftLog.PeerProtocol.Handshake;
 
-/// <summary>The two ends do not fit. Blast radius: the connection.</summary>
-/// <param name="code">Why.</param>
-/// <param name="message">Why, and what to do about it, for people.</param>
+/// <summary>One side rejected the handshake. Blast radius: the connection.</summary>
+/// <param name="code">The reason code.</param>
+/// <param name="message">The reason and the remedy, for the operator.</param>
 internal sealed class HandshakeRefusedException(RefusalCode code, string message) : Exception(message)
 {
-    /// <summary>Why.</summary>
+    /// <summary>The reason code.</summary>
     internal RefusalCode Code => code;
 
-    /// <summary>The other side said so; false when this side did.</summary>
+    /// <summary>True if the peer rejected the handshake; false if this node did.</summary>
     internal bool IsFromPeer { get; init; }
 }

@@ -5,11 +5,11 @@ using RaftLog.PeerProtocol.Connections;
 
 namespace RaftLog.PeerProtocol.Handshake;
 
-/// <summary>Handshake messages over a connection, one after the other. Nothing is allocated before a length is judged.</summary>
+/// <summary>Reads and writes handshake messages sequentially. A message's length is validated before its memory is allocated.</summary>
 internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
 {
     /// <summary>Reads a message of the given type.</summary>
-    /// <exception cref="HandshakeRefusedException">It is something else, or a refusal by the peer.</exception>
+    /// <exception cref="HandshakeRefusedException">The message is malformed or unexpected, or the peer rejected the handshake.</exception>
     /// <exception cref="IOException">The connection ended.</exception>
     internal async Task<byte[]> ReadAsync(byte type, CancellationToken cancellationToken)
     {

@@ -4,30 +4,30 @@ using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol.Handshake;
 
-/// <summary>What both ends know after a handshake.</summary>
-/// <param name="Peer">The other end.</param>
-/// <param name="Lane">What the connection is for.</param>
-/// <param name="Version">The protocol's version.</param>
-/// <param name="IsCallsOnly">One of the two belongs to no cluster: only calls may be made.</param>
-/// <param name="IsBeforeCluster">This node belonged to none: the connection is to be made again once it does.</param>
+/// <summary>The outcome of a successful handshake.</summary>
+/// <param name="Peer">The peer's identity.</param>
+/// <param name="Lane">The lane that the connection serves.</param>
+/// <param name="Version">The negotiated protocol version.</param>
+/// <param name="IsCallsOnly">True if only RPCs are allowed: one side has not joined a cluster, or the dialler's directory was rolled back.</param>
+/// <param name="IsBeforeCluster">True if this node had not joined a cluster. The connection must be replaced once the node joins.</param>
 /// <param name="RememberedAge">
-/// The age that the acceptor remembers of the dialler's directory, when that has not reached it again: only calls may be made. Otherwise 0.
+/// If the dialler's data directory was rolled back, the generation that the acceptor has recorded for it; otherwise 0.
 /// </param>
 internal sealed record HandshakeResult(
     PeerIdentity Peer, PeerLane Lane, ushort Version, bool IsCallsOnly, bool IsBeforeCluster, long RememberedAge = 0);
 
 /// <summary>
-/// The handshake: hello, challenge, proof, welcome. Each end refuses what it cannot accept, with a reason that says what to do. Nothing
-/// but these bounded messages is read before the other end is proven.
+/// Runs the handshake: hello, challenge, proof, welcome. Either side may reject it, with a reason that names the fix. Only these size-limited
+/// messages are read before the peer is authenticated.
 /// </summary>
-/// <param name="self">This node, as of now.</param>
-/// <param name="versions">What it speaks.</param>
+/// <param name="self">This node's current identity.</param>
+/// <param name="versions">The protocol versions that this node supports.</param>
 /// <param name="secret">The shared secret; null for none.</param>
-/// <param name="ages">Finds out directories that went back in time; null for nobody who does.</param>
+/// <param name="ages">Detects rolled-back data directories; null disables the detection.</param>
 internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange versions, byte[]? secret, IDirectoryAges? ages = null)
 {
-    /// <summary>The dialler's side.</summary>
-    /// <exception cref="HandshakeRefusedException">One of the two refused.</exception>
+    /// <summary>Runs the dialler's side of the handshake.</summary>
+    /// <exception cref="HandshakeRefusedException">Either side rejected the handshake.</exception>
     internal async Task<HandshakeResult> DialAsync(HandshakeStream stream, NodeId expected, PeerLane lane, CancellationToken cancellationToken)
     {
         var age = ages?.Own ?? 0;
@@ -43,8 +43,8 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         return Result(challenge!.Self, lane, challenge.Version, age, challenge.RememberedAge);
     }
 
-    /// <summary>The side that was dialled. The dialler is told when it is refused.</summary>
-    /// <exception cref="HandshakeRefusedException">One of the two refused.</exception>
+    /// <summary>Runs the acceptor's side of the handshake. A rejection is reported to the dialler.</summary>
+    /// <exception cref="HandshakeRefusedException">Either side rejected the handshake.</exception>
     internal async Task<HandshakeResult> AcceptAsync(HandshakeStream stream, CancellationToken cancellationToken)
     {
         try
@@ -59,7 +59,7 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
             var proof = SecretProof.OfDialler(secret, helloBytes, challenge);
             Require(await stream.ReadAsync(HandshakeCodec.ProofType, cancellationToken), proof);
 
-            // Before its first Raft message of this start: should the directory go back to an earlier one, this broker knows.
+            // Persist the generation before this incarnation's first Raft message, so that a later rollback of its directory is detected.
             if (ages is not null && hello.Age > remembered) await ages.RememberAsync(peer, hello.Age);
             var own = SecretProof.OfAcceptor(secret, helloBytes, challenge, proof);
             await stream.WriteAsync(HandshakeCodec.EncodeWelcome(own), cancellationToken);
@@ -72,7 +72,7 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         }
     }
 
-    /// <summary>Tells the other end why; the connection is closed then.</summary>
+    /// <summary>Sends the rejection to the peer. The caller then closes the connection.</summary>
     internal async Task RefuseAsync(HandshakeStream stream, HandshakeRefusedException refused, CancellationToken cancellationToken) =>
         await stream.WriteAsync(HandshakeCodec.Encode(new Refusal(refused.Code, versions, refused.Message)), cancellationToken);
 

@@ -1,38 +1,38 @@
 namespace RaftLog.PeerProtocol.Handshake;
 
-/// <summary>What a connection is for. The numbers are on the peer wire.</summary>
+/// <summary>The kind of traffic that a connection carries. The values are part of the wire format.</summary>
 internal enum PeerLane : byte
 {
     /// <summary>Votes, heartbeats, appends from memory and acknowledgements.</summary>
     Urgent = 1,
 
-    /// <summary>Snapshots, appends read from disk, requests and their answers.</summary>
+    /// <summary>Snapshots, appends read from disk, and RPC requests and responses.</summary>
     Bulk = 2,
 }
 
-/// <summary>Why a connection is refused. The numbers are on the peer wire: they are never reused.</summary>
+/// <summary>The reason for rejecting a connection. The values are part of the wire format and are never reused.</summary>
 internal enum RefusalCode : byte
 {
     None = 0,
 
-    /// <summary>Not this protocol, or a damaged handshake.</summary>
+    /// <summary>A different protocol, or a corrupt handshake message.</summary>
     Malformed = 1,
 
     /// <summary>No version in common.</summary>
     Version = 2,
 
-    /// <summary>The dialler wants another node.</summary>
+    /// <summary>The dialler expected a different node at this address.</summary>
     WrongNode = 3,
 
     /// <summary>Both ends are the same process, or two processes of the same node.</summary>
     Self = 4,
 
-    /// <summary>Another cluster.</summary>
+    /// <summary>The nodes belong to different clusters.</summary>
     Cluster = 5,
 
-    /// <summary>No proof of the shared secret, or a wrong one.</summary>
+    /// <summary>The proof of the shared secret is missing or wrong.</summary>
     Secret = 6,
 
-    /// <summary>Too many connections in their handshake.</summary>
+    /// <summary>Too many handshakes are in progress.</summary>
     Busy = 7,
 }

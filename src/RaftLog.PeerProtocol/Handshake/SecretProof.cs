@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace RaftLog.PeerProtocol.Handshake;
 
 /// <summary>
-/// How the two ends prove to each other that they know the secret: an HMAC-SHA256 over a label and everything said so far, in which both
-/// nonces are. Each end has a label of its own, so a proof cannot be sent back to the end it came from.
+/// Mutual proof of the shared secret: an HMAC-SHA256 over a label and the handshake transcript, which includes both nonces. Each side uses a
+/// different label, which prevents reflection attacks.
 /// </summary>
 internal static class SecretProof
 {
@@ -12,11 +12,11 @@ internal static class SecretProof
 
     private static ReadOnlySpan<byte> AcceptorLabel => "raftlog peer acceptor\0"u8;
 
-    /// <summary>The dialler's proof comes first, so that a stranger who connects learns nothing to test guesses against.</summary>
+    /// <summary>Computes the dialler's proof. It is sent first, so that an unauthenticated client gets no HMAC to brute-force offline.</summary>
     internal static byte[] OfDialler(byte[]? secret, ReadOnlySpan<byte> hello, ReadOnlySpan<byte> challenge) =>
         Compute(secret, DiallerLabel, hello, challenge, default);
 
-    /// <summary>The acceptor's, over the dialler's proof too.</summary>
+    /// <summary>Computes the acceptor's proof, which also covers the dialler's proof.</summary>
     internal static byte[] OfAcceptor(
         byte[]? secret, ReadOnlySpan<byte> hello, ReadOnlySpan<byte> challenge, ReadOnlySpan<byte> diallerProof) =>
         Compute(secret, AcceptorLabel, hello, challenge, diallerProof);

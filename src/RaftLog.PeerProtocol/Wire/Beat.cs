@@ -3,7 +3,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol.Wire;
 
-/// <summary>What a row of a <see cref="FrameType.Beats"/> frame is. The numbers are on the peer wire.</summary>
+/// <summary>The message type of a row in a <see cref="FrameType.Beats"/> frame. The values are part of the wire format.</summary>
 internal enum BeatKind : byte
 {
     None = 0,
@@ -12,7 +12,7 @@ internal enum BeatKind : byte
     HeartbeatAnswer = 3,
 }
 
-/// <summary>A heartbeat, its answer, or the acknowledgement of an append: the messages there are many of.</summary>
+/// <summary>The compact form of the most frequent messages: heartbeats, heartbeat responses and append acknowledgements.</summary>
 internal struct Beat
 {
     internal BeatKind Kind;
@@ -28,7 +28,7 @@ internal struct Beat
     internal long Sequence;
     internal long SuspectNonce;
 
-    /// <summary>Takes a message that a row can hold without loss; false for all others, which travel in full.</summary>
+    /// <summary>Converts a message to a row. Returns false if that would lose information; the message is then sent in full.</summary>
     internal static bool TryFrom(RaftGroupId group, in RaftMessage message, out Beat beat)
     {
         beat = default;
@@ -52,7 +52,7 @@ internal struct Beat
         beat.IsSuspect = message.Suspect;
         beat.SuspectNonce = message.SuspectNonce;
 
-        // Whatever a later version of the core says in another field is not lost.
+        // The round trip ensures that no field is lost, even if a later version of the Raft core sets more fields.
         return beat.ToMessage(message.From, message.To) == message;
     }
 
@@ -78,15 +78,13 @@ internal struct Beat
         SuspectNonce = SuspectNonce,
     };
 
-    /// <summary>
-    /// True when this row says everything that <paramref name="earlier"/>, not sent yet, says, so that only this one need be sent.
-    /// </summary>
+    /// <summary>True if this row implies the unsent row <paramref name="earlier"/>, so that only this row must be sent.</summary>
     /// <remarks>
-    /// Leaving the earlier one out is what a network does that loses it, so Raft stays safe; the conditions see to it that nothing is lost
-    /// that a leader or follower waits for. Of the same two replicas in the same term: the sequence is not lower, so that every read and
-    /// lease the earlier one confirms is confirmed (the later heartbeat was made, and its answer given, after the earlier one). Match,
-    /// ackable index and commit are not lower, so that the window is freed and the commit moves as far. The log's end is not lower and the
-    /// suspicion is the same, so that evidence of a lost tail is not swallowed by an answer given after the refill.
+    /// Dropping the earlier row is equivalent to message loss, so it is always safe for Raft. The conditions ensure that nothing a replica waits for
+    /// is lost. Both rows must have the same replicas and term. The sequence must not decrease, so this row confirms every read and lease that the
+    /// earlier row confirms. The match, ackable and commit indexes must not decrease, so the in-flight window and the commit index advance as far.
+    /// The last index must not decrease and the suspect state must be equal, so a response sent after a refill cannot hide evidence of a lost log
+    /// tail.
     /// </remarks>
     internal readonly bool Supersedes(in Beat earlier) =>
         Kind == earlier.Kind && Group == earlier.Group && Term == earlier.Term

@@ -4,30 +4,30 @@ using RaftLog.Primitives;
 namespace RaftLog.PeerProtocol.Wire;
 
 /// <summary>
-/// The body of a <see cref="FrameType.Beats"/> frame, column by column, so that what neighbours share costs a byte:
+/// Encodes the body of a <see cref="FrameType.Beats"/> frame in columns, so that a value shared by adjacent rows costs one byte:
 /// <code>
 /// rows u32 · uuids u32 · uuid[uuids] 16 B each
 /// head[rows] u8          bits 0-1 kind, bit 2 suspect, bit 3 has a nonce
-/// topic[rows]            place in the uuid table
-/// partition[rows]        − the row's before
-/// from replica[rows]     place in the uuid table
-/// to replica[rows]       place in the uuid table
-/// term[rows]             − the row's before
-/// last index[rows]       − the row's before
+/// topic[rows]            index into the uuid table
+/// partition[rows]        delta from the previous row
+/// from replica[rows]     index into the uuid table
+/// to replica[rows]       index into the uuid table
+/// term[rows]             delta from the previous row
+/// last index[rows]       delta from the previous row
 /// match index[rows]      last index − match index
 /// ackable index[rows]    match index − ackable index
 /// commit index[rows]     last index − commit index
-/// sequence[rows]         − the row's before
-/// nonce                  of the rows that have one
+/// sequence[rows]         delta from the previous row
+/// nonce                  only for rows that have one
 /// </code>
-/// Places are varints, everything else behind the head is a zig-zag varint. A row of a busy group takes 13 to 20 bytes.
+/// Table indexes are varints. All other columns after the head are zig-zag varints. A row of a busy group takes 13 to 20 bytes.
 /// </summary>
 internal sealed class BeatCodec
 {
-    /// <summary>What a row takes at least: a byte in each column.</summary>
+    /// <summary>The minimum size of a row: one byte per column.</summary>
     internal const int RowBytesMin = 11;
 
-    /// <summary>More rows go into another frame.</summary>
+    /// <summary>The maximum number of rows per frame.</summary>
     internal const int RowsMax = 4096;
 
     private const int UuidBytes = 16;
@@ -115,7 +115,7 @@ internal sealed class BeatCodec
         before = value;
     }
 
-    /// <summary>Collects the uuids of the rows, and for each row the places of its three.</summary>
+    /// <summary>Builds the uuid table, and records the table indexes of each row's three uuids.</summary>
     private void Tabulate(ReadOnlySpan<Beat> rows)
     {
         _uuids.Clear();

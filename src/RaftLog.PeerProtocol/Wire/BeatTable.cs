@@ -3,10 +3,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol.Wire;
 
-/// <summary>Heartbeats and acknowledgements that wait to be sent: at most one of a kind and group, as far as that loses nothing.</summary>
+/// <summary>Queued heartbeats and acknowledgements. Rows of the same kind and group are coalesced when that loses no information.</summary>
 internal sealed class BeatTable
 {
-    /// <summary>Below this many rows looking at each is quicker than hashing.</summary>
+    /// <summary>Below this row count, a linear scan is faster than hashing.</summary>
     private const int ScanRowsMax = 16;
 
     private readonly List<Beat> _rows = [];
@@ -16,8 +16,8 @@ internal sealed class BeatTable
 
     internal ReadOnlySpan<Beat> Rows => CollectionsMarshal.AsSpan(_rows);
 
-    /// <summary>Adds a row, or puts it in the place of one that it supersedes.</summary>
-    /// <returns>False when it took another's place.</returns>
+    /// <summary>Adds a row, or replaces a queued row that it supersedes.</summary>
+    /// <returns>False if the row replaced another.</returns>
     internal bool Add(in Beat beat)
     {
         if (Find(beat) is var place and >= 0)

@@ -3,9 +3,9 @@ using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol.Wire;
 
-/// <summary>Reads a frame's body. Every method is false, and leaves the rest undefined, when the bytes do not hold what is asked for.</summary>
+/// <summary>Reads a frame's body. On malformed or truncated input, a method returns false and leaves the position undefined.</summary>
 /// <param name="body">The body.</param>
-/// <param name="whole">The payload whose bytes the body is; null when it is none.</param>
+/// <param name="whole">The payload that holds exactly the body; null if none.</param>
 internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = null)
 {
     private const int VarintBytesMax = 10;
@@ -53,7 +53,7 @@ internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = 
         return true;
     }
 
-    /// <summary>The shortest encoding only, so that a number has one form.</summary>
+    /// <summary>Reads a varint. Accepts only the shortest encoding, so that each number has one form.</summary>
     internal bool TryUnsigned(out ulong value)
     {
         value = 0;
@@ -75,7 +75,7 @@ internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = 
         return isRead;
     }
 
-    /// <summary>A number that has to fit 32 bits with its sign.</summary>
+    /// <summary>Reads a zig-zag varint that must fit in a signed 32-bit integer.</summary>
     internal bool TrySigned32(out int value)
     {
         var isRead = TrySigned(out var wide);
@@ -83,7 +83,7 @@ internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = 
         return isRead && value == wide;
     }
 
-    /// <summary>A count or length: not negative as an <see cref="int"/>.</summary>
+    /// <summary>Reads a count or length, which must fit in a non-negative <see cref="int"/>.</summary>
     internal bool TryLength(out int value)
     {
         var isRead = TryUnsigned(out var wide);
@@ -104,7 +104,7 @@ internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = 
         return true;
     }
 
-    /// <summary>The next <paramref name="length"/> bytes as a payload with one reference; null when there are none.</summary>
+    /// <summary>Reads <paramref name="length"/> bytes as a payload with one reference. The payload is null if the length is 0.</summary>
     internal bool TryPayload(PayloadPool pool, int length, out Payload? payload)
     {
         payload = null;

@@ -5,18 +5,18 @@ using RaftLog.Raft;
 namespace RaftLog.PeerProtocol.Wire;
 
 /// <summary>
-/// The entries behind an AppendEntries: their number as a varint, then each as
+/// Encodes the entries that follow an AppendEntries message: a varint count, then each entry as
 /// <code>
 /// kind u8 · index − expected index · index span · term − previous term · base offset − expected offset · record span
 /// · append time − previous append time · payload length · payload
 /// </code>
-/// All but the kind and the payload are varints; differences and the record span are zig-zag mapped. The first entry is expected at the
-/// message's previous index + 1 in the message's term, at offset 0 and time 0. In the usual run every difference but the time is one zero byte.
-/// A replica's own fields (synced index, checksum chain) do not travel.
+/// All fields except the kind and the payload are varints. Deltas and the record span are zig-zag encoded. The first entry is expected at the
+/// message's previous index + 1, in the message's term, at offset 0 and time 0. For consecutive entries, every delta except the time is usually one
+/// zero byte. Replica-local fields (synced index, checksum chain) are not sent.
 /// </summary>
 internal static class EntryCodec
 {
-    /// <summary>The least an entry takes: eight fields of a byte.</summary>
+    /// <summary>The minimum size of an entry: eight one-byte fields.</summary>
     internal const int EntryBytesMin = 8;
 
     /// <summary>Writes the entries and takes over the reference to each payload.</summary>
@@ -40,7 +40,7 @@ internal static class EntryCodec
         }
     }
 
-    /// <summary>About how many bytes the entries take.</summary>
+    /// <summary>Estimates the encoded size of the entries.</summary>
     internal static long EstimateBytes(List<LogEntry> entries)
     {
         var bytes = 0L;
@@ -48,7 +48,7 @@ internal static class EntryCodec
         return bytes;
     }
 
-    /// <summary>Reads the entries; each payload has one reference, which is the caller's. Nothing is kept when the answer is false.</summary>
+    /// <summary>Reads the entries. The caller owns one reference to each payload. On failure, all payloads are released.</summary>
     internal static bool TryRead(ref BodyReader reader, in RaftMessage message, PayloadPool pool, out LogEntry[] entries)
     {
         entries = [];
@@ -71,7 +71,7 @@ internal static class EntryCodec
         return true;
     }
 
-    /// <summary>Gives the entries' payloads back.</summary>
+    /// <summary>Releases the entries' payloads.</summary>
     internal static void Release(ReadOnlySpan<LogEntry> entries)
     {
         foreach (ref readonly var entry in entries) entry.Payload?.Release();
@@ -99,7 +99,7 @@ internal static class EntryCodec
         return true;
     }
 
-    /// <summary>What an entry is compared with. Wraps around: whether the numbers make sense is the core's to judge.</summary>
+    /// <summary>The base values for an entry's deltas. The arithmetic wraps around; the Raft core validates the decoded values.</summary>
     private readonly record struct Expected(long Index, int Term, long Offset, long TimeMs)
     {
         internal static Expected After(in RaftMessage message) => new(unchecked(message.PrevIndex.Value + 1), message.Term.Value, 0, 0);

@@ -7,16 +7,16 @@ using RaftLog.Records;
 namespace RaftLog.PeerProtocol.Wire;
 
 /// <summary>
-/// Frames under construction: pooled 64 KiB blocks, with large payloads between them by reference, so that a batch goes from its one
-/// buffer to every socket. One thread at a time.
+/// Builds outgoing frames in pooled 64 KiB blocks. Large payloads are referenced rather than copied, so a batch is sent to every socket from a single
+/// buffer. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// At most one frame is open: <see cref="Open"/>, writes, <see cref="Close"/>. <see cref="Segments"/> may be sent once none is. What the
-/// segments point into is owned until <see cref="Reset"/>.
+/// Call <see cref="Open"/>, write the body, then call <see cref="Close"/>; only one frame may be open. <see cref="Segments"/> may be sent when no
+/// frame is open. The buffer owns the segments' memory until <see cref="Reset"/>.
 /// </remarks>
 internal sealed class FrameBuffer(MemoryPool<byte> blocks)
 {
-    /// <summary>From here on a payload is sent from where it is; a smaller one is cheaper to copy than to gather.</summary>
+    /// <summary>The minimum size of a payload that is sent by reference. Smaller payloads are cheaper to copy.</summary>
     internal const int GatherBytesMin = 8 * 1024;
 
     private readonly List<ArraySegment<byte>> _segments = [];
@@ -32,16 +32,16 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
     private byte[] _headerBlock = [];
     private int _countAt;
 
-    /// <summary>Bytes written so far, those of an open frame included.</summary>
+    /// <summary>Bytes written so far, including the open frame.</summary>
     internal int Length => _sealedBytes + _at - _start;
 
     /// <summary>The type of the open frame; <see cref="FrameType.None"/> when there is none.</summary>
     internal FrameType OpenType { get; private set; }
 
-    /// <summary>Messages in the open frame, for bodies that begin with their number.</summary>
+    /// <summary>The number of messages in the open frame, for bodies that begin with a count.</summary>
     internal int Count { get; set; }
 
-    /// <summary>What to send, in order. No frame may be open.</summary>
+    /// <summary>The segments to send, in order. No frame may be open.</summary>
     internal List<ArraySegment<byte>> Segments
     {
         get
@@ -53,8 +53,8 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
     }
 
     /// <summary>Begins a frame.</summary>
-    /// <param name="type">What it is.</param>
-    /// <param name="counted">The body begins with the number of its messages (u32), which <see cref="Close"/> fills in.</param>
+    /// <param name="type">The frame type.</param>
+    /// <param name="counted">True if the body begins with a u32 message count, which <see cref="Close"/> fills in.</param>
     internal void Open(FrameType type, bool counted = false)
     {
         Invariant.Check(OpenType == FrameType.None);
@@ -79,7 +79,7 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
         for (var i = _headerSegment; i <= _segments.Count; i++)
         {
             var segment = i < _segments.Count ? _segments[i] : new ArraySegment<byte>(_block, _start, _at - _start);
-            // The first may hold earlier frames before this one's header.
+            // The first segment may hold earlier frames before this frame's header.
             if (i == _headerSegment) skip += _headerStart - segment.Offset;
             var part = segment.AsSpan(skip);
             skip = 0;
@@ -115,7 +115,7 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
         _at += 16;
     }
 
-    /// <summary>Seven bits to a byte, least significant group first; 1 to 10 bytes.</summary>
+    /// <summary>Writes a varint: seven bits per byte, least significant group first; 1 to 10 bytes.</summary>
     internal void WriteUnsigned(ulong value)
     {
         var to = Reserve(10);
@@ -130,7 +130,7 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
         _at += length;
     }
 
-    /// <summary>Zig-zag mapped first, so that small negative numbers are short.</summary>
+    /// <summary>Writes a zig-zag varint, which keeps small negative numbers short.</summary>
     internal void WriteSigned(long value) => WriteUnsigned((ulong)((value << 1) ^ (value >> 63)));
 
     internal void WriteBytes(ReadOnlySpan<byte> bytes)
@@ -163,7 +163,7 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
         _sealedBytes += segment.Count;
     }
 
-    /// <summary>Empties it and gives everything back.</summary>
+    /// <summary>Clears the buffer and releases its blocks and payloads.</summary>
     internal void Reset()
     {
         foreach (var payload in _payloads) payload.Release();
@@ -176,7 +176,7 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
         OpenType = FrameType.None;
     }
 
-    /// <summary>At least <paramref name="bytes"/> contiguous bytes at the end.</summary>
+    /// <summary>Returns at least <paramref name="bytes"/> contiguous bytes at the write position.</summary>
     private Span<byte> Reserve(int bytes)
     {
         if (_block.Length - _at < bytes)

@@ -4,22 +4,20 @@ using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol.Wire;
 
-/// <summary>
-/// Takes intact frames apart. Bytes in, calls to a sink out: no I/O, no state but scratch space. One thread at a time.
-/// </summary>
+/// <summary>Decodes checksum-verified frames into calls to a sink. Does no I/O and keeps only scratch state. Not thread-safe.</summary>
 /// <param name="from">The other end of the connection.</param>
 /// <param name="to">This node.</param>
-/// <param name="pool">Where the buffers of entries and chunks come from.</param>
+/// <param name="pool">The buffer pool for entries and chunks.</param>
 internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
 {
     private readonly BeatCodec _beats = new();
 
-    /// <summary>Decodes a body and tells <paramref name="sink"/>.</summary>
+    /// <summary>Decodes a body and passes its messages to <paramref name="sink"/>.</summary>
     /// <param name="header">The frame's header.</param>
     /// <param name="body">Its body.</param>
-    /// <param name="sink">Who is told.</param>
-    /// <param name="whole">What holds exactly the body, when it is a payload: a large entry stays there.</param>
-    /// <returns>False when the body is not what its type says. Messages before the fault have been delivered.</returns>
+    /// <param name="sink">Receives the decoded messages.</param>
+    /// <param name="whole">The payload that holds exactly the body, if any. A large entry shares this memory instead of being copied.</param>
+    /// <returns>False if the body is malformed. Messages before the error have already been delivered.</returns>
     internal bool TryDecode(in FrameHeader header, in ReadOnlySequence<byte> body, IFrameSink sink, Payload? whole = null)
     {
         var reader = new BodyReader(body, whole);
@@ -51,7 +49,7 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
                 sink.OnGoAway();
                 return true;
             default:
-                // A later version's: its sender says whether it matters.
+                // A frame type from a newer version. The sender flags whether it may be skipped.
                 takesRest = true;
                 return (header.Flags & FrameFlags.Optional) != 0;
         }

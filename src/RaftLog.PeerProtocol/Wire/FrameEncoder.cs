@@ -3,7 +3,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol.Wire;
 
-/// <summary>Writes the frames that hold one thing each. An open frame of messages is closed first.</summary>
+/// <summary>Writes single-message frames, first closing any open multi-message frame.</summary>
 internal static class FrameEncoder
 {
     internal static void WriteNodeHeartbeat(FrameBuffer buffer, SleepDigest digest)
@@ -39,11 +39,11 @@ internal static class FrameEncoder
     internal static void WriteCallRequest(FrameBuffer buffer, ulong id, byte kind, Payload request) =>
         WriteCall(buffer, FrameType.CallRequest, id, kind, request);
 
-    /// <summary>Writes an answer, and takes over one reference to its bytes.</summary>
+    /// <summary>Writes a response, and takes over one reference to its bytes.</summary>
     internal static void WriteCallResponse(FrameBuffer buffer, ulong id, bool failed, Payload response) =>
         WriteCall(buffer, FrameType.CallResponse, id, failed ? (byte)1 : (byte)0, response);
 
-    /// <summary>Sees to it that messages can be written into an open frame of <paramref name="type"/>.</summary>
+    /// <summary>Opens a multi-message frame of <paramref name="type"/>, unless one is already open.</summary>
     internal static void OpenMessages(FrameBuffer buffer, FrameType type)
     {
         if (buffer.OpenType == type) return;

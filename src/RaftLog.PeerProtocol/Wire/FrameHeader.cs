@@ -5,7 +5,7 @@ using RaftLog.Records;
 namespace RaftLog.PeerProtocol.Wire;
 
 /// <summary>
-/// What precedes every body (docs/internals/replication-protocol.md), little-endian:
+/// The frame header (docs/internals/replication-protocol.md), little-endian:
 /// <code>
 ///  0          4      5       6      8              12             16
 ///  +----------+------+-------+------+--------------+--------------+-------
@@ -13,7 +13,7 @@ namespace RaftLog.PeerProtocol.Wire;
 ///  | u32      | u8   | u8    | u16  | u32          | u32          |
 ///  +----------+------+-------+------+--------------+--------------+-------
 /// </code>
-/// The length counts the body only. The header's CRC covers bytes 0-11, so that a length is believed before its body is waited for.
+/// The length counts the body only. The header's CRC covers bytes 0-11, so that the length is verified before waiting for the body.
 /// </summary>
 internal readonly record struct FrameHeader(int BodyBytes, FrameType Type, FrameFlags Flags, uint BodyCrc)
 {
@@ -33,8 +33,8 @@ internal readonly record struct FrameHeader(int BodyBytes, FrameType Type, Frame
     }
 
     /// <summary>
-    /// Takes the next frame off the front of <paramref name="buffer"/>, which is left alone unless the answer is
-    /// <see cref="FrameReadStatus.Done"/>. The body is intact then, and may span segments.
+    /// Reads the next frame. <paramref name="buffer"/> advances only on <see cref="FrameReadStatus.Done"/>. The body has then passed its CRC check,
+    /// and may span segments.
     /// </summary>
     internal static FrameReadStatus TryReadFrame(
         ref ReadOnlySequence<byte> buffer, int bodyBytesMax, out FrameHeader header, out ReadOnlySequence<byte> body)

@@ -1,9 +1,9 @@
 namespace RaftLog.PeerProtocol.Wire;
 
-/// <summary>What a frame's body is. The numbers are on the peer wire: they are never reused.</summary>
+/// <summary>The type of a frame. The values are part of the wire format and are never reused.</summary>
 internal enum FrameType : byte
 {
-    /// <summary>Not a type; a zeroed header never passes for a frame.</summary>
+    /// <summary>Invalid, so that a zeroed header is never mistaken for a frame.</summary>
     None = 0,
 
     /// <summary>Raft messages without entries, one after the other.</summary>
@@ -15,52 +15,52 @@ internal enum FrameType : byte
     /// <summary>Heartbeats and acknowledgements of many groups, column by column.</summary>
     Beats = 3,
 
-    /// <summary>The broker lives, and which groups led towards the receiver sleep.</summary>
+    /// <summary>A broker heartbeat, with a digest of the quiesced groups that the sender leads and the receiver follows.</summary>
     NodeHeartbeat = 4,
 
-    /// <summary>One step of falling asleep.</summary>
+    /// <summary>One step of the quiescence protocol.</summary>
     Sleep = 5,
 
-    /// <summary>Answered by a <see cref="Pong"/> of the same number when everything before it was taken.</summary>
+    /// <summary>Requests a <see cref="Pong"/> with the same number, which confirms that all earlier frames were read.</summary>
     Ping = 6,
 
-    /// <summary>The answer to a <see cref="Ping"/>.</summary>
+    /// <summary>The response to a <see cref="Ping"/>.</summary>
     Pong = 7,
 
-    /// <summary>A request that is not Raft's.</summary>
+    /// <summary>A non-Raft RPC request.</summary>
     CallRequest = 8,
 
-    /// <summary>Its answer.</summary>
+    /// <summary>An RPC response.</summary>
     CallResponse = 9,
 
-    /// <summary>From who accepted the connection: no more requests on this one, dial again.</summary>
+    /// <summary>Sent by the acceptor: the dialler must stop sending requests on this connection, and reconnect.</summary>
     GoAway = 10,
 }
 
-/// <summary>How a frame is to be taken by who does not know all of it.</summary>
+/// <summary>Forward-compatibility flags for receivers that do not fully understand a frame.</summary>
 [Flags]
 internal enum FrameFlags : byte
 {
-    /// <summary>All of it must be understood.</summary>
+    /// <summary>The receiver must understand the whole frame.</summary>
     None = 0,
 
-    /// <summary>Whoever does not know the type skips the frame.</summary>
+    /// <summary>A receiver that does not know the type skips the frame.</summary>
     Optional = 1,
 
-    /// <summary>Whoever finds bytes behind the last field it knows skips them.</summary>
+    /// <summary>The receiver ignores any bytes after the last field it knows.</summary>
     Trailing = 2,
 }
 
-/// <summary>What came of looking for a frame.</summary>
+/// <summary>The result of trying to read a frame.</summary>
 internal enum FrameReadStatus : byte
 {
     /// <summary>A whole, intact frame.</summary>
     Done,
 
-    /// <summary>Some of it has not arrived.</summary>
+    /// <summary>The frame has not fully arrived.</summary>
     NeedMoreData,
 
-    /// <summary>The header's checksum is wrong: this is no frame.</summary>
+    /// <summary>The header is invalid: its CRC does not match, or its reserved bytes are not zero.</summary>
     BadHeader,
 
     /// <summary>The announced length is over the limit.</summary>

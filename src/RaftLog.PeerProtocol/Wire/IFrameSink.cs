@@ -4,28 +4,28 @@ using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol.Wire;
 
-/// <summary>Takes what frames say, in the order in which they say it.</summary>
+/// <summary>Receives decoded messages in wire order.</summary>
 internal interface IFrameSink
 {
-    /// <summary>A Raft message; one reference on each payload and on the chunk is taken over.</summary>
+    /// <summary>Handles a Raft message. Takes ownership of one reference to each payload and to the chunk.</summary>
     void OnMessage(RaftGroupId group, in RaftMessage message, LogEntry[] entries);
 
-    /// <summary>The sender lives.</summary>
+    /// <summary>Handles a broker heartbeat.</summary>
     void OnNodeHeartbeat(SleepDigest digest);
 
-    /// <summary>A step of falling asleep.</summary>
+    /// <summary>Handles one step of the quiescence protocol.</summary>
     void OnSleep(SleepStep step, in SleepTie tie);
 
-    /// <summary>To be answered.</summary>
+    /// <summary>Handles a ping, which requires a pong.</summary>
     void OnPing(ulong number);
 
-    /// <summary>An answer.</summary>
+    /// <summary>Handles the response to a ping.</summary>
     void OnPong(ulong number);
 
-    /// <summary>A request; its bytes are valid during the call only.</summary>
+    /// <summary>Handles an RPC request. The bytes are valid only during the call.</summary>
     void OnCallRequest(ulong id, byte kind, in ReadOnlySequence<byte> request);
 
-    /// <summary>An answer, or why there is none; its bytes are valid during the call only.</summary>
+    /// <summary>Handles an RPC response or error message. The bytes are valid only during the call.</summary>
     void OnCallResponse(ulong id, bool failed, in ReadOnlySequence<byte> response);
 
     /// <summary>The other side wants this connection replaced.</summary>

@@ -12,13 +12,13 @@ namespace RaftLog.PeerProtocol.Wire;
 ///  | u8   | u32    | 16 B       | i32       | 16 B         | i32  | in the order of the bits
 ///  +------+--------+------------+-----------+--------------+------+------------------------------
 /// </code>
-/// Numbers behind the fixed part are zig-zag varints; four fields are their bit alone. Sender and receiver are those of the connection.
+/// Numbers after the fixed part are zig-zag varints. The four boolean fields use only their bit. The connection implies sender and receiver.
 /// </summary>
 internal static class RaftMessageCodec
 {
     private const int ConfigurationBytesMax = 7 + (20 * 3 * ushort.MaxValue);
 
-    /// <summary>Writes a message. A chunk is lent: the buffer takes its own reference if it keeps it.</summary>
+    /// <summary>Writes a message. The caller keeps its reference to the chunk; the buffer adds another if needed.</summary>
     internal static void Write(FrameBuffer buffer, RaftGroupId group, in RaftMessage message)
     {
         var fields = FieldsOf(message);
@@ -40,11 +40,11 @@ internal static class RaftMessageCodec
         buffer.WritePayload(chunk);
     }
 
-    /// <summary>Reads a message. Its chunk has one reference, which is the caller's.</summary>
-    /// <param name="reader">At the message; behind it afterwards.</param>
+    /// <summary>Reads a message. The caller owns one reference to its chunk.</summary>
+    /// <param name="reader">Positioned at the message; advanced past it on return.</param>
     /// <param name="from">The connection's sender.</param>
     /// <param name="to">This node.</param>
-    /// <param name="pool">Where a chunk's buffer comes from.</param>
+    /// <param name="pool">The buffer pool for chunks.</param>
     /// <param name="group">The group.</param>
     /// <param name="message">The message.</param>
     internal static bool TryRead(
