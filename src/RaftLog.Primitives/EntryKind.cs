@@ -1,18 +1,18 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// What a log entry's payload is (docs/internals/log-format.md). The numbers are on disk and on the peer wire: they are
-/// never reused. An unknown kind stops the replica; it is never skipped.
+/// The payload type of a log entry (docs/internals/log-format.md). The values are part of the disk and wire formats and are never reused. An unknown
+/// kind stops the replica; it is never skipped.
 /// </summary>
 public enum EntryKind : byte
 {
-    /// <summary>Not a kind; a zeroed header never passes for an entry.</summary>
+    /// <summary>Invalid, so that a zeroed header is never mistaken for an entry.</summary>
     None = 0,
 
     /// <summary>One Kafka record batch v2. The only kind that occupies offsets (control batches are data too).</summary>
     Data = 1,
 
-    /// <summary>Opens a term. Occupies an index and no offset; no payload.</summary>
+    /// <summary>A leader's first entry in its term. Occupies an index but no offset, and has no payload.</summary>
     NoOp = 2,
 
     /// <summary>A Raft configuration (voters, learners). Takes effect when appended.</summary>
@@ -21,6 +21,6 @@ public enum EntryKind : byte
     /// <summary>A command to the group's state machine, such as a trim of the log's start or a metadata change.</summary>
     Command = 4,
 
-    /// <summary>Stands for a run of committed entries that compaction removed; keeps both of their spans.</summary>
+    /// <summary>A placeholder for committed entries that compaction removed. Covers their index range and offset range.</summary>
     Gap = 5,
 }

@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// Claims about our own state that hold unless RaftLog itself is wrong. They stay on in Release: a broken claim stops
-/// the group that made it. Bytes from a socket or a disk are validated, never asserted.
+/// Assertions about internal state that fail only if RaftLog has a bug. They stay enabled in Release builds, where a failure stops the affected Raft
+/// group. Bytes from a socket or a disk are validated, never asserted.
 /// </summary>
 public static class Invariant
 {

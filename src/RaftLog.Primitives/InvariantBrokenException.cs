@@ -1,4 +1,4 @@
 namespace RaftLog.Primitives;
 
-/// <summary>RaftLog's own state contradicts itself. Blast radius: the group or component that threw it stops.</summary>
+/// <summary>An internal invariant was violated. Blast radius: the group or component that threw the exception stops.</summary>
 public sealed class InvariantBrokenException(string message) : Exception(message);

@@ -5,7 +5,7 @@ namespace RaftLog.Primitives;
 /// <summary>Kafka's text form of a uuid: URL-safe base64 of its 16 big-endian bytes without padding, 22 characters.</summary>
 public static class KafkaUuid
 {
-    /// <summary>A random uuid whose text does not begin with a dash: Kafka's tools would take that for an option.</summary>
+    /// <summary>Returns a random uuid whose text does not begin with a dash, which Kafka's tools would parse as an option.</summary>
     public static Guid NewTypeable()
     {
         while (true)
@@ -23,7 +23,7 @@ public static class KafkaUuid
         return Base64Url.EncodeToString(bytes);
     }
 
-    /// <summary>Reads the 22 characters back; false when <paramref name="text"/> is anything else.</summary>
+    /// <summary>Parses the 22-character form. Returns false if <paramref name="text"/> is invalid.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out Guid value)
     {
         Span<byte> bytes = stackalloc byte[16];

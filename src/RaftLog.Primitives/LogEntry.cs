@@ -1,21 +1,21 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// One Raft entry: both coordinates and a payload. What a header on disk or on the peer wire states, without what belongs to
-/// one replica only (synced index, chained CRC).
+/// One Raft entry: its index, offset and payload. Has the header fields of the disk and wire formats, except the replica-local fields (synced index,
+/// chained CRC).
 /// </summary>
 /// <remarks>
-/// Invariants between neighbours, checked on append and on recovery:
+/// Invariants between consecutive entries, checked on append and on recovery:
 /// <list type="number">
 /// <item><c>next.Index = this.Index + this.IndexSpan</c></item>
 /// <item><c>next.BaseOffset = this.BaseOffset + this.RecordSpan</c></item>
 /// <item><c>next.Term >= this.Term</c></item>
 /// </list>
-/// The struct does not own its payload: whoever keeps an entry takes a reference (<see cref="Primitives.Payload"/>).
+/// The struct does not own its payload. Code that retains an entry must add a reference (<see cref="Primitives.Payload"/>).
 /// </remarks>
 public readonly record struct LogEntry
 {
-    /// <summary>What the payload is.</summary>
+    /// <summary>The payload type.</summary>
     public required EntryKind Kind { get; init; }
 
     /// <summary>The first index this entry occupies.</summary>
@@ -24,16 +24,16 @@ public readonly record struct LogEntry
     /// <summary>The term of the leader that appended it.</summary>
     public required Term Term { get; init; }
 
-    /// <summary>The offset of its first record, or the offset the next record will get when it has none.</summary>
+    /// <summary>The offset of the entry's first record. For an entry without records, the next offset to be assigned.</summary>
     public required Offset BaseOffset { get; init; }
 
-    /// <summary>How many indexes it occupies: 1, more only for a gap.</summary>
+    /// <summary>The number of indexes that the entry occupies: 1, except for a gap.</summary>
     public int IndexSpan { get; init; } = 1;
 
-    /// <summary>How many offsets it occupies: last offset delta + 1 for data, 0 otherwise, any number for a gap.</summary>
+    /// <summary>The number of offsets that the entry occupies: last offset delta + 1 for data, any number for a gap, otherwise 0.</summary>
     public long RecordSpan { get; init; }
 
-    /// <summary>The leader's wall clock at append, in ms since the Unix epoch: data, so that expiry agrees on all replicas.</summary>
+    /// <summary>The leader's wall clock at append, in ms since the Unix epoch. Replicated, so that all replicas agree on expiry.</summary>
     public long AppendTimeMs { get; init; }
 
     /// <summary>The bytes; null for an empty payload.</summary>

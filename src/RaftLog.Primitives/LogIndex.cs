@@ -3,8 +3,8 @@ using System.Globalization;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A position in a Raft log: one per entry (an entry that stands for several has a span). The first entry is 1; 0 is the
-/// empty prefix. Never mixed with <see cref="Offset"/>: entries that carry no records have an index and no offset.
+/// A position in a Raft log. Each entry occupies one index, except a gap entry, which may span several. The first index is 1; 0 is the empty prefix.
+/// Distinct from <see cref="Offset"/>: an entry without records occupies an index but no offset.
 /// </summary>
 public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {

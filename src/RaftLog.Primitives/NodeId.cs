@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace RaftLog.Primitives;
 
-/// <summary>The stable number of a broker (<c>node.id</c>), at least 0. -1 stands for none.</summary>
+/// <summary>A broker's stable id (<c>node.id</c>), at least 0. -1 means none.</summary>
 public readonly record struct NodeId(int Value)
 {
-    /// <summary>No node: an unknown leader, a vote not cast.</summary>
+    /// <summary>No node: the leader is unknown, or no vote was cast.</summary>
     public static readonly NodeId None = new(-1);
 
     /// <summary>True when this is <see cref="None"/>.</summary>

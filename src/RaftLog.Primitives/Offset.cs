@@ -3,8 +3,7 @@ using System.Globalization;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A position in a partition as Kafka clients see it: one per record, the first is 0. Never mixed with
-/// <see cref="LogIndex"/>; every entry header states both (docs/internals/offsets.md).
+/// A Kafka offset: one per record, starting at 0. Distinct from <see cref="LogIndex"/>; every entry header stores both (docs/internals/offsets.md).
 /// </summary>
 public readonly record struct Offset(long Value) : IComparable<Offset>
 {

@@ -1,12 +1,12 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// Pooled bytes with shared ownership: one produced batch goes to the disk, to every follower and to tail consumers without a
-/// copy, and returns to its <see cref="PayloadPool"/> when the last of them lets go.
+/// A pooled, reference-counted buffer. A produced batch goes to the disk, to every follower and to tailing consumers without a copy. The buffer
+/// returns to its <see cref="PayloadPool"/> when the last reference is released.
 /// </summary>
 /// <remarks>
-/// Starts with one reference, held by whoever rented it. Written only before it is shared (the leader stamps base offset and
-/// epoch before the append). Thread-safe for <see cref="AddReference"/> and <see cref="Release"/>.
+/// Starts with one reference, owned by the caller that rented it. May be written only before it is shared (the leader stamps the base offset and
+/// epoch before the append). <see cref="AddReference"/> and <see cref="Release"/> are thread-safe.
 /// </remarks>
 public sealed class Payload
 {
@@ -21,10 +21,10 @@ public sealed class Payload
         _block = block;
     }
 
-    /// <summary>Length in bytes as asked for when it was rented.</summary>
+    /// <summary>The length in bytes that was requested from the pool.</summary>
     public int Length => _length;
 
-    /// <summary>Bytes of memory it takes, at least <see cref="Length"/>; for a part, those of the whole.</summary>
+    /// <summary>The size of the underlying block, at least <see cref="Length"/>. For a slice, the size of the parent's block.</summary>
     public int CapacityBytes => Block.Bytes;
 
     /// <summary>The bytes.</summary>
@@ -47,12 +47,12 @@ public sealed class Payload
         }
     }
 
-    /// <summary>Where the bytes lie; the pool's, and constant while the payload is rented.</summary>
+    /// <summary>The location of the bytes. Managed by the pool, and constant while the payload is rented.</summary>
     internal ref PayloadBlock Block => ref _block;
 
     /// <summary>
-    /// A part of the bytes as a payload of its own, with one reference. If it is most of this one's memory, it shares it and keeps it until that
-    /// reference is given back; a smaller part is copied, because it would keep the rest as well.
+    /// Returns a slice as a separate payload with one reference. A slice larger than half the block shares the memory, and keeps this payload alive
+    /// until the slice is released. A smaller slice is copied, so that it does not retain the whole block.
     /// </summary>
     public Payload Extract(int start, int length)
     {
@@ -64,16 +64,14 @@ public sealed class Payload
         return new Payload(_pool, new PayloadBlock { Slab = Block.Slab, Start = Block.Start + start, Bytes = Block.Bytes, Whole = this }).Begin(length);
     }
 
-    /// <summary>Takes another reference; each is given back by one <see cref="Release"/>.</summary>
+    /// <summary>Adds a reference, which must be matched by one <see cref="Release"/>.</summary>
     public void AddReference()
     {
         var references = Interlocked.Increment(ref _references);
         Invariant.Check(references > 1);
     }
 
-    /// <summary>
-    /// Takes a reference unless the last one has been given back; for caches whose entry may be evicted by another thread.
-    /// </summary>
+    /// <summary>Adds a reference unless the count has reached zero. For caches whose entries may be evicted by another thread.</summary>
     public bool TryAddReference()
     {
         while (true)
@@ -84,7 +82,7 @@ public sealed class Payload
         }
     }
 
-    /// <summary>Gives a reference back; the last one returns the buffer to its pool.</summary>
+    /// <summary>Releases a reference. Releasing the last reference returns the buffer to its pool.</summary>
     public void Release()
     {
         var references = Interlocked.Decrement(ref _references);

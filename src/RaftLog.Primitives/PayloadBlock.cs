@@ -1,35 +1,37 @@
 namespace RaftLog.Primitives;
 
-/// <summary>Where a <see cref="Payload"/>'s bytes lie, and its neighbours there. All but the place is guarded by the pool's lock.</summary>
+/// <summary>
+/// A <see cref="Payload"/>'s location in a slab, with links to adjacent blocks. The pool's lock guards all fields except the location.
+/// </summary>
 internal struct PayloadBlock
 {
     /// <summary>The slab.</summary>
     public byte[] Slab;
 
-    /// <summary>The first byte in it.</summary>
+    /// <summary>The block's offset in the slab.</summary>
     public int Start;
 
-    /// <summary>Bytes from there on.</summary>
+    /// <summary>The block's size.</summary>
     public int Bytes;
 
-    /// <summary>False for a buffer of its own that the collector takes back.</summary>
+    /// <summary>False for a standalone array that the garbage collector frees.</summary>
     public bool IsPooled;
 
-    /// <summary>The payload of which this is a part, and on which it holds a reference; null for a block of its own.</summary>
+    /// <summary>For a slice, the parent payload, to which the slice holds a reference; otherwise null.</summary>
     public Payload? Whole;
 
-    /// <summary>True while nobody rents it.</summary>
+    /// <summary>True while the block is not rented.</summary>
     public bool IsFree;
 
-    /// <summary>The block before it in the slab; null for the first.</summary>
+    /// <summary>The previous block in the slab; null for the first.</summary>
     public Payload? Below;
 
-    /// <summary>The block after it in the slab; null for the last.</summary>
+    /// <summary>The next block in the slab; null for the last.</summary>
     public Payload? Above;
 
-    /// <summary>The next in its list of free blocks, or of spare objects.</summary>
+    /// <summary>The next item in the free list, or in the list of spare objects.</summary>
     public Payload? NextFree;
 
-    /// <summary>The one before it in its list of free blocks.</summary>
+    /// <summary>The previous block in the free list.</summary>
     public Payload? PreviousFree;
 }

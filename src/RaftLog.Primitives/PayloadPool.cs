@@ -1,11 +1,10 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// Where <see cref="Payload"/>s come from: parts of slabs, split off when they are rented and merged with their free neighbours when they
-/// come back. So memory that was used for small batches serves large ones afterwards, and what the process holds follows what is in
-/// use, whatever the traffic was like before. Steady traffic allocates nothing.
+/// Allocates <see cref="Payload"/>s from slabs. A block is split off on rent, and merged with adjacent free blocks on return. Memory used for small
+/// batches can therefore serve large batches later, and the footprint follows current use rather than past traffic. Steady traffic allocates nothing.
 /// </summary>
-/// <remarks>Thread-safe. Buffers above <see cref="PooledBytesMax"/> are allocated and left to the collector.</remarks>
+/// <remarks>Thread-safe. Buffers larger than <see cref="PooledBytesMax"/> are ordinary garbage-collected arrays.</remarks>
 public sealed class PayloadPool
 {
     /// <summary>The longest buffer that is pooled.</summary>
@@ -19,12 +18,8 @@ public sealed class PayloadPool
     private readonly bool _poisonOnReturn;
 
     /// <summary>An empty pool.</summary>
-    /// <param name="retainedBytesMax">
-    /// Bytes of free slabs that are kept for what comes next; 0 for a pool that keeps nothing.
-    /// </param>
-    /// <param name="poisonOnReturn">
-    /// Overwrites returned buffers with 0xDD and never hands them out again, so that a use after release shows (tests).
-    /// </param>
+    /// <param name="retainedBytesMax">The maximum bytes of free slabs to retain for reuse; 0 disables pooling.</param>
+    /// <param name="poisonOnReturn">For tests: fills returned buffers with 0xDD and never reuses them, to expose a use after release.</param>
     public PayloadPool(long retainedBytesMax = DefaultRetainedBytesMax, bool poisonOnReturn = false)
     {
         _poisonOnReturn = poisonOnReturn;
@@ -40,7 +35,7 @@ public sealed class PayloadPool
         }
     }
 
-    /// <summary>Bytes of memory the pool has taken, in use or idle; without buffers that are not pooled.</summary>
+    /// <summary>The total size of the pool's slabs, used or idle. Excludes unpooled buffers.</summary>
     public long AllocatedBytes
     {
         get
@@ -84,6 +79,6 @@ public sealed class PayloadPool
 
         if (_poisonOnReturn) payload.Block.Slab.AsSpan().Fill(Poison);
         if (!payload.Block.IsPooled) return;
-        lock (_gate) _slabs!.Return(payload); // pooled blocks come from there
+        lock (_gate) _slabs!.Return(payload); // a pooled block implies that _slabs is set
     }
 }

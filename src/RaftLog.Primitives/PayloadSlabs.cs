@@ -3,16 +3,16 @@ using System.Numerics;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// Slabs cut into blocks: a two-level segregated fit (Masmano et al., "TLSF", ECRTS 2004). Taking and returning a block are O(1), a block
-/// is at most 127 bytes larger than asked for, and free neighbours are always merged. Not thread-safe: the pool locks.
+/// A two-level segregated fit allocator over slabs (Masmano et al., "TLSF", ECRTS 2004). Allocating and freeing are O(1). A block is at most 127
+/// bytes larger than requested, and adjacent free blocks are always merged. Not thread-safe: the pool holds the lock.
 /// </summary>
 /// <remarks>
-/// Free blocks are listed by size, eight lists to an octave; a search begins at the first list whose blocks are all large enough. Blocks
-/// are described by the payload objects themselves, beside the memory and not in it. Slabs are on the large object heap, which the
-/// collector compacts only on request or near its limit. The pinned heap is never compacted, so one live slab would keep its whole region resident.
+/// There are eight free lists per power of two of block size. A search begins at the first list whose blocks are all large enough. Block metadata is
+/// stored in the payload objects, not in the slab. Slabs are on the large object heap, which the GC compacts only on request or near the heap limit.
+/// The pinned heap is unsuitable: it is never compacted, so one live slab would keep its whole region resident.
 /// </remarks>
-/// <param name="pool">Whose payloads they are.</param>
-/// <param name="freeSlabBytesMax">A slab that becomes free is let go when free slabs amount to more than this with it.</param>
+/// <param name="pool">The pool that owns the payloads.</param>
+/// <param name="freeSlabBytesMax">The maximum total size of free slabs. A newly freed slab that would exceed it is dropped.</param>
 internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
 {
     /// <summary>The largest block, and the largest slab.</summary>
@@ -31,7 +31,7 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
     /// <summary>A bit for each list that is not empty.</summary>
     private readonly ulong[] _filled = new ulong[(Lists + 63) / 64];
 
-    /// <summary>Objects of blocks that were merged into others.</summary>
+    /// <summary>A list of reusable payload objects, left over from merged blocks.</summary>
     private Payload? _spare;
 
     private long _freeSlabBytes;
@@ -52,7 +52,7 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         return payload;
     }
 
-    /// <summary>Gives a block back.</summary>
+    /// <summary>Frees a block.</summary>
     public void Return(Payload payload)
     {
         Invariant.Check(!payload.Block.IsFree);
@@ -110,7 +110,7 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
 
     private Payload? FindFree(int bytes)
     {
-        // In its own list there may be smaller ones.
+        // Round up, because the list for this exact size may also hold smaller blocks.
         var list = ListOf(RoundUpToList(bytes));
         var word = list >> 6;
         var filled = _filled[word] & (ulong.MaxValue << (list & 63));
@@ -123,12 +123,12 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         return _free[(word << 6) + BitOperations.TrailingZeroCount(filled)];
     }
 
-    /// <summary>Slabs grow with the pool, so that a small broker, or one of many in a test, takes little.</summary>
+    /// <summary>Adds a slab. The slab size grows with the pool, so that a small broker, or one of many in a test, uses little memory.</summary>
     private Payload AddSlab(int bytes)
     {
         var wanted = Math.Max(SlabBytesMin, Math.Max(bytes, Math.Min(AllocatedBytes, BlockBytesMax)));
 
-        // Twice the size of a large block would be half empty; it only has to be on a list that the same size is looked for on.
+        // A power of two could leave a large block's slab half empty. Round up just enough for FindFree to find the slab for the same size.
         var slabBytes = bytes > BlockBytesMax / 2 ? RoundUpToList(bytes) : (int)BitOperations.RoundUpToPowerOf2((ulong)wanted);
         AllocatedBytes += slabBytes;
         var payload = TakeObject();
@@ -168,7 +168,7 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         Enlist(rest);
     }
 
-    /// <summary>Adds a block to the one right below it; neither is listed.</summary>
+    /// <summary>Merges a block into the preceding block. Neither may be on a free list.</summary>
     private void Merge(Payload payload, Payload above)
     {
         payload.Block.Bytes += above.Block.Bytes;

@@ -1,8 +1,7 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// The identity of a Raft group, which is that of a partition: topic id (never reused, never zero) and partition number.
-/// Not to be confused with a consumer group's id, which is a string.
+/// Identifies a Raft group by its partition: the topic id (never reused, never zero) and the partition number. Unrelated to a consumer group id.
 /// </summary>
 public readonly record struct RaftGroupId(Guid TopicId, int Partition)
 {

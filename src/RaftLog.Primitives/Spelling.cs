@@ -1,14 +1,14 @@
 namespace RaftLog.Primitives;
 
-/// <summary>Finds what a misspelt name most likely was meant to be.</summary>
+/// <summary>Suggests a correction for a misspelt name.</summary>
 public static class Spelling
 {
-    /// <summary>Longer texts are not names, and comparing them would cost their square.</summary>
+    /// <summary>Longer input is not a plausible name, and edit distance takes quadratic time.</summary>
     private const int NameLengthMax = 100;
 
     /// <summary>
-    /// The candidate with the fewest edits, at most a third of the name's length; the first of several equally close ones. Case
-    /// and the separators <c>. _ -</c> count for nothing, since they are what people mix up. Null when none is that close.
+    /// Returns the first candidate with the smallest edit distance, or null if that distance exceeds a third of the name's length. Ignores case and
+    /// the separators <c>. _ -</c>, which users often confuse.
     /// </summary>
     public static string? Closest(string name, IEnumerable<string> candidates)
     {
@@ -30,7 +30,7 @@ public static class Spelling
     private static string Fold(string name) =>
         string.Concat(name.Where(static c => c is not ('.' or '_' or '-'))).ToLowerInvariant();
 
-    /// <summary>Insertions, deletions, replacements and swaps of neighbours; <paramref name="limit"/> when at least that many.</summary>
+    /// <summary>Counts insertions, deletions, substitutions and adjacent transpositions, capped at <paramref name="limit"/>.</summary>
     private static int Distance(string a, string b, int limit)
     {
         if (Math.Abs(a.Length - b.Length) >= limit) return limit;

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A Raft term. The same number is the partition's leader epoch on Kafka surfaces (docs/internals/offsets.md); 0 means that no
-/// leader has been elected yet, -1 that there is no term to speak of.
+/// A Raft term, which Kafka clients see as the partition's leader epoch (docs/internals/offsets.md). 0 means that no leader has been elected yet; -1
+/// means no term.
 /// </summary>
 public readonly record struct Term(int Value) : IComparable<Term>
 {
@@ -15,8 +15,8 @@ public readonly record struct Term(int Value) : IComparable<Term>
     public static readonly Term None = new(-1);
 
     /// <summary>
-    /// So many terms an unclean election leaves to those it gives up (ADR 0013), who may live on and hold elections that nobody else hears of. No group
-    /// gets that far by itself.
+    /// The number of terms that an unclean election skips (ADR 0013). The abandoned replicas may still be running and holding elections in isolation,
+    /// but ordinary elections never advance a term this far.
     /// </summary>
     public const int UncleanElectionStep = 1_000_000;
 
@@ -24,7 +24,7 @@ public readonly record struct Term(int Value) : IComparable<Term>
     public Term Next() => new(checked(Value + 1));
 
     /// <summary>
-    /// True when there was an unclean election since <paramref name="earlier"/>: what was written in that term may be no part of the history of this one.
+    /// True if an unclean election has occurred since <paramref name="earlier"/>, so entries from that term may be missing from this term's log.
     /// </summary>
     public bool IsInOtherHistoryThan(Term earlier) => (long)Value - earlier.Value > UncleanElectionStep / 2;
 

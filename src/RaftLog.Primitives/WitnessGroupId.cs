@@ -1,12 +1,16 @@
 namespace RaftLog.Primitives;
 
-/// <summary>Under which id a broker stores its witness of a group (ADR 0012), which it may have beside the remains of a copy.</summary>
+/// <summary>
+/// The storage id of a group's witness (ADR 0012). It differs from the group id, because the broker may still have files of a full replica.
+/// </summary>
 public static class WitnessGroupId
 {
-    // No member of the id itself: whatever walks through the properties of a value would find another id in each id for ever.
+    // Extension members, because code that walks properties by reflection would recurse forever on a real property of the same type.
     extension(RaftGroupId group)
     {
-        /// <summary>The id for the witness: other partition numbers are never negative. The same again leads back.</summary>
+        /// <summary>
+        /// The witness's id, which has a negative partition number, unlike any real partition. Applying this twice returns the original id.
+        /// </summary>
         public RaftGroupId ForWitness => group with { Partition = ~group.Partition };
 
         /// <summary>True for the id that a witness is stored under.</summary>

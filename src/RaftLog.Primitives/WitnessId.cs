@@ -1,8 +1,8 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// Tells a witness from a replica by its uuid (ADR 0012). A witness has the uuid of its broker's data directory, with 8 as the version; those of data
-/// directories are random, of version 4. So nobody can take a witness for a copy of the log, or the copy that later takes its place for the witness.
+/// Distinguishes a witness from a full replica by its uuid (ADR 0012). A witness uses the random (version 4) uuid of its broker's data directory,
+/// with the version changed to 8. A witness therefore cannot be confused with a full replica, even one that later replaces it on the same broker.
 /// </summary>
 public static class WitnessId
 {
