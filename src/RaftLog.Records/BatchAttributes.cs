@@ -1,6 +1,6 @@
 namespace RaftLog.Records;
 
-/// <summary>The 16 attribute bits of a batch, without their meaning as a number: bits 0-2 are the codec.</summary>
+/// <summary>The 16 attribute bits of a batch. Bits 0-2 hold the codec number and are not flags.</summary>
 [Flags]
 public enum BatchAttributes : short
 {

@@ -1,12 +1,12 @@
 namespace RaftLog.Records;
 
-/// <summary>Says in a sentence why a produced batch is refused, with the value found and the bound it breaks.</summary>
+/// <summary>Builds the error message for a rejected batch, with the offending value and the limit.</summary>
 public static class BatchExplanation
 {
-    /// <summary>The sentence for what <see cref="BatchValidator.Validate"/> answered.</summary>
-    /// <param name="result">Its answer.</param>
-    /// <param name="records">What it was given.</param>
-    /// <param name="rules">The rules it was given.</param>
+    /// <summary>Returns the message for a result of <see cref="BatchValidator.Validate"/>.</summary>
+    /// <param name="result">The validation result.</param>
+    /// <param name="records">The bytes that were validated.</param>
+    /// <param name="rules">The rules that were applied.</param>
     public static string Of(BatchValidationResult result, ReadOnlySpan<byte> records, in BatchValidationRules rules) => result switch
     {
         BatchValidationResult.Valid => "The batch is valid.",
@@ -18,7 +18,7 @@ public static class BatchExplanation
         _ => OfHeader(result, new RecordBatchHeader(records), records, rules),
     };
 
-    /// <summary>For results that are only given to a batch with a whole header.</summary>
+    /// <summary>Handles the results that imply a complete batch header.</summary>
     private static string OfHeader(
         BatchValidationResult result, RecordBatchHeader header, ReadOnlySpan<byte> records, in BatchValidationRules rules) => result switch
         {

@@ -5,10 +5,10 @@ using System.Runtime.InteropServices;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Takes records out of batches. Those that stay are copied byte for byte, so their offsets, timestamps and headers cannot change; nor do the
-/// batch's range of offsets, its producer and its sequence numbers. Filtering twice gives the bytes that filtering once would. Not thread-safe.
+/// Removes records from batches. Retained records are copied byte for byte, so their offsets, timestamps and headers cannot change. The batch keeps
+/// its offset range, producer and sequence numbers. Filtering in two passes gives the same bytes as filtering in one. Not thread-safe.
 /// </summary>
-/// <param name="decompressedBytesMax">Cap on what the records of a batch may come to.</param>
+/// <param name="decompressedBytesMax">The limit on a batch's decompressed size.</param>
 public sealed class BatchFilter(int decompressedBytesMax)
 {
     private readonly ArrayBufferWriter<byte> _batch = new();
@@ -16,9 +16,9 @@ public sealed class BatchFilter(int decompressedBytesMax)
 
     /// <summary>Makes a batch of the records that <paramref name="selector"/> keeps, with the same codec.</summary>
     /// <param name="batch">One whole batch whose frame and CRC have been checked.</param>
-    /// <param name="selector">Says what stays.</param>
+    /// <param name="selector">Selects the records to keep.</param>
     /// <param name="filtered">The new batch, valid until the next call.</param>
-    /// <returns>False when the batch is to stay as it is: all records are kept, or some cannot be read.</returns>
+    /// <returns>False if the batch must stay unchanged: all records are kept, or some cannot be read.</returns>
     public bool TryFilter(ReadOnlySpan<byte> batch, IRecordSelector selector, out ReadOnlySpan<byte> filtered)
     {
         ArgumentNullException.ThrowIfNull(selector);
@@ -29,7 +29,7 @@ public sealed class BatchFilter(int decompressedBytesMax)
         Begin(batch);
         var kept = codec == CompressionCodec.None ? _batch : _uncompressed;
 
-        // Neighbours are copied together, when the record behind them goes: a batch that stays whole is not copied at all.
+        // A run of kept records is copied only when a dropped record ends it, so an unchanged batch is never copied.
         var (runStart, runEnd, count, maxTimestampMs) = (0, 0, 0, RecordBatchHeader.NoTimestamp);
         var records = reader.Records;
         while (records.MoveNext())
@@ -56,7 +56,7 @@ public sealed class BatchFilter(int decompressedBytesMax)
         return true;
     }
 
-    /// <summary>The batch without any record, valid until the next call.</summary>
+    /// <summary>Returns the batch with all records removed, valid until the next call.</summary>
     public ReadOnlySpan<byte> Empty(ReadOnlySpan<byte> batch)
     {
         Begin(batch);
@@ -77,7 +77,7 @@ public sealed class BatchFilter(int decompressedBytesMax)
         BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchHeader.RecordsCountAt..], count);
         if (header.TimestampType == TimestampType.CreateTime) BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchHeader.MaxTimestampAt..], maxTimestampMs);
 
-        // Clients hand what follows the header to the codec, and no codec takes nothing for a block.
+        // Clear the codec bits: clients would try to decompress the empty body, which no codec accepts.
         if (count == 0) BinaryPrimitives.WriteInt16BigEndian(batch[RecordBatchHeader.AttributesAt..], (short)(header.Attributes & ~BatchAttributes.CodecMask));
         RecordBatch.Seal(batch);
         return batch;

@@ -1,12 +1,12 @@
 namespace RaftLog.Records;
 
-/// <summary>What validation learned of a batch, so that nobody downstream looks inside it again.</summary>
+/// <summary>Batch metadata collected during validation, so that later stages need not parse the batch again.</summary>
 public readonly record struct BatchSummary
 {
-    /// <summary>How many records it holds.</summary>
+    /// <summary>The number of records.</summary>
     public int RecordsCount { get; init; }
 
-    /// <summary>Offset of the last record less that of the first.</summary>
+    /// <summary>The last record's offset minus the first record's offset.</summary>
     public int LastOffsetDelta { get; init; }
 
     /// <summary>
@@ -18,30 +18,30 @@ public readonly record struct BatchSummary
     /// <summary>Offset delta of the earliest record that has <see cref="MaxTimestamp"/>.</summary>
     public int MaxTimestampOffsetDelta { get; init; }
 
-    /// <summary>The header states another maximum: call <see cref="RecordBatch.RepairMaxTimestamp"/> before the append.</summary>
+    /// <summary>True if the header's max timestamp is wrong. Call <see cref="RecordBatch.RepairMaxTimestamp"/> before the append.</summary>
     public bool MaxTimestampNeedsRepair { get; init; }
 
     /// <summary>-1 when the producer is not idempotent.</summary>
     public long ProducerId { get; init; }
 
-    /// <summary>Meaningful with a producer id.</summary>
+    /// <summary>The producer epoch; meaningful only with a producer id.</summary>
     public short ProducerEpoch { get; init; }
 
     /// <summary>Sequence number of the first record; meaningful with a producer id.</summary>
     public int BaseSequence { get; init; }
 
-    /// <summary>How the records are compressed.</summary>
+    /// <summary>The compression codec.</summary>
     public CompressionCodec Codec { get; init; }
 
     /// <summary>Whether the batch belongs to a transaction.</summary>
     public bool IsTransactional { get; init; }
 
     /// <summary>
-    /// Index in the batch of the record that was refused, for <c>record_errors</c>; -1 when the batch as a whole was. Validation
-    /// ends at the first; <see cref="BatchValidator.ListRefusals"/> finds the others.
+    /// The index of the first rejected record, for <c>record_errors</c>; -1 if no single record is at fault.
+    /// <see cref="BatchValidator.ListRefusals"/> finds the other rejected records.
     /// </summary>
     public int FaultyRecordIndex { get; init; }
 
-    /// <summary>The bytes that validation decompressed, also if it rejected the batch.</summary>
+    /// <summary>The number of bytes that validation decompressed. Also set for a rejected batch.</summary>
     public int DecompressedBytes { get; init; }
 }

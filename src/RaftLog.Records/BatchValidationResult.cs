@@ -1,12 +1,12 @@
 namespace RaftLog.Records;
 
 /// <summary>
-/// Why a produced batch is refused. The wire error of each is named; those of single records come with
-/// <see cref="BatchSummary.FaultyRecordIndex"/>.
+/// The result of validating a produced batch. Each value names its Kafka error code. For a per-record error,
+/// <see cref="BatchSummary.FaultyRecordIndex"/> identifies the record.
 /// </summary>
 public enum BatchValidationResult : byte
 {
-    /// <summary>Append it.</summary>
+    /// <summary>The batch may be appended.</summary>
     Valid = 0,
 
     /// <summary>No bytes at all. INVALID_RECORD.</summary>
@@ -15,13 +15,13 @@ public enum BatchValidationResult : byte
     /// <summary>Bytes follow the first batch: a request carries one batch for each partition. INVALID_RECORD.</summary>
     MoreThanOneBatch,
 
-    /// <summary>Message format 0 or 1, which ended with Kafka 4 (KIP-724). UNSUPPORTED_FOR_MESSAGE_FORMAT or INVALID_RECORD.</summary>
+    /// <summary>Message format 0 or 1, removed in Kafka 4 (KIP-724). UNSUPPORTED_FOR_MESSAGE_FORMAT or INVALID_RECORD.</summary>
     MagicObsolete,
 
     /// <summary>A message format that does not exist. INVALID_RECORD.</summary>
     MagicUnknown,
 
-    /// <summary>The batch ends before its length says, or before its header does. CORRUPT_MESSAGE.</summary>
+    /// <summary>The batch is shorter than its declared length or than a header. CORRUPT_MESSAGE.</summary>
     Truncated,
 
     /// <summary>A batch length smaller than a header. CORRUPT_MESSAGE.</summary>
@@ -30,13 +30,13 @@ public enum BatchValidationResult : byte
     /// <summary>Above <see cref="BatchValidationRules.BatchBytesMax"/>. MESSAGE_TOO_LARGE.</summary>
     TooLarge,
 
-    /// <summary>The bytes are not those the producer sent. CORRUPT_MESSAGE.</summary>
+    /// <summary>The CRC does not match the batch's bytes. CORRUPT_MESSAGE.</summary>
     CrcMismatch,
 
-    /// <summary>A base offset other than 0: offsets are for the broker to give. INVALID_RECORD.</summary>
+    /// <summary>A base offset other than 0: only the broker assigns offsets. INVALID_RECORD.</summary>
     BaseOffsetNotZero,
 
-    /// <summary>Attribute bits without meaning are set. INVALID_RECORD.</summary>
+    /// <summary>Reserved attribute bits are set. INVALID_RECORD.</summary>
     AttributesInvalid,
 
     /// <summary>A delete horizon, which only log compaction sets. INVALID_RECORD.</summary>
@@ -45,7 +45,7 @@ public enum BatchValidationResult : byte
     /// <summary>A control batch: only the broker writes those. INVALID_RECORD.</summary>
     ControlBatch,
 
-    /// <summary>Log append time claimed by a client. INVALID_TIMESTAMP.</summary>
+    /// <summary>The client set the LogAppendTime timestamp type. INVALID_TIMESTAMP.</summary>
     LogAppendTimeSet,
 
     /// <summary>Codec 5, 6 or 7. UNSUPPORTED_COMPRESSION_TYPE.</summary>
@@ -66,10 +66,10 @@ public enum BatchValidationResult : byte
     /// <summary>Transactional, but without a producer id. INVALID_RECORD.</summary>
     TransactionalWithoutProducerId,
 
-    /// <summary>Transactional where that is not offered. TRANSACTIONAL_ID_AUTHORIZATION_FAILED.</summary>
+    /// <summary>A transactional batch where transactions are not allowed. TRANSACTIONAL_ID_AUTHORIZATION_FAILED.</summary>
     TransactionalNotAllowed,
 
-    /// <summary>The records do not decompress, or not for every client. UNKNOWN_SERVER_ERROR, as in Kafka: sent again they would be the same.</summary>
+    /// <summary>Some or all clients could not decompress the records. UNKNOWN_SERVER_ERROR, as in Kafka, because a retry cannot succeed.</summary>
     CompressionInvalid,
 
     /// <summary>The records decompress to more than <see cref="BatchValidationRules.DecompressedBytesMax"/>. MESSAGE_TOO_LARGE.</summary>

@@ -1,6 +1,6 @@
 namespace RaftLog.Records;
 
-/// <summary>What a topic and a request allow in a produced batch. Start from <see cref="Default"/>.</summary>
+/// <summary>The constraints that a topic and a request place on a produced batch. Start from <see cref="Default"/>.</summary>
 public readonly record struct BatchValidationRules
 {
     /// <summary>Kafka's default of <c>message.timestamp.after.max.ms</c>: one hour.</summary>
@@ -23,7 +23,7 @@ public readonly record struct BatchValidationRules
     /// <summary><c>max.message.bytes</c>: the whole batch, as sent.</summary>
     public int BatchBytesMax { get; init; }
 
-    /// <summary>Cap on what compressed records may come to, in bytes. Bounds the time a batch can cost.</summary>
+    /// <summary>The limit on a batch's decompressed size, in bytes. Bounds the CPU time per batch.</summary>
     public int DecompressedBytesMax { get; init; }
 
     /// <summary>The topic is compacted: every record needs a key.</summary>
@@ -47,7 +47,7 @@ public readonly record struct BatchValidationRules
     /// <summary>The latest timestamp a record may have, inclusive.</summary>
     public long LatestMs => TimestampType == TimestampType.CreateTime ? SaturatingAdd(NowMs, TimestampAfterMaxMs) : long.MaxValue;
 
-    /// <summary>Whether a transactional batch is welcome (the broker offers transactions).</summary>
+    /// <summary>Whether transactional batches are allowed.</summary>
     public bool AllowTransactional { get; init; }
 
     /// <summary>Produce requests before version 7 may not carry zstd (KIP-110).</summary>

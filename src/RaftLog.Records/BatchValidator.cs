@@ -4,21 +4,21 @@ using RaftLog.Records.Compression;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Checks a produced batch once, so that its bytes can be carried from there on. Header and CRC first, then every record;
-/// compressed batches are streamed and nothing of them is kept. Allocates nothing for uncompressed batches, throws for no input.
+/// Validates a produced batch once, so that later stages can pass its bytes through. Checks the header and CRC first, then every record. Compressed
+/// batches are streamed, and the decompressed data is discarded. Does not allocate for uncompressed batches, and never throws on bad input.
 /// </summary>
 /// <remarks>
-/// Stricter than Kafka (docs/reference/kafka-compatibility.md, Requests): Kafka rebuilds a batch whose inner offsets are not consecutive, and this
-/// refuses it. No client that speaks format 2 sends one.
+/// Stricter than Kafka (docs/reference/kafka-compatibility.md, Requests): Kafka rebuilds a batch whose inner offsets are not consecutive, whereas
+/// RaftLog rejects it. No client that uses format 2 sends such a batch.
 /// </remarks>
 public static class BatchValidator
 {
-    /// <summary>Validates what a Produce request carries for one partition.</summary>
+    /// <summary>Validates one partition's records in a Produce request.</summary>
     /// <param name="records">The request's records field: exactly one batch.</param>
-    /// <param name="rules">What topic and request allow.</param>
+    /// <param name="rules">The topic's and the request's constraints.</param>
     /// <param name="summary">
-    /// Complete when valid. Otherwise only <see cref="BatchSummary.FaultyRecordIndex"/> is meaningful, which is -1 unless a single
-    /// record is to blame.
+    /// Fully populated for a valid batch. Otherwise only <c>DecompressedBytes</c> and <see cref="BatchSummary.FaultyRecordIndex"/> are meaningful;
+    /// the index is -1 unless a single record is at fault.
     /// </param>
     public static BatchValidationResult Validate(
         ReadOnlySpan<byte> records, in BatchValidationRules rules, out BatchSummary summary)
@@ -46,13 +46,12 @@ public static class BatchValidator
     }
 
     /// <summary>
-    /// Every record that the topic does not accept, for a batch that was refused for one of them: <see cref="Validate"/> ends at the first. Ends
-    /// at a record that cannot be read.
+    /// Lists the invalid records of a rejected batch; <see cref="Validate"/> reports only the first. Stops at a record that cannot be parsed.
     /// </summary>
-    /// <param name="records">What <see cref="Validate"/> was given.</param>
+    /// <param name="records">The bytes that were passed to <see cref="Validate"/>.</param>
     /// <param name="rules">The same rules.</param>
-    /// <param name="namedMax">How many are listed at most.</param>
-    /// <param name="count">How many there are.</param>
+    /// <param name="namedMax">The maximum number of records to list.</param>
+    /// <param name="count">The total number of invalid records.</param>
     public static IReadOnlyList<RecordRefusal> ListRefusals(ReadOnlySpan<byte> records, in BatchValidationRules rules, int namedMax, out int count)
     {
         count = 0;
@@ -103,7 +102,7 @@ public static class BatchValidator
         if (!RecordCompression.IsKnown(header.Codec)) return BatchValidationResult.CodecUnknown;
         if (header.Codec == CompressionCodec.Zstd && !rules.AllowZstd) return BatchValidationResult.CodecNotAllowed;
 
-        // In long arithmetic: a last offset delta of 2^31 - 1 must not wrap into agreement.
+        // Use long arithmetic, so that a last offset delta of 2^31 - 1 cannot overflow.
         if (header.RecordsCount <= 0 || header.RecordsCount != header.LastOffsetDelta + 1L) return BatchValidationResult.RecordsCountInvalid;
         if (header.ProducerId >= 0)
         {
@@ -114,7 +113,9 @@ public static class BatchValidator
         return header.IsTransactional && header.ProducerId < 0 ? BatchValidationResult.TransactionalWithoutProducerId : BatchValidationResult.Valid;
     }
 
-    /// <summary>Some of what the decoders here take is nothing to Kafka's Java client, which then stops at the batch for good.</summary>
+    /// <summary>
+    /// Rejects data that RaftLog can decode but Kafka's Java client cannot. A Java consumer would stall permanently at such a batch.
+    /// </summary>
     private static bool IsReadByAll(CompressionCodec codec, ReadOnlySpan<byte> block) => codec switch
     {
         CompressionCodec.Lz4 => Lz4Framing.IsReadByAll(block),
@@ -174,7 +175,7 @@ public static class BatchValidator
         return result;
     }
 
-    /// <summary>What a topic demands of each record.</summary>
+    /// <summary>Validates individual records against the topic's rules.</summary>
     private readonly struct RecordJudge(RecordBatchHeader header, in BatchValidationRules rules)
     {
         private readonly long _baseTimestamp = header.BaseTimestamp;

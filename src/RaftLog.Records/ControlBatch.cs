@@ -11,14 +11,14 @@ namespace RaftLog.Records;
 ///          | int16     | int16    |             | int16     | int32             |
 ///          +-----------+----------+             +-----------+-------------------+
 /// </code>
-/// Big-endian. Later versions may only add fields, so a reader takes what it knows.
+/// Big-endian. Later versions may only add fields, so a reader ignores trailing bytes.
 /// </remarks>
 public static class ControlBatch
 {
     private const int KeyBytes = 4;
     private const int ValueBytes = 6;
 
-    /// <summary>The batch of a marker; the broker stamps offset and epoch later if they are not known yet.</summary>
+    /// <summary>Builds a marker's control batch. The broker stamps the offset and epoch later if they are not known yet.</summary>
     public static byte[] Build(in TransactionMarker marker, Offset baseOffset = default, Term? leaderEpoch = null)
     {
         Span<byte> key = stackalloc byte[KeyBytes];
@@ -41,9 +41,7 @@ public static class ControlBatch
             .ToArray();
     }
 
-    /// <summary>
-    /// Reads the marker of a batch; false when it is no control batch, holds a control record of another type, or is malformed.
-    /// </summary>
+    /// <summary>Reads a transaction marker. Returns false if the batch is not a control batch, has another control type, or is malformed.</summary>
     /// <param name="batch">One whole batch whose frame has been checked.</param>
     /// <param name="marker">The marker.</param>
     public static bool TryRead(ReadOnlySpan<byte> batch, out TransactionMarker marker)

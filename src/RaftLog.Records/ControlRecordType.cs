@@ -1,6 +1,6 @@
 namespace RaftLog.Records;
 
-/// <summary>What a control batch says: the second int16 of its record's key.</summary>
+/// <summary>The type of a control record: the second int16 of its key.</summary>
 /// <remarks>Kafka has others, for its own metadata log; clients ignore types they do not know.</remarks>
 public enum ControlRecordType : short
 {

@@ -21,7 +21,7 @@ namespace RaftLog.Records;
 /// </remarks>
 public static class Crc32C
 {
-    /// <summary>From here on folding beats interleaving, whose set-up is cheaper.</summary>
+    /// <summary>The minimum length at which folding beats interleaving, which has a cheaper setup.</summary>
     private const int FoldBytesMin = 512;
 
     private const int FoldStride = 256;
@@ -65,15 +65,15 @@ public static class Crc32C
     }
 
     /// <summary>
-    /// The CRC that <paramref name="bytes"/> must have been appended to for the result to be <paramref name="crc"/>: <see cref="Append"/> backwards.
-    /// There is exactly one. A bit at a time, so for a few bytes only.
+    /// Inverts <see cref="Append"/>: returns the unique seed for which appending <paramref name="bytes"/> gives <paramref name="crc"/>. Works bit by
+    /// bit, so use it only for a few bytes.
     /// </summary>
     public static uint SeedOf(uint crc, ReadOnlySpan<byte> bytes)
     {
         var state = ~crc;
         for (var i = bytes.Length - 1; i >= 0; i--)
         {
-            // The polynomial's highest bit is set, so the state's tells whether the step before added it.
+            // The polynomial's highest bit is set, so the state's highest bit shows whether the previous step XORed in the polynomial.
             for (var bit = 0; bit < 8; bit++) state = (state & 0x80000000) == 0 ? state << 1 : ((state ^ Polynomial) << 1) | 1;
             state ^= bytes[i];
         }
@@ -81,7 +81,9 @@ public static class Crc32C
         return ~state;
     }
 
-    /// <summary>The loop for CPUs without carry-less multiplication, and for what the others leave; a state is a CRC not yet inverted.</summary>
+    /// <summary>
+    /// The loop for CPUs without carry-less multiplication, and for the other loops' remainder. A state is a CRC before its final inversion.
+    /// </summary>
     internal static uint Serial(uint state, ReadOnlySpan<byte> bytes)
     {
         ref var at = ref MemoryMarshal.GetReference(bytes);
@@ -139,7 +141,7 @@ public static class Crc32C
             d = FoldInto(d, by2048, Load(ref stride, 192));
         }
 
-        // a lies 1024 bits before c and b as far before d, and then c 512 bits before d.
+        // a is 1024 bits before c, b is 1024 bits before d, and c is 512 bits before d.
         c = FoldInto(a, FoldBy1024Bits, c);
         d = FoldInto(b, FoldBy1024Bits, d);
         d = FoldInto(c, FoldBy512Bits, d);
@@ -182,7 +184,7 @@ public static class Crc32C
         Unsafe.ReadUnaligned<Vector512<ulong>>(ref Unsafe.Add(ref at, offset));
 
     /// <summary>
-    /// What a 32-bit CRC is multiplied with to move it over <paramref name="bytes"/> zero bytes. The product of two reflected
+    /// The factor that advances a 32-bit CRC over <paramref name="bytes"/> zero bytes. The product of two reflected
     /// 32-bit values, read as a 64-bit message by the crc32 instruction, gains x^1 from its alignment and x^32 from the CRC:
     /// hence x^(8n - 33).
     /// </summary>

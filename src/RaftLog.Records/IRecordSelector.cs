@@ -2,9 +2,9 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Records;
 
-/// <summary>Says which records of a batch a <see cref="BatchFilter"/> keeps.</summary>
+/// <summary>Selects the records that a <see cref="BatchFilter"/> keeps.</summary>
 public interface IRecordSelector
 {
-    /// <summary>Asked once for each record, in order.</summary>
+    /// <summary>Returns true to keep the record. Called once for each record, in order.</summary>
     bool Keeps(Offset offset, scoped in RecordView record);
 }

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace RaftLog.Records;
 
 /// <summary>
-/// The hash that Kafka's Java clients choose partitions with: MurmurHash2 of 32 bits with their seed. Other clients of a topic must find the same
-/// partition for a key, so no bit of it is ours to change.
+/// The partitioning hash of Kafka's Java client: 32-bit MurmurHash2 with Kafka's seed. It must match bit for bit, so that all clients map a key to
+/// the same partition.
 /// </summary>
 public static class Murmur2
 {
@@ -15,7 +15,7 @@ public static class Murmur2
     /// <summary>The partition of a key, out of <paramref name="partitions"/>.</summary>
     public static int PartitionOf(ReadOnlySpan<byte> key, int partitions) => (int)(Hash(key) & int.MaxValue) % partitions;
 
-    /// <summary>The hash itself.</summary>
+    /// <summary>Computes the hash.</summary>
     public static uint Hash(ReadOnlySpan<byte> data)
     {
         var hash = Seed ^ (uint)data.Length;

@@ -1,39 +1,38 @@
 namespace RaftLog.Records;
 
 /// <summary>
-/// Bytes that may be absent: a record's key or value. Absent is not empty (a record without a value is a tombstone), a
-/// difference that a span cannot carry and that a null array silently loses on its way to <see cref="ReadOnlyMemory{T}"/>.
-/// The default is absent.
+/// A nullable record key or value. Null differs from empty: a null value is a tombstone. A span cannot express that difference, and converting a null
+/// array to <see cref="ReadOnlyMemory{T}"/> silently loses it. The default value is null.
 /// </summary>
 public readonly ref struct NullableBytes
 {
     private readonly bool _isPresent;
 
-    /// <summary>Present bytes, possibly none.</summary>
+    /// <summary>Creates a non-null value, which may be empty.</summary>
     public NullableBytes(ReadOnlySpan<byte> bytes)
     {
         Span = bytes;
         _isPresent = true;
     }
 
-    /// <summary>Absent.</summary>
+    /// <summary>The null value.</summary>
     public static NullableBytes Null => default;
 
-    /// <summary>Whether there are no bytes, not even zero of them.</summary>
+    /// <summary>True if the value is null, as opposed to empty.</summary>
     public bool IsNull => !_isPresent;
 
-    /// <summary>The bytes; empty when absent.</summary>
+    /// <summary>The bytes; empty if the value is null.</summary>
     public ReadOnlySpan<byte> Span { get; }
 
-    /// <summary>Length as the record format counts it: -1 when absent.</summary>
+    /// <summary>The length as encoded in a record: -1 for null.</summary>
     public int Length => _isPresent ? Span.Length : -1;
 
-    /// <summary>Null stays absent.</summary>
+    /// <summary>Converts an array, preserving null.</summary>
     public static implicit operator NullableBytes(byte[]? bytes) => bytes is null ? default : new NullableBytes(bytes.AsSpan());
 
-    /// <summary>A span is always present.</summary>
+    /// <summary>Converts a span. The result is never null.</summary>
     public static implicit operator NullableBytes(ReadOnlySpan<byte> bytes) => new(bytes);
 
-    /// <summary>A copy, or null when absent.</summary>
+    /// <summary>Copies the bytes to an array, preserving null.</summary>
     public byte[]? ToArray() => _isPresent ? Span.ToArray() : null;
 }

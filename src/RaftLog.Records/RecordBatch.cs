@@ -6,25 +6,25 @@ using RaftLog.Records.Compression;
 namespace RaftLog.Records;
 
 /// <summary>
-/// What a broker does to a record batch v2 as a whole: find its end, check its CRC, assign what a broker assigns. The batch is
-/// changed in place and never rebuilt, except by <see cref="Recompress(ReadOnlySpan{byte}, CompressionCodec, int?, int, IBufferWriter{byte})"/>.
+/// Operations on a whole record batch v2: framing, CRC checks and stamping of header fields. The batch is modified in place and never rebuilt, except
+/// by <see cref="Recompress(ReadOnlySpan{byte}, CompressionCodec, int?, int, IBufferWriter{byte})"/>.
 /// </summary>
 /// <remarks>
-/// The stampers assume a frame that <see cref="ReadFrame"/> or <see cref="BatchValidator"/> has accepted, and throw
-/// <see cref="ArgumentException"/> when there is not even a header.
+/// The <c>Stamp</c> methods assume a batch that <see cref="ReadFrame"/> or <see cref="BatchValidator"/> has accepted. They throw
+/// <see cref="ArgumentException"/> if the input is shorter than a header.
 /// </remarks>
 public static class RecordBatch
 {
     /// <summary>Kafka's default of <c>max.message.bytes</c>: one MiB and the length prefix.</summary>
     public const int DefaultBytesMax = (1 << 20) + RecordBatchHeader.LengthPrefixBytes;
 
-    /// <summary>Finds the end of the batch at the front of <paramref name="source"/>; nothing but the frame is looked at.</summary>
-    /// <param name="source">Batches back to back; the last may be cut, as it is in a fetch response.</param>
+    /// <summary>Finds the end of the first batch in <paramref name="source"/>. Checks only the frame: the magic and the length.</summary>
+    /// <param name="source">Consecutive batches. The last may be truncated, as in a fetch response.</param>
     /// <param name="length">Length of the first batch in bytes when done, otherwise 0.</param>
     /// <returns>
-    /// <see cref="OperationStatus.Done"/>; <see cref="OperationStatus.NeedMoreData"/> when the source is empty or ends inside the
-    /// batch; <see cref="OperationStatus.InvalidData"/> when this is no batch v2: another magic, or a length that its own
-    /// header does not fit in. After that, where the next batch would start is unknown.
+    /// <see cref="OperationStatus.Done"/>; <see cref="OperationStatus.NeedMoreData"/> if the source is empty or ends inside the batch;
+    /// <see cref="OperationStatus.InvalidData"/> if the magic is not 2 or the length is smaller than a header. After invalid data, the start of the
+    /// next batch is unknown.
     /// </returns>
     public static OperationStatus ReadFrame(ReadOnlySpan<byte> source, out int length)
     {
@@ -41,20 +41,20 @@ public static class RecordBatch
     /// <summary>CRC-32C of bytes 21 to the end of <paramref name="batch"/>, which is one whole batch.</summary>
     public static uint ComputeCrc(ReadOnlySpan<byte> batch) => Crc32C.Compute(batch[RecordBatchHeader.AttributesAt..]);
 
-    /// <summary>Whether the stored CRC is that of the bytes. It covers all but the first 21 bytes.</summary>
+    /// <summary>True if the stored CRC matches. The CRC covers all but the first 21 bytes.</summary>
     public static bool HasValidCrc(ReadOnlySpan<byte> batch) => new RecordBatchHeader(batch).Crc == ComputeCrc(batch);
 
     /// <summary>Assigns the offset of the first record. Outside the CRC.</summary>
     public static void StampBaseOffset(Span<byte> batch, Offset baseOffset) =>
         BinaryPrimitives.WriteInt64BigEndian(HeaderOf(batch)[RecordBatchHeader.BaseOffsetAt..], baseOffset.Value);
 
-    /// <summary>Assigns the term it was appended in, which Kafka calls the partition leader epoch. Outside the CRC.</summary>
+    /// <summary>Sets the partition leader epoch to the term of the append. Outside the CRC.</summary>
     public static void StampLeaderEpoch(Span<byte> batch, Term term) =>
         BinaryPrimitives.WriteInt32BigEndian(HeaderOf(batch)[RecordBatchHeader.LeaderEpochAt..], term.Value);
 
     /// <summary>
-    /// Makes <paramref name="nowMs"/> the time of all records (<c>message.timestamp.type=LogAppendTime</c>): sets attribute bit 3
-    /// and the maximum timestamp, and computes the CRC anew. Record bytes and base timestamp stay.
+    /// Sets the timestamp of all records to <paramref name="nowMs"/> (<c>message.timestamp.type=LogAppendTime</c>): sets attribute bit 3 and the max
+    /// timestamp, and recomputes the CRC. The record bytes and the base timestamp are unchanged.
     /// </summary>
     public static void StampLogAppendTime(Span<byte> batch, long nowMs)
     {
@@ -63,7 +63,7 @@ public static class RecordBatch
         RepairMaxTimestamp(batch, nowMs);
     }
 
-    /// <summary>Replaces a maximum timestamp that the records contradict, and computes the CRC anew.</summary>
+    /// <summary>Corrects a max timestamp that does not match the records, and recomputes the CRC.</summary>
     /// <param name="batch">One whole batch.</param>
     /// <param name="maxTimestampMs">The right value: <see cref="BatchSummary.MaxTimestamp"/>.</param>
     public static void RepairMaxTimestamp(Span<byte> batch, long maxTimestampMs)
@@ -72,7 +72,7 @@ public static class RecordBatch
         StampCrc(batch);
     }
 
-    /// <summary>Gives a producer's batch the numbers by which brokers recognise it (KIP-98), and computes the CRC anew.</summary>
+    /// <summary>Sets the producer id, epoch and base sequence (KIP-98), and recomputes the CRC.</summary>
     public static void StampProducer(Span<byte> batch, long producerId, short producerEpoch, int baseSequence)
     {
         BinaryPrimitives.WriteInt64BigEndian(HeaderOf(batch)[RecordBatchHeader.ProducerIdAt..], producerId);
@@ -82,14 +82,14 @@ public static class RecordBatch
     }
 
     /// <summary>
-    /// Rewrites a batch with another codec, for topics whose <c>compression.type</c> is not <c>producer</c>. All header fields
-    /// stay but the length, the codec bits and the CRC.
+    /// Rewrites a batch with another codec, for topics whose <c>compression.type</c> is not <c>producer</c>. In the header, only the length, the
+    /// codec bits and the CRC change.
     /// </summary>
     /// <param name="batch">One whole batch whose frame has been checked.</param>
     /// <param name="codec">The codec to write with.</param>
     /// <param name="level">See <see cref="RecordCompression.Compress"/>.</param>
-    /// <param name="decompressedBytesMax">Cap on what the records of the batch may come to.</param>
-    /// <param name="destination">Where the new batch is appended; nothing is when this fails.</param>
+    /// <param name="decompressedBytesMax">The limit on the batch's decompressed size.</param>
+    /// <param name="destination">Receives the new batch. Nothing is written on failure.</param>
     /// <returns><see cref="RecordFault.None"/>, or why the batch could not be decompressed.</returns>
     public static RecordFault Recompress(
         ReadOnlySpan<byte> batch, CompressionCodec codec, int? level, int decompressedBytesMax, IBufferWriter<byte> destination)
@@ -101,13 +101,13 @@ public static class RecordBatch
         return fault;
     }
 
-    /// <summary>As the other overload, into a buffer of <paramref name="pool"/>.</summary>
+    /// <summary>Rewrites a batch with another codec, into a buffer rented from <paramref name="pool"/>.</summary>
     /// <param name="batch">One whole batch whose frame has been checked.</param>
     /// <param name="codec">The codec to write with.</param>
     /// <param name="level">See <see cref="RecordCompression.Compress"/>.</param>
-    /// <param name="decompressedBytesMax">Cap on what the records of the batch may come to.</param>
-    /// <param name="pool">Where the new batch is rented from.</param>
-    /// <param name="recompressed">The new batch, whose one reference the caller releases; null after a failure.</param>
+    /// <param name="decompressedBytesMax">The limit on the batch's decompressed size.</param>
+    /// <param name="pool">The pool for the new batch.</param>
+    /// <param name="recompressed">The new batch, which the caller must release; null on failure.</param>
     public static RecordFault Recompress(
         ReadOnlySpan<byte> batch, CompressionCodec codec, int? level, int decompressedBytesMax, PayloadPool pool,
         out Payload? recompressed)

@@ -10,10 +10,10 @@ namespace RaftLog.Records;
 /// Builds record batches: append records, then take the batch; <see cref="Reset"/> starts the next one in the same buffer. For
 /// producers, internal topics and compaction. Not thread-safe.
 /// </summary>
-/// <remarks>The batch is laid out as drawn at <see cref="RecordBatchHeader"/>, the records as at <see cref="RecordView"/>.</remarks>
+/// <remarks>See <see cref="RecordBatchHeader"/> for the batch layout and <see cref="RecordView"/> for the record layout.</remarks>
 public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
 {
-    /// <summary>Two lengths, attributes, two deltas, two field lengths and the header count, at their longest.</summary>
+    /// <summary>The maximum size of a record's length, attributes, two deltas, key and value lengths, and header count.</summary>
     private const int RecordOverheadMax = 1 + VarInt.Int64BytesMax + (5 * VarInt.Int32BytesMax);
 
     private readonly ArrayBufferWriter<byte> _records = new();
@@ -26,11 +26,11 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
     /// <summary>Records so far.</summary>
     public int Count => _count;
 
-    /// <summary>Length of the batch if it were taken now, uncompressed.</summary>
+    /// <summary>The current size of the batch without compression.</summary>
     public int UncompressedBytes => RecordBatchHeader.Bytes + _records.WrittenCount;
 
-    /// <summary>Forgets all records; the buffer stays.</summary>
-    /// <param name="options">The next batch's header; null keeps the present one.</param>
+    /// <summary>Removes all records and keeps the buffer.</summary>
+    /// <param name="options">The next batch's options; null keeps the current options.</param>
     public void Reset(RecordBatchOptions? options = null)
     {
         _records.ResetWrittenCount();
@@ -45,7 +45,7 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
     /// <param name="timestampMs">Milliseconds since 1970; -1 for none.</param>
     /// <param name="key">The key, or null.</param>
     /// <param name="value">The value, or null.</param>
-    /// <param name="headers">In the order they are to be read.</param>
+    /// <param name="headers">The record headers, in order.</param>
     public RecordBatchBuilder Append(
         long timestampMs, NullableBytes key, NullableBytes value, params ReadOnlySpan<RecordHeader> headers)
     {
@@ -65,7 +65,7 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
 
     /// <summary>Appends a copy of a record of another batch, at any offset after the last (compaction leaves gaps).</summary>
     /// <param name="record">The record; its own deltas are ignored.</param>
-    /// <param name="offsetDelta">Offset less this batch's base offset; larger than that of the record before.</param>
+    /// <param name="offsetDelta">The offset relative to this batch's base offset. Must exceed the previous record's delta.</param>
     /// <param name="timestampMs">Its timestamp.</param>
     /// <exception cref="ArgumentOutOfRangeException">The offset does not come after the last one.</exception>
     public RecordBatchBuilder AppendCopy(in RecordView record, int offsetDelta, long timestampMs)
@@ -78,8 +78,8 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
         return this;
     }
 
-    /// <summary>States a last offset beyond that of the last record: compaction keeps it when the record itself has gone.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">Smaller than the last record's.</exception>
+    /// <summary>Sets a last offset delta beyond the last record. Compaction preserves that delta when it removes the last record.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The delta is smaller than the last record's.</exception>
     public RecordBatchBuilder KeepLastOffsetDelta(int lastOffsetDelta)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(lastOffsetDelta, _lastOffsetDelta);
@@ -102,7 +102,7 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
         return batch.Written.ToArray();
     }
 
-    /// <summary>The finished batch in a buffer of <paramref name="pool"/>, whose one reference the caller releases.</summary>
+    /// <summary>Returns the finished batch in a buffer from <paramref name="pool"/>. The caller must release it.</summary>
     public Payload ToPayload(PayloadPool pool)
     {
         ArgumentNullException.ThrowIfNull(pool);

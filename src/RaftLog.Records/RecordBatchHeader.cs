@@ -4,8 +4,7 @@ using RaftLog.Primitives;
 namespace RaftLog.Records;
 
 /// <summary>
-/// The 61 bytes every record batch v2 starts with, read in place. Reading trusts nothing: each property says what the bytes
-/// say, and only the constructor can fail.
+/// A view of the 61-byte header of a record batch v2. Properties return the raw values without validation; only the constructor can fail.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -23,8 +22,8 @@ namespace RaftLog.Records;
 ///   |    (8)      |   (8)     |   (2)   |   (4)    |   (4)    | of them
 ///   +-------------+-----------+---------+----------+----------+--------------------
 /// </code>
-/// Base offset and leader epoch lie before what the CRC covers, so a broker assigns them without touching it; the batch length
-/// counts what follows it.
+/// The CRC does not cover the base offset or the leader epoch, so a broker can set them without recomputing it. The batch length counts the bytes
+/// after that field.
 /// </remarks>
 public readonly ref struct RecordBatchHeader
 {
@@ -40,7 +39,7 @@ public readonly ref struct RecordBatchHeader
     /// <summary>"No timestamp".</summary>
     public const long NoTimestamp = -1;
 
-    /// <summary>Bytes up to and including the batch length, which does not count them.</summary>
+    /// <summary>The size of the base offset and batch length fields, which the batch length excludes.</summary>
     public const int LengthPrefixBytes = 12;
 
     internal const int BaseOffsetAt = 0;
@@ -60,7 +59,7 @@ public readonly ref struct RecordBatchHeader
     private readonly ReadOnlySpan<byte> _header;
 
     /// <summary>A view of the first 61 bytes of <paramref name="batch"/>.</summary>
-    /// <exception cref="ArgumentException">There are fewer; whoever reads from a socket or a disk checks first.</exception>
+    /// <exception cref="ArgumentException">The batch is shorter. Code that reads from a socket or a disk must check the length first.</exception>
     public RecordBatchHeader(ReadOnlySpan<byte> batch)
     {
         if (batch.Length < Bytes) throw new ArgumentException("A record batch has at least 61 bytes.", nameof(batch));
@@ -73,7 +72,7 @@ public readonly ref struct RecordBatchHeader
     /// <summary>Bytes after this field; see <see cref="TotalBytes"/>.</summary>
     public int BatchLength => BinaryPrimitives.ReadInt32BigEndian(_header[BatchLengthAt..]);
 
-    /// <summary>Length of the whole batch in bytes, 12 more than <see cref="BatchLength"/>; a long, because the field may say anything.</summary>
+    /// <summary>The size of the whole batch: <see cref="BatchLength"/> + 12. A long, because an untrusted length could overflow an int.</summary>
     public long TotalBytes => (long)BatchLength + LengthPrefixBytes;
 
     /// <summary>The term in which the batch was appended; -1 in what a producer sends.</summary>
@@ -104,7 +103,7 @@ public readonly ref struct RecordBatchHeader
     /// <summary>Bit 6 of the attributes.</summary>
     public bool HasDeleteHorizon => (Attributes & BatchAttributes.DeleteHorizon) != 0;
 
-    /// <summary>Offset of the last record less the base offset; compaction keeps it even when that record is gone.</summary>
+    /// <summary>The last record's offset minus the base offset. Compaction preserves it even if that record is removed.</summary>
     public int LastOffsetDelta => BinaryPrimitives.ReadInt32BigEndian(_header[LastOffsetDeltaAt..]);
 
     /// <summary>Last offset, inclusive.</summary>
@@ -129,6 +128,6 @@ public readonly ref struct RecordBatchHeader
     public int LastSequence =>
         BaseSequence < 0 ? BaseSequence : (int)(((long)BaseSequence + LastOffsetDelta) & int.MaxValue);
 
-    /// <summary>How many records the batch holds; 0 after compaction took the last of them.</summary>
+    /// <summary>The number of records; 0 if compaction has removed them all.</summary>
     public int RecordsCount => BinaryPrimitives.ReadInt32BigEndian(_header[RecordsCountAt..]);
 }

@@ -5,7 +5,7 @@ namespace RaftLog.Records;
 /// <summary>The header of a batch to be built; the defaults are those of a plain producer.</summary>
 public sealed record RecordBatchOptions
 {
-    /// <summary>What a producer without idempotence sends.</summary>
+    /// <summary>The options of a non-idempotent producer.</summary>
     public static RecordBatchOptions Plain { get; } = new();
 
     /// <summary>Offset of the first record.</summary>
@@ -14,7 +14,7 @@ public sealed record RecordBatchOptions
     /// <summary>Partition leader epoch.</summary>
     public Term LeaderEpoch { get; init; } = Term.None;
 
-    /// <summary>How the records are compressed.</summary>
+    /// <summary>The compression codec.</summary>
     public CompressionCodec Codec { get; init; }
 
     /// <summary>See <see cref="RecordCompression.Compress"/>.</summary>

@@ -10,9 +10,9 @@ public readonly ref struct RecordBatchReader : IDisposable
 {
     private readonly PooledBuffer? _decompressed;
 
-    /// <summary>Opens one whole batch whose frame has been checked; its CRC is the caller's business.</summary>
+    /// <summary>Opens one whole batch whose frame has been checked. Does not verify the CRC.</summary>
     /// <param name="batch">The batch; must stay valid while this is in use.</param>
-    /// <param name="decompressedBytesMax">Cap on what the records may come to; bounds memory and time.</param>
+    /// <param name="decompressedBytesMax">The limit on the decompressed size, which bounds memory and CPU time.</param>
     public RecordBatchReader(ReadOnlySpan<byte> batch, int decompressedBytesMax)
     {
         Header = new RecordBatchHeader(batch);
@@ -31,13 +31,13 @@ public readonly ref struct RecordBatchReader : IDisposable
     /// <summary>The batch's header.</summary>
     public RecordBatchHeader Header { get; }
 
-    /// <summary>Why the batch could not be decompressed; then there are no records.</summary>
+    /// <summary>The decompression error, if any. After an error there are no records.</summary>
     public RecordFault Fault { get; }
 
     /// <summary>The uncompressed records, one after the other.</summary>
     public ReadOnlySpan<byte> Block { get; }
 
-    /// <summary>Walks the records; look at <see cref="RecordEnumerator.Fault"/> afterwards. Only without a <see cref="Fault"/>.</summary>
+    /// <summary>Enumerates the records; empty if there is a <see cref="Fault"/>. Check <see cref="RecordEnumerator.Fault"/> afterwards.</summary>
     public RecordEnumerator Records => new(Block, Fault == RecordFault.None ? Header.RecordsCount : 0);
 
     /// <summary>Returns the buffer.</summary>

@@ -20,10 +20,10 @@ public static class RecordCompression
     /// <summary>Compresses <paramref name="source"/> as one block that every Kafka client reads.</summary>
     /// <param name="codec">A known codec; <see cref="CompressionCodec.None"/> copies.</param>
     /// <param name="source">The records, one after the other.</param>
-    /// <param name="destination">Where the block is appended.</param>
+    /// <param name="destination">Receives the compressed block.</param>
     /// <param name="level">
-    /// gzip 1 to 9, lz4 1 to 17 (up to 2 fast, then the high compression variants, of which there are ten), zstd -131072 to
-    /// 22; clamped. Null is the codec's own default. Snappy has none.
+    /// The compression level, clamped to the codec's range; null for the codec's default. gzip: 1 to 9. lz4: 1 to 17 (1 and 2 are fast; higher levels
+    /// select one of ten high-compression levels). zstd: -131072 to 22. Ignored for snappy.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">No such codec.</exception>
     public static void Compress(
@@ -41,11 +41,11 @@ public static class RecordCompression
         }
     }
 
-    /// <summary>Decompresses a block from anywhere, trusting nothing it says about itself.</summary>
-    /// <param name="codec">May be unknown, which is <see cref="RecordFault.CompressionInvalid"/>.</param>
+    /// <summary>Decompresses an untrusted block.</summary>
+    /// <param name="codec">The codec. An unknown value yields <see cref="RecordFault.CompressionInvalid"/>.</param>
     /// <param name="source">The compressed block.</param>
-    /// <param name="destination">Where the records are appended; holds a part of them after a failure.</param>
-    /// <param name="outputBytesMax">Decompression stops when this many bytes have come out and more would follow.</param>
+    /// <param name="destination">Receives the records. May hold partial output after a failure.</param>
+    /// <param name="outputBytesMax">The limit on the decompressed size.</param>
     /// <returns>
     /// <see cref="RecordFault.None"/>, <see cref="RecordFault.CompressionInvalid"/> or
     /// <see cref="RecordFault.DecompressedTooLarge"/>.
@@ -94,7 +94,7 @@ public static class RecordCompression
 
     private static void CompressLz4(ReadOnlySpan<byte> source, IBufferWriter<byte> destination, int? level)
     {
-        // Kafka's Java client refuses frames with chained blocks.
+        // Kafka's Java client rejects frames with chained blocks.
         var settings = new LZ4EncoderSettings
         {
             ChainBlocks = false,

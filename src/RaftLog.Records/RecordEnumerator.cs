@@ -3,8 +3,8 @@ using System.Buffers;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Walks an uncompressed block of records: <c>while (records.MoveNext()) …</c>, and afterwards <see cref="Fault"/> tells the
-/// end from a malformed block. Allocates nothing and throws nothing, whatever the bytes.
+/// Enumerates an uncompressed block of records. When <c>MoveNext</c> returns false, <see cref="Fault"/> distinguishes the end from a malformed block.
+/// Never allocates or throws, whatever the input.
 /// </summary>
 public ref struct RecordEnumerator
 {
@@ -13,7 +13,7 @@ public ref struct RecordEnumerator
     private int _at;
     private RecordView _current;
 
-    /// <summary>Over the <paramref name="recordsCount"/> records that <paramref name="block"/> should hold exactly.</summary>
+    /// <summary>Creates an enumerator over <paramref name="block"/>, which should hold exactly <paramref name="recordsCount"/> records.</summary>
     public RecordEnumerator(ReadOnlySpan<byte> block, int recordsCount)
     {
         _block = block;
@@ -21,13 +21,13 @@ public ref struct RecordEnumerator
         Fault = recordsCount < 0 ? RecordFault.FieldInvalid : RecordFault.None;
     }
 
-    /// <summary>The record last moved to.</summary>
+    /// <summary>The current record.</summary>
     public readonly RecordView Current => _current;
 
-    /// <summary>Why the walk ended early; <see cref="RecordFault.None"/> after the last record.</summary>
+    /// <summary>The error that ended the enumeration early; otherwise <see cref="RecordFault.None"/>.</summary>
     public RecordFault Fault { get; private set; }
 
-    /// <summary>Where in the block the next record begins.</summary>
+    /// <summary>The position of the next record in the block.</summary>
     internal readonly int Position => _at;
 
     /// <summary>Moves to the next record; false at the end or at the first fault.</summary>

@@ -1,9 +1,9 @@
 namespace RaftLog.Records;
 
-/// <summary>What is wrong with a block of records.</summary>
+/// <summary>An error in a block of records.</summary>
 public enum RecordFault : byte
 {
-    /// <summary>Nothing, so far.</summary>
+    /// <summary>No error so far.</summary>
     None = 0,
 
     /// <summary>The block ends before the records it should hold.</summary>

@@ -13,10 +13,10 @@ public ref struct RecordHeaderEnumerator
         _remaining = count;
     }
 
-    /// <summary>The header last moved to.</summary>
+    /// <summary>The current header.</summary>
     public RecordHeaderView Current { get; private set; }
 
-    /// <summary>This enumerator, from where it stands.</summary>
+    /// <summary>Returns a copy of this enumerator at its current position.</summary>
     public readonly RecordHeaderEnumerator GetEnumerator() => this;
 
     /// <summary>Moves to the next header; false after the last.</summary>

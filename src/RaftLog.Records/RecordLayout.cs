@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Where the fields of a record lie within its body, which is all that its length counts (drawn at <see cref="RecordView"/>). The
-/// one parser of records in memory; inlined, so that a caller pays only for the fields it uses.
+/// The positions of a record's fields within its body, which follows the length prefix (see <see cref="RecordView"/>). This is the only parser for
+/// in-memory records. It is inlined, so a caller pays only for the fields it uses.
 /// </summary>
 internal struct RecordLayout
 {
@@ -39,7 +39,7 @@ internal struct RecordLayout
     }
 
     /// <summary>Reads a varint at <paramref name="at"/>; false when it does not end within the body or does not fit.</summary>
-    /// <remarks>One and two bytes are read here: that is nearly every field, and the record walk is as fast as these branches.</remarks>
+    /// <remarks>One- and two-byte varints are decoded inline. They cover nearly every field, so these branches determine the parsing speed.</remarks>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryReadInt32(ReadOnlySpan<byte> body, ref int at, out int value)
     {
@@ -104,7 +104,7 @@ internal struct RecordLayout
         return status == OperationStatus.Done;
     }
 
-    /// <summary>Passes over a field of a length that may be -1 for null.</summary>
+    /// <summary>Skips a field. A length of -1 means null.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TrySkip(ReadOnlySpan<byte> body, ref int at, int length)
     {
@@ -116,7 +116,7 @@ internal struct RecordLayout
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static bool TrySkipHeaders(ReadOnlySpan<byte> body, ref int at, int count)
     {
-        // Each header takes at least two bytes, so a count that cannot be true costs nothing.
+        // Each header takes at least two bytes, so an impossible count is rejected without looping.
         if (count < 0 || count > (body.Length - at) / 2) return false;
         for (var i = 0; i < count; i++)
         {

@@ -1,7 +1,7 @@
 namespace RaftLog.Records;
 
 /// <summary>A record of a produced batch that its topic does not accept.</summary>
-/// <param name="Index">Its place in the batch, from 0.</param>
-/// <param name="Reason">What is wrong with it.</param>
-/// <param name="Value">Its timestamp in ms, or its offset delta when that is what is wrong.</param>
+/// <param name="Index">The record's zero-based index in the batch.</param>
+/// <param name="Reason">The validation error.</param>
+/// <param name="Value">The record's timestamp in ms, or its offset delta if the delta is the invalid field.</param>
 public readonly record struct RecordRefusal(int Index, BatchValidationResult Reason, long Value);

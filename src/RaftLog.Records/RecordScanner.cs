@@ -5,13 +5,12 @@ using RaftLog.Records.Compression;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Walks the records of a batch for what the broker wants to know of each (offset delta, timestamp delta, whether it has a
-/// key), compressed or not. A compressed block streams through a pooled buffer of <see cref="ScratchBytes"/>, however large
-/// its records are; nothing of it is kept. Allocates nothing for uncompressed batches.
+/// Scans a batch for each record's offset delta, timestamp delta and key presence. A compressed batch is streamed through a pooled buffer of
+/// <see cref="ScratchBytes"/>, regardless of record size. Does not allocate for uncompressed batches.
 /// </summary>
 internal ref struct RecordScanner
 {
-    /// <summary>A batch of librdkafka's default size mostly fits; a record above it is walked in pieces.</summary>
+    /// <summary>Large enough for most batches with librdkafka's defaults. A larger record is scanned in chunks.</summary>
     internal const int ScratchBytes = 64 * 1024;
 
     private readonly ReadOnlySpan<byte> _compressed;
@@ -22,7 +21,7 @@ internal ref struct RecordScanner
     private int _remaining;
     private bool _sourceEnded;
 
-    /// <summary>Over the records of <paramref name="batch"/>, whose frame the caller has checked.</summary>
+    /// <summary>Creates a scanner over <paramref name="batch"/>, whose frame the caller has checked.</summary>
     internal RecordScanner(ReadOnlySpan<byte> batch, int decompressedBytesMax)
     {
         var header = new RecordBatchHeader(batch);
@@ -42,19 +41,19 @@ internal ref struct RecordScanner
         else _scratch = ArrayPool<byte>.Shared.Rent(ScratchBytes);
     }
 
-    /// <summary>Offset delta of the record last moved to.</summary>
+    /// <summary>The current record's offset delta.</summary>
     public int OffsetDelta { get; private set; }
 
-    /// <summary>Timestamp delta of the record last moved to.</summary>
+    /// <summary>The current record's timestamp delta.</summary>
     public long TimestampDelta { get; private set; }
 
-    /// <summary>Whether the record last moved to has a key.</summary>
+    /// <summary>Whether the current record has a key.</summary>
     public bool HasKey { get; private set; }
 
     /// <summary>The bytes decompressed so far.</summary>
     public readonly int DecompressedBytes => _decompressor?.OutputBytes ?? 0;
 
-    /// <summary>Why the walk ended early.</summary>
+    /// <summary>The error that ended the scan early, if any.</summary>
     public RecordFault Fault { get; private set; }
 
     /// <summary>Moves to the next record; false at the end or at the first fault.</summary>
@@ -109,8 +108,8 @@ internal ref struct RecordScanner
     }
 
     /// <summary>
-    /// Reads on until the window holds <paramref name="bytes"/> from here. False when it cannot: the block has ended, the scratch
-    /// buffer is too small, or decompression failed, which is then the <see cref="Fault"/>.
+    /// Decompresses until the window holds <paramref name="bytes"/> unread bytes. Returns false if the block has ended, the scratch buffer is too
+    /// small, or decompression failed. A failure sets <see cref="Fault"/>.
     /// </summary>
     private bool TryBuffer(int bytes)
     {
@@ -121,7 +120,7 @@ internal ref struct RecordScanner
         _at = 0;
         while (kept < bytes && !_sourceEnded)
         {
-            // The whole rest of the buffer is offered, so that small reads do not add up.
+            // Fill as much of the buffer as possible, to avoid many small reads.
             var fault = _decompressor!.Read(_compressed, _scratch.AsSpan(kept, ScratchBytes - kept), out var written);
             if (fault != RecordFault.None) return Fail(fault);
             _sourceEnded = written == 0;
@@ -132,7 +131,7 @@ internal ref struct RecordScanner
         return kept >= bytes;
     }
 
-    /// <summary>A record larger than the scratch buffer: keys and values are passed over as they come by.</summary>
+    /// <summary>Scans a record that is larger than the scratch buffer, skipping its keys and values.</summary>
     private bool WalkInPieces(int length)
     {
         var left = length;

@@ -8,10 +8,10 @@ public static class RecordSearch
     /// <summary>Finds the first record at or after a time.</summary>
     /// <param name="batch">One whole batch whose frame has been checked.</param>
     /// <param name="timestampMs">The time, inclusive.</param>
-    /// <param name="from">Records below this offset do not count (the log start may lie inside a batch).</param>
-    /// <param name="decompressedBytesMax">Cap on what the records may come to.</param>
+    /// <param name="from">Records below this offset are ignored, because the log start offset may be inside a batch.</param>
+    /// <param name="decompressedBytesMax">The limit on the decompressed size.</param>
     /// <param name="found">The record; null when the batch has none or is malformed.</param>
-    /// <returns>What is wrong with the batch, seen only as far as the walk went.</returns>
+    /// <returns>The error in the scanned part of the batch, if any.</returns>
     /// <remarks>With <see cref="TimestampType.LogAppendTime"/> every record has the batch's maximum timestamp.</remarks>
     public static RecordFault FindFirstAtOrAfter(
         ReadOnlySpan<byte> batch, long timestampMs, Offset from, int decompressedBytesMax, out FoundRecord? found)
@@ -31,9 +31,9 @@ public static class RecordSearch
         return records.Fault;
     }
 
-    /// <summary>Finds the record with the largest timestamp, the earliest of equals.</summary>
+    /// <summary>Finds the first record that has the largest timestamp.</summary>
     /// <param name="batch">One whole batch whose frame has been checked.</param>
-    /// <param name="decompressedBytesMax">Cap on what the records may come to.</param>
+    /// <param name="decompressedBytesMax">The limit on the decompressed size.</param>
     /// <param name="found">The record; null when the batch is empty or malformed.</param>
     public static RecordFault FindMaxTimestamp(ReadOnlySpan<byte> batch, int decompressedBytesMax, out FoundRecord? found) =>
         FindMaxTimestamp(batch, new Offset(long.MinValue), decompressedBytesMax, out found);

@@ -25,19 +25,19 @@ public readonly ref struct RecordView
         _layout = layout;
     }
 
-    /// <summary>Offset less the batch's base offset.</summary>
+    /// <summary>The offset minus the batch's base offset.</summary>
     public int OffsetDelta => _layout.OffsetDelta;
 
-    /// <summary>Timestamp less the batch's base timestamp, in milliseconds.</summary>
+    /// <summary>The timestamp minus the batch's base timestamp, in milliseconds.</summary>
     public long TimestampDelta => _layout.TimestampDelta;
 
-    /// <summary>How many headers follow.</summary>
+    /// <summary>The number of headers.</summary>
     public int HeadersCount => _layout.HeadersCount;
 
     /// <summary>The key.</summary>
     public NullableBytes Key => _layout.KeyLength < 0 ? default : new NullableBytes(_body.Slice(_layout.KeyAt, _layout.KeyLength));
 
-    /// <summary>Whether there is a key, without making a span of it.</summary>
+    /// <summary>Whether the key is non-null. Avoids creating a span.</summary>
     public bool HasKey => _layout.KeyLength >= 0;
 
     /// <summary>The value; null marks a tombstone on compacted topics.</summary>

@@ -8,9 +8,7 @@ namespace RaftLog.Records;
 /// The record format's variable-length integers: zig-zag mapped, seven bits to a byte, least significant group first, the
 /// high bit saying that another byte follows. At most 5 bytes hold an <see cref="int"/> and 10 a <see cref="long"/>.
 /// </summary>
-/// <remarks>
-/// Longer encodings than needed are read, as Kafka does; bits that do not fit the type are refused, where Kafka drops them.
-/// </remarks>
+/// <remarks>Overlong encodings are accepted, as in Kafka. Values that overflow the type are rejected, whereas Kafka drops the extra bits.</remarks>
 public static class VarInt
 {
     /// <summary>Longest encoding of an <see cref="int"/>, in bytes.</summary>

@@ -1,10 +1,9 @@
 namespace RaftLog.Records.Compression;
 
 /// <summary>
-/// Lets a decoder that wants a <see cref="Stream"/> read from a span: the span is lent for the length of a call and only the
-/// position outlives it.
+/// Exposes a span as a <see cref="Stream"/> for decoders that require one. The span is attached for one call at a time; only the position persists.
 /// </summary>
-/// <param name="tail">Bytes that the reader finds after those of the span; usually none.</param>
+/// <param name="tail">Extra bytes to return after the span; usually empty.</param>
 internal sealed unsafe class BorrowedStream(ReadOnlyMemory<byte> tail) : Stream
 {
     private byte* _start;
@@ -25,14 +24,14 @@ internal sealed unsafe class BorrowedStream(ReadOnlyMemory<byte> tail) : Stream
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Lends <paramref name="length"/> bytes that stay where they are until <see cref="TakeBack"/>.</summary>
+    /// <summary>Attaches <paramref name="length"/> bytes, which must stay pinned until <see cref="TakeBack"/>.</summary>
     public void Lend(byte* start, int length)
     {
         _start = start;
         _length = length;
     }
 
-    /// <summary>Ends the loan.</summary>
+    /// <summary>Detaches the bytes.</summary>
     public void TakeBack()
     {
         _start = null;

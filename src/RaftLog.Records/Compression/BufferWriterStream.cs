@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace RaftLog.Records.Compression;
 
-/// <summary>Lets an encoder that wants a <see cref="Stream"/> write into a buffer writer.</summary>
+/// <summary>Exposes a buffer writer as a <see cref="Stream"/> for encoders that require one.</summary>
 internal sealed class BufferWriterStream(IBufferWriter<byte> destination) : Stream
 {
     public override bool CanRead => false;

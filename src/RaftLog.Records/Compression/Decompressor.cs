@@ -1,11 +1,11 @@
 namespace RaftLog.Records.Compression;
 
 /// <summary>
-/// Decompresses one block piece by piece. The one place where what a decoder makes of hostile bytes becomes a value: whatever
-/// it throws is a <see cref="RecordFault.CompressionInvalid"/>, and no more bytes than allowed ever come out.
+/// Decompresses one untrusted block incrementally. Converts decoder exceptions to <see cref="RecordFault.CompressionInvalid"/> and enforces the
+/// output limit.
 /// </summary>
-/// <param name="outputBytesMax">The cap, which bounds time as well: every decoder here is linear in input plus output.</param>
-/// <remarks>Not thread-safe; one block, then dispose. The source is passed to each call, always the same, so that nobody keeps it.</remarks>
+/// <param name="outputBytesMax">The output limit. It also bounds CPU time, because every decoder is linear in input plus output.</param>
+/// <remarks>Not thread-safe. Use for one block, then dispose. The source is not retained, so pass the same source to every call.</remarks>
 internal abstract class Decompressor(int outputBytesMax) : IDisposable
 {
     private int _remaining = outputBytesMax;
@@ -14,10 +14,10 @@ internal abstract class Decompressor(int outputBytesMax) : IDisposable
     /// <summary>The bytes decompressed so far.</summary>
     public int OutputBytes { get; private set; }
 
-    /// <summary>How many bytes may still come out.</summary>
+    /// <summary>The number of output bytes still allowed.</summary>
     protected int Remaining => _remaining;
 
-    /// <summary>A decoder for <paramref name="codec"/>; null for none and for the codecs that do not exist.</summary>
+    /// <summary>Creates a decoder for <paramref name="codec"/>. Returns null for <c>None</c> and for unknown codecs.</summary>
     public static Decompressor? TryCreate(CompressionCodec codec, int outputBytesMax) => codec switch
     {
         CompressionCodec.Gzip => new GzipDecompressor(outputBytesMax),
@@ -27,13 +27,15 @@ internal abstract class Decompressor(int outputBytesMax) : IDisposable
         _ => null,
     };
 
-    /// <summary>Fills some of <paramref name="destination"/>, which is not empty; 0 written without a fault is the end.</summary>
+    /// <summary>
+    /// Decompresses into <paramref name="destination"/>, which must not be empty. Zero bytes written without a fault means end of data.
+    /// </summary>
     public RecordFault Read(ReadOnlySpan<byte> source, Span<byte> destination, out int written)
     {
         written = 0;
         if (_fault != RecordFault.None) return _fault;
 
-        // One byte beyond the cap tells a block that just fits from one that does not.
+        // Read one byte past the limit, to distinguish a block that exactly fits from an oversized block.
         var allowed = destination[..(int)Math.Min(destination.Length, _remaining + 1L)];
         try
         {
@@ -55,12 +57,14 @@ internal abstract class Decompressor(int outputBytesMax) : IDisposable
     /// <inheritdoc/>
     public abstract void Dispose();
 
-    /// <summary>Decodes on. Returns bytes written, 0 at a proper end, <see cref="Invalid"/> for bad input; may also throw anything.</summary>
+    /// <summary>
+    /// Decodes more data. Returns the bytes written, 0 at the end, or <see cref="Invalid"/> for bad input. May throw any exception.
+    /// </summary>
     protected abstract int ReadSome(ReadOnlySpan<byte> source, Span<byte> destination);
 
-    /// <summary>What <see cref="ReadSome"/> returns for bytes it cannot make sense of.</summary>
+    /// <summary>Returned by <see cref="ReadSome"/> for malformed input.</summary>
     protected const int Invalid = -1;
 
-    /// <summary>Reports that the block announces more than is allowed: <see cref="ReadSome"/> returns this.</summary>
+    /// <summary>Returned by <see cref="ReadSome"/> when the block's declared size exceeds the limit.</summary>
     protected const int BeyondCap = int.MaxValue;
 }

@@ -2,11 +2,10 @@ using System.IO.Compression;
 
 namespace RaftLog.Records.Compression;
 
-/// <summary>gzip, one member or several in a row.</summary>
+/// <summary>Decompresses one or more concatenated gzip members.</summary>
 /// <remarks>
-/// <see cref="GZipStream"/> accepts a member whose trailer (CRC and length) is cut off, which other decoders refuse. So it finds an
-/// empty member after the block: after a whole one that adds nothing, and after a cut one its bytes are taken for the
-/// trailer and do not match.
+/// <see cref="GZipStream"/> accepts a member with a truncated trailer (CRC and length), which other decoders reject. To detect this, an empty member
+/// is appended to the input. After a complete member it adds no output. After a truncated member its bytes are read as the trailer and do not match.
 /// </remarks>
 internal sealed class GzipDecompressor(int outputBytesMax) : StreamDecompressor(outputBytesMax, EmptyMember)
 {

@@ -3,8 +3,8 @@ using K4os.Compression.LZ4.Streams;
 namespace RaftLog.Records.Compression;
 
 /// <summary>
-/// LZ4 frames, one or several in a row: blocks independent or chained, with or without content size and checksums, which are
-/// verified where present. Frames that need a dictionary are refused.
+/// Decompresses one or more concatenated LZ4 frames, with independent or chained blocks. The content size and checksums are verified if present.
+/// Frames that need a dictionary are rejected.
 /// </summary>
 internal sealed class Lz4Decompressor(int outputBytesMax) : StreamDecompressor(outputBytesMax)
 {

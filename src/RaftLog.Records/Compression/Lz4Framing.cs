@@ -3,7 +3,7 @@ using K4os.Hash.xxHash;
 
 namespace RaftLog.Records.Compression;
 
-/// <summary>Tells the LZ4 frames that every Kafka client reads from those that only some do: Java's reader knows a part of the format.</summary>
+/// <summary>Checks that every Kafka client can read an LZ4 frame. The Java client supports only a subset of the format.</summary>
 /// <remarks>
 /// <code>
 ///   0        4       5       6                   6 or 14    7 or 15
@@ -13,7 +13,7 @@ namespace RaftLog.Records.Compression;
 ///   +--------+-------+-------+- - - - - - - - - -+----------+------------+- - - - -+- - - - - -+- - -+------------+- - - - - -+
 ///
 ///   flags: version 01 | independent blocks | block checksums | content size | content checksum | 0 | dictionary id
-///   block size: 0 | 4 to 7 for 64 KiB to 4 MiB | 0000          a block's highest bit: stored as it is
+///   block size: 0 | 4 to 7 for 64 KiB to 4 MiB | 0000          a block's highest bit: uncompressed
 /// </code>
 /// </remarks>
 internal static class Lz4Framing
@@ -24,14 +24,14 @@ internal static class Lz4Framing
     private const int ChecksumBytes = sizeof(uint);
     private const uint StoredBit = 0x8000_0000;
 
-    /// <summary>Version 1 with independent blocks; the two lowest bits are a reserved one and that of the dictionary.</summary>
+    /// <summary>Requires version 1 with independent blocks. The two lowest bits (reserved and dictionary id) must be 0.</summary>
     private const byte FlagsMask = 0b1110_0011;
     private const byte FlagsExpected = 0b0110_0000;
     private const byte HasBlockChecksums = 0b0001_0000;
     private const byte HasContentSize = 0b0000_1000;
     private const byte HasContentChecksum = 0b0000_0100;
 
-    /// <summary>Whether <paramref name="source"/> is one whole frame that Java reads to its end. What is in the blocks is not looked at.</summary>
+    /// <summary>True if <paramref name="source"/> is exactly one frame that the Java client can read. Block contents are not checked.</summary>
     public static bool IsReadByAll(ReadOnlySpan<byte> source)
     {
         if (!TryReadHeader(source, out var headerBytes, out var blockBytesMax)) return false;

@@ -8,7 +8,7 @@ internal sealed class PooledBuffer(int capacity) : IBufferWriter<byte>, IDisposa
     private byte[] _array = ArrayPool<byte>.Shared.Rent(Math.Max(capacity, 256));
     private int _length;
 
-    /// <summary>What has been written; may be changed in place.</summary>
+    /// <summary>The bytes written so far, which may be modified in place.</summary>
     public Span<byte> Written => _array.AsSpan(0, _length);
 
     public void Advance(int count)

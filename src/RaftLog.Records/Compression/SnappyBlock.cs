@@ -3,14 +3,14 @@ using System.Buffers.Binary;
 namespace RaftLog.Records.Compression;
 
 /// <summary>
-/// Finds snappy blocks with bytes left over behind what they announce. Java's decoder refuses such a block; the one here stops when it has all
-/// that was announced.
+/// Detects snappy blocks with trailing data beyond their declared length. Java's decoder rejects such a block, whereas RaftLog's decoder ignores the
+/// excess.
 /// </summary>
 internal static class SnappyBlock
 {
     /// <summary>
-    /// False when something is left over in <paramref name="source"/>, a raw block or blocks in xerial framing. What else may be wrong is for the
-    /// decoder to find.
+    /// Returns false if a block in <paramref name="source"/> (raw or xerial-framed) does not match its declared length. Other errors are left to the
+    /// decoder.
     /// </summary>
     public static bool IsReadByAll(ReadOnlySpan<byte> source)
     {
@@ -33,7 +33,7 @@ internal static class SnappyBlock
         return true;
     }
 
-    /// <summary>Whether the elements end with the block, and yield exactly the length at its front.</summary>
+    /// <summary>True if the elements fill the block exactly and produce exactly its declared length.</summary>
     private static bool IsWhole(ReadOnlySpan<byte> block)
     {
         var at = 0;
@@ -54,7 +54,7 @@ internal static class SnappyBlock
                 continue;
             }
 
-            // Copies of what has come out: 4 to 11 bytes, or 1 to 64 from farther back.
+            // Back-references: 4 to 11 bytes with a short offset, or 1 to 64 bytes with a longer offset.
             (at, left) = (tag & 3) switch
             {
                 1 => (at + 2, left - (((tag >> 2) & 7) + 4)),
@@ -66,7 +66,7 @@ internal static class SnappyBlock
         return at == block.Length && left == 0;
     }
 
-    /// <summary>A literal's length less one is in the tag, or in the one to four bytes after it.</summary>
+    /// <summary>Skips a literal. Its length minus one is stored in the tag, or in the one to four bytes after the tag.</summary>
     private static bool TryReadLiteral(ReadOnlySpan<byte> block, ref int at, out long length)
     {
         length = block[at++] >> 2;

@@ -5,14 +5,14 @@ using Snappier;
 namespace RaftLog.Records.Compression;
 
 /// <summary>
-/// Snappy as it is found in Kafka: one raw block (librdkafka, sarama, franz-go), or blocks in xerial framing (Java,
-/// kafka-python), told apart by the framing's first eight bytes.
+/// Decompresses both snappy variants used with Kafka: one raw block (librdkafka, sarama, franz-go), or blocks in xerial framing (Java, kafka-python).
+/// The first eight bytes identify the framing.
 /// </summary>
 internal sealed class SnappyDecompressor(int outputBytesMax) : Decompressor(outputBytesMax)
 {
     /// <summary>
-    /// No snappy element yields more than 64 bytes for 3, so a block that announces more than this times its length lies, and
-    /// nothing is rented for it.
+    /// The maximum expansion ratio: a 3-byte snappy element yields at most 64 bytes. A block that declares more is rejected before a buffer is
+    /// rented.
     /// </summary>
     private const int ExpansionMax = 22;
 
@@ -43,7 +43,7 @@ internal sealed class SnappyDecompressor(int outputBytesMax) : Decompressor(outp
         return count;
     }
 
-    /// <summary>The next compressed block; empty after a header, false when the framing is broken.</summary>
+    /// <summary>Reads the next compressed block, or an empty block for a header. Returns false if the framing is invalid.</summary>
     private bool TakeBlock(ReadOnlySpan<byte> source, out ReadOnlySpan<byte> block)
     {
         block = default;
@@ -71,7 +71,7 @@ internal sealed class SnappyDecompressor(int outputBytesMax) : Decompressor(outp
         return true;
     }
 
-    /// <summary>Decodes a block into the buffer: 0, or what <see cref="ReadSome"/> has to return instead of bytes.</summary>
+    /// <summary>Decodes a block into the buffer. Returns 0 on success, otherwise the error value for <see cref="ReadSome"/>.</summary>
     private int Decode(ReadOnlySpan<byte> block)
     {
         if (block.IsEmpty) return 0;

@@ -2,7 +2,7 @@ namespace RaftLog.Records.Compression;
 
 /// <summary>A decompressor around a library that reads from a stream.</summary>
 /// <param name="outputBytesMax">See <see cref="Decompressor"/>.</param>
-/// <param name="tail">Bytes the library is to find after the block.</param>
+/// <param name="tail">Extra bytes to feed to the library after the block.</param>
 internal abstract class StreamDecompressor(int outputBytesMax, ReadOnlyMemory<byte> tail = default) : Decompressor(outputBytesMax)
 {
     private readonly BorrowedStream _input = new(tail);
@@ -30,7 +30,7 @@ internal abstract class StreamDecompressor(int outputBytesMax, ReadOnlyMemory<by
         }
     }
 
-    /// <summary>K4os reads 0 bytes from an empty LZ4 frame, whatever follows it: the end is where nothing more was taken in for them.</summary>
+    /// <summary>K4os returns 0 for an empty LZ4 frame even if more frames follow. So 0 means end of data only if no input was consumed.</summary>
     private int ReadOn(Stream output, Span<byte> destination)
     {
         while (true)

@@ -11,14 +11,14 @@ namespace RaftLog.Records.Compression;
 ///   |       |   |   |   |   |   |   |   | int32 BE   | with 1, BE | int32 BE   |           |
 ///   +-------+---+---+---+---+---+---+---+------------+------------+------------+- - - - - -+- - -
 /// </code>
-/// Some readers compare all sixteen bytes (kafka-python), so they are written exactly so; read, the versions only have to be
-/// positive, since a writer with its bytes the wrong way round is known.
+/// Some readers (kafka-python) compare all sixteen bytes, so the header is written exactly as shown. On read, the version only has to be positive,
+/// because a known writer uses the wrong byte order.
 /// </remarks>
 internal static class XerialFraming
 {
     public const int HeaderBytes = 16;
 
-    /// <summary>Uncompressed bytes to a block, as the Java client has it.</summary>
+    /// <summary>Uncompressed bytes per block, as in the Java client.</summary>
     public const int BlockBytes = 32 * 1024;
 
     private const int VersionAt = 8;
@@ -28,7 +28,7 @@ internal static class XerialFraming
     public static ReadOnlySpan<byte> Header =>
         [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1];
 
-    /// <summary>Whether bytes that start with the magic go on as a header.</summary>
+    /// <summary>True if input that starts with the magic has a valid header.</summary>
     public static bool IsHeader(ReadOnlySpan<byte> source) =>
         source.Length >= HeaderBytes && BinaryPrimitives.ReadInt32BigEndian(source[VersionAt..]) > 0;
 }

@@ -3,13 +3,13 @@ using ZstdSharp.Unsafe;
 
 namespace RaftLog.Records.Compression;
 
-/// <summary>zstd frames, one or several in a row; the content size is not needed, dictionaries are refused.</summary>
+/// <summary>Decompresses one or more concatenated zstd frames. The content size is optional; dictionaries are rejected.</summary>
 internal sealed class ZstdDecompressor : Decompressor
 {
     /// <summary>
-    /// 128 MiB. The streaming Java producer names the window of its level whatever the size of its batch, and that is 128 MiB at
-    /// level 22, the highest that <c>compression.zstd.level</c> allows. The decoder reserves the window and touches only what
-    /// is decoded, which the output cap bounds. The format allows terabytes.
+    /// Limits the window to 128 MiB; the format allows terabytes. The Java producer declares its level's window regardless of batch size, which is
+    /// 128 MiB at level 22, the maximum <c>compression.zstd.level</c>. The decoder reserves the whole window but touches only the decoded part, which
+    /// the output limit bounds.
     /// </summary>
     internal const int WindowLogMax = 27;
 
@@ -26,7 +26,7 @@ internal sealed class ZstdDecompressor : Decompressor
     {
         while (true)
         {
-            // At the end of the input the decoder may still hold output, so it is asked until nothing moves.
+            // At the end of the input the decoder may still hold output, so call it until it makes no progress.
             if (_position == source.Length && !_insideFrame) return 0;
             var status = _decoder.UnwrapStream(source[_position..], destination, out var consumed, out var written);
             _position += consumed;
