@@ -2,22 +2,19 @@ using System.Text;
 
 namespace RaftLog.Storage.Disks;
 
-/// <summary>
-/// How much of the page cache waits to be written to disks, by Linux's own count. Beyond a limit Linux puts every thread to sleep that writes to a file,
-/// whatever disk that is on.
-/// </summary>
-/// <param name="path">The kernel's counters; another file in tests. Where there is none, nothing is known and nothing is said.</param>
+/// <summary>Reads Linux's count of dirty pages. Above a threshold, Linux throttles every thread that writes to a file, on any disk.</summary>
+/// <param name="path">The kernel's counter file, which tests replace. If it is missing, no pressure is reported.</param>
 internal sealed class DirtyPages(string path = "/proc/vmstat")
 {
     private const int BytesMax = 16 * 1024;
 
     /// <summary>
-    /// True from where Linux begins to write back by itself. It puts writers to sleep only halfway between that and its limit, so whoever asks several
-    /// times a second hears it early enough. Reads memory of the kernel, and never waits for a disk.
+    /// True once the background writeback threshold is reached. Linux throttles writers only halfway between that threshold and the dirty limit, so
+    /// polling several times a second gives enough warning. Never waits for a disk.
     /// </summary>
     public bool AreMany() => TryRead(path, out var waiting, out var limit) && waiting >= limit;
 
-    /// <summary>Pages that wait or are being written, and how many make Linux begin. False where there are no such counters.</summary>
+    /// <summary>Reads the number of dirty and writeback pages, and the background threshold. Returns false if the counters are unavailable.</summary>
     internal static bool TryRead(string path, out long waiting, out long limit)
     {
         (waiting, limit) = (0, 0);

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace RaftLog.Storage.Disks;
 
-/// <summary>Translates what .NET and the system calls report into a <see cref="DiskException"/> with its blast radius.</summary>
+/// <summary>Translates .NET exceptions and system call errors into a classified <see cref="DiskException"/>.</summary>
 internal static class DiskErrors
 {
     private const int Eio = 5;
@@ -14,7 +14,7 @@ internal static class DiskErrors
 
     private static int WouldBlock => OperatingSystem.IsMacOS() ? 35 : 11;
 
-    /// <summary>Errors of ours that <see cref="Wrap"/> must translate; anything else is a defect and passes through.</summary>
+    /// <summary>True for I/O exceptions that <see cref="Wrap"/> must translate. All other exceptions propagate unchanged.</summary>
     public static bool IsDiskError(Exception exception) =>
         exception is (IOException or UnauthorizedAccessException or NotSupportedException) and not DiskException;
 
@@ -25,23 +25,23 @@ internal static class DiskErrors
         UnauthorizedAccessException => new(DiskFailure.Access, path, "permission denied", exception),
         PathTooLongException or NotSupportedException => new(DiskFailure.Access, path, exception.Message, exception),
 
-        // .NET words EMFILE like ENFILE, the limit of the whole system.
+        // .NET's message for EMFILE describes ENFILE, the system-wide limit.
         { HResult: Emfile } => new(DiskFailure.Resources, path, "Too many open files (EMFILE)", exception),
         _ => new(Classify(exception.HResult), path, exception.Message, exception),
     };
 
-    /// <summary>The <see cref="DiskException"/> for the error number a system call left behind.</summary>
+    /// <summary>The <see cref="DiskException"/> for the last system call's errno.</summary>
     public static DiskException FromLastError(string path, string call) => FromError(Marshal.GetLastPInvokeError(), path, call);
 
     /// <summary>The <see cref="DiskException"/> for an error number.</summary>
     public static DiskException FromError(int error, string path, string call) =>
         new(ClassifyErrno(error), path, $"{call} failed: {Marshal.GetPInvokeErrorMessage(error)} (error {error})");
 
-    /// <summary>True when a lock is held by somebody else, as .NET reports it.</summary>
+    /// <summary>True if the HResult means that the file is already locked.</summary>
     public static bool IsSharingViolation(int hresult) =>
         OperatingSystem.IsWindows() ? (hresult & 0xFFFF) == 32 : hresult == WouldBlock;
 
-    /// <summary>True when the last system call gave up because it would have had to wait.</summary>
+    /// <summary>True if the last system call failed with EWOULDBLOCK.</summary>
     public static bool IsLastErrorWouldBlock() => Marshal.GetLastPInvokeError() == WouldBlock;
 
     /// <summary>.NET puts the bare errno into HResult on Unix, and an HRESULT on Windows.</summary>
@@ -69,7 +69,7 @@ internal static class DiskErrors
             36 or 39 when OperatingSystem.IsLinux() => DiskFailure.Access,
             63 or 66 when OperatingSystem.IsMacOS() => DiskFailure.Access,
             Eio => DiskFailure.Io,
-            _ => DiskFailure.Io, // an unknown error of a disk is never taken for a harmless one
+            _ => DiskFailure.Io, // an unknown error is treated as a device failure
         };
     }
 }

@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>A disk operation failed. <see cref="Failure"/> says how far the damage reaches.</summary>
+/// <summary>A disk operation failed. <see cref="Failure"/> determines the blast radius.</summary>
 public sealed class DiskException(DiskFailure failure, string path, string message, Exception? inner = null)
     : IOException($"{path}: {message}", inner)
 {

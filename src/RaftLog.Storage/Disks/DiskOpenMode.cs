@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>How <see cref="IDisk.Open"/> treats the name.</summary>
+/// <summary>The file mode for <see cref="IDisk.Open"/>.</summary>
 public enum DiskOpenMode : byte
 {
     /// <summary>The file must exist; it cannot be written.</summary>

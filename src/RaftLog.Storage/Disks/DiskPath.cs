@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>The rules for names on an <see cref="IDisk"/>: relative, '/' between the parts, no way out of the root.</summary>
+/// <summary>Helpers for <see cref="IDisk"/> paths, which are relative, use '/' as the separator, and cannot escape the root.</summary>
 public static class DiskPath
 {
     /// <summary>Returns <paramref name="path"/> when it names a file or folder below the root.</summary>
@@ -21,7 +21,7 @@ public static class DiskPath
         }
     }
 
-    /// <summary>As <see cref="Check"/>, and the empty string, which is the root itself.</summary>
+    /// <summary>Like <see cref="Check"/>, but also accepts the empty string, which means the root.</summary>
     public static string CheckDirectory(string directory)
     {
         ArgumentNullException.ThrowIfNull(directory);

@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>Reads what Linux says of a file by statx. The layout is the same on all processors, in their own byte order.</summary>
+/// <summary>Reads file metadata with Linux's statx. The struct layout is the same on all architectures, in native byte order.</summary>
 internal static class FileStatus
 {
     private const int StatusBytes = 256;
@@ -12,8 +12,7 @@ internal static class FileStatus
     private const long NanosecondsPerSecond = 1_000_000_000;
 
     /// <summary>
-    /// Null when the file system does not keep when the file was made, when the C library or the kernel is older than the call, or when a
-    /// container forbids it.
+    /// Returns null if the file system does not record birth times, libc or the kernel lacks statx, or a container blocks the call.
     /// </summary>
     public static FileIdentity? Identify(string path)
     {
@@ -27,7 +26,7 @@ internal static class FileStatus
             return null;
         }
 
-        // The call says which of the fields it has filled in.
+        // stx_mask reports which fields were filled in.
         if ((BitConverter.ToUInt32(status) & InodeAndBirth) != InodeAndBirth) return null;
         var bornAt = (BitConverter.ToInt64(status[BirthSecondsOffset..]) * NanosecondsPerSecond) + BitConverter.ToUInt32(status[BirthNanosecondsOffset..]);
         return new FileIdentity(BitConverter.ToUInt64(status[InodeOffset..]), bornAt);

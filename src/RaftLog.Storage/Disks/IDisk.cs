@@ -1,17 +1,17 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// The only way RaftLog reaches a disk. Paths are relative to the disk's root, with '/' between the parts. Calls block, so
-/// none is made from a group's pump.
+/// The abstraction for all disk access. Paths are relative to the disk's root and use '/' as the separator. Calls block, so they are not made from a
+/// group's pump.
 /// </summary>
 /// <remarks>
-/// The contract is that of a POSIX file system after a power cut, no more: data is durable after <see cref="IDiskFile.SyncData"/>, a
-/// created, renamed or deleted name after <see cref="SyncDirectory"/> of its folder. Every failure is a <see cref="DiskException"/>.
+/// Guarantees only what POSIX guarantees after a power failure. Data is durable after <see cref="IDiskFile.SyncData"/>. A create, rename or delete is
+/// durable after <see cref="SyncDirectory"/> on the parent folder. Every failure is a <see cref="DiskException"/>.
 /// </remarks>
 public interface IDisk
 {
-    /// <summary>Opens a file; it is created empty when <paramref name="mode"/> says so.</summary>
-    /// <exception cref="DiskException">Missing, already there, not readable, or the disk is full.</exception>
+    /// <summary>Opens or creates a file, according to <paramref name="mode"/>.</summary>
+    /// <exception cref="DiskException">The file is missing, already exists or is not accessible, or the disk is full.</exception>
     IDiskFile Open(string path, DiskOpenMode mode);
 
     /// <summary>True when a file of this name exists.</summary>
@@ -32,30 +32,30 @@ public interface IDisk
     /// <summary>Deletes a file; nothing happens when it does not exist. Open handles keep reading it.</summary>
     void DeleteFile(string path);
 
-    /// <summary>Deletes a folder with all it holds; nothing happens when it does not exist.</summary>
+    /// <summary>Deletes a folder recursively; nothing happens when it does not exist.</summary>
     void DeleteDirectory(string directory);
 
     /// <summary>Makes creations, renames and deletions in <paramref name="directory"/> durable.</summary>
     void SyncDirectory(string directory);
 
     /// <summary>
-    /// Takes the exclusive lock named by the file <paramref name="path"/>, created when missing and never deleted. It keeps other
-    /// processes and other holders in this one out; it ends with <see cref="IDisposable.Dispose"/> or with the process.
+    /// Takes an exclusive lock on the file <paramref name="path"/>, which is created if missing and never deleted. The lock excludes other processes,
+    /// and other callers in this process. It is released by <see cref="IDisposable.Dispose"/> or on process exit.
     /// </summary>
-    /// <returns>The lock; null when somebody else holds it.</returns>
+    /// <returns>The lock; null if it is already held.</returns>
     /// <exception cref="DiskException">The file could not be created or locked for another reason.</exception>
     IDisposable? TryLock(string path);
 
-    /// <summary>Bytes left for us on the file system, and its size.</summary>
+    /// <summary>Returns the file system's available and total bytes.</summary>
     DiskSpace GetSpace();
 
-    /// <summary>Tells a file from any copy of it. A rename changes nothing.</summary>
-    /// <returns>Null where the file system, or the operating system, does not say when a file was made.</returns>
+    /// <summary>Returns an identity that distinguishes a file from any copy of it, and survives a rename.</summary>
+    /// <returns>Null if the file system or the operating system does not report birth times.</returns>
     FileIdentity? Identify(string path) => null;
 
     /// <summary>
-    /// True where <see cref="Rename"/> may have to take the old file away before the new one gets its name: a process that is killed in between
-    /// leaves the new one under its old name, and none under the other.
+    /// True if <see cref="Rename"/> may replace a file non-atomically, by removing the target first. A crash between the two steps leaves the source
+    /// file in place and no target file.
     /// </summary>
     bool ReplacesInTwoSteps => false;
 }

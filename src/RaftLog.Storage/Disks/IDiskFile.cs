@@ -1,8 +1,8 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// An open file. Reads may run beside each other and beside one writer that works on other bytes; writes, truncation and syncs are
-/// the caller's to serialise.
+/// An open file. Reads may run concurrently with each other, and with one write to a different byte range. The caller must serialise writes,
+/// truncation and syncs.
 /// </summary>
 public interface IDiskFile : IDisposable
 {
@@ -16,18 +16,18 @@ public interface IDiskFile : IDisposable
     /// <exception cref="DiskException">With <see cref="DiskFailure.Full"/> a prefix may have been written; writing again is safe.</exception>
     void Write(ReadOnlySpan<byte> bytes, long position);
 
-    /// <summary>Writes the pieces back to back, as one gathered write where the system can.</summary>
+    /// <summary>Writes the pieces consecutively, with one vectored write where supported.</summary>
     void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position);
 
-    /// <summary>Cuts or extends (with zeros) the file.</summary>
+    /// <summary>Truncates the file, or extends it with zeros.</summary>
     void SetLength(long length);
 
     /// <summary>Extends the file to <paramref name="length"/>, and allocates disk blocks for all of it where the system can.</summary>
     void Allocate(long length) => SetLength(length);
 
     /// <summary>
-    /// Makes data and length durable (fdatasync). A failure is final for what was written before it: the pages may be marked clean, so a
-    /// second call that succeeds proves nothing, and the caller fails the replica.
+    /// Makes the data and the length durable (fdatasync). A failure must not be retried: the kernel may have marked the pages clean, so a later
+    /// success proves nothing. The caller must fail the replica.
     /// </summary>
     void SyncData();
 }

@@ -1,15 +1,17 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>Learns what a <see cref="MeasuredDisk"/> was asked to do, for metrics. Called on the thread that asked; must not block or throw.</summary>
+/// <summary>
+/// Receives I/O timings from a <see cref="MeasuredDisk"/>, for metrics. Called on the thread that did the I/O; must not block or throw.
+/// </summary>
 public interface IDiskObserver
 {
     /// <summary>Bytes were handed to the operating system.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="duration">How long the write took.</param>
+    /// <param name="duration">The duration of the write.</param>
     void OnWritten(string path, TimeSpan duration);
 
     /// <summary>A file's data was made durable.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="duration">How long the sync took.</param>
+    /// <param name="duration">The duration of the fsync.</param>
     void OnSynced(string path, TimeSpan duration);
 }

@@ -1,10 +1,10 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// A disk that tells how long each write and each sync of a file took. Failures are not reported here, because their callers know more.
+/// A disk wrapper that reports the duration of each file write and fsync. Failures are left to the callers, which have more context.
 /// </summary>
 /// <param name="disk">The disk.</param>
-/// <param name="observer">Who is told.</param>
+/// <param name="observer">Receives the durations.</param>
 /// <param name="time">Measures durations.</param>
 public sealed class MeasuredDisk(IDisk disk, IDiskObserver observer, TimeProvider time) : IDisk
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>Bytes taken and left on a <see cref="MemoryDisk"/>. Thread-safe.</summary>
+/// <summary>Tracks the used and free bytes of a <see cref="MemoryDisk"/>. Thread-safe.</summary>
 internal sealed class MemoryBudget(long capacityBytes)
 {
     private long _used;
@@ -14,7 +14,7 @@ internal sealed class MemoryBudget(long capacityBytes)
         return false;
     }
 
-    /// <summary>Takes what is there already, whether or not it fits.</summary>
+    /// <summary>Accounts for existing data, even if it exceeds the capacity.</summary>
     public void Take(long bytes) => Interlocked.Add(ref _used, bytes);
 
     public void Return(long bytes) => Interlocked.Add(ref _used, -bytes);

@@ -1,13 +1,12 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>
-/// A disk in memory. It holds what was written as long as this object lives, and a sync costs nothing. For tests its power can be cut. Thread-safe.
-/// </summary>
+/// <summary>An in-memory disk. Data lives as long as this object, and syncs are free. Tests can simulate a power failure. Thread-safe.</summary>
 /// <param name="capacityBytes">
 /// Bytes all files together may hold, in whole blocks of 16 KiB; beyond it writes fail with <see cref="DiskFailure.Full"/>.
 /// </param>
 /// <param name="canLosePower">
-/// True to keep what the last syncs covered, for <see cref="CutPower"/>. That costs a copy of each block that changes after a sync, beyond the capacity.
+/// True to track the synced state for <see cref="CutPower"/>. Each block that changes after a sync is then copied; the copies do not count against
+/// the capacity.
 /// </param>
 public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLosePower = false) : IDisk
 {
@@ -19,10 +18,10 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
     private bool _isOff;
 
     /// <summary>
-    /// The power fails. From now on this disk refuses reads, writes and syncs, so that nothing is synced any more by whoever still runs on it.
+    /// Simulates a power failure. This instance then fails all reads, writes and syncs, so code that still uses it can persist nothing more.
     /// </summary>
-    /// <returns>The disk as it is when the power is back: all names, and of each file what its last sync covered.</returns>
-    /// <exception cref="InvalidOperationException">The disk was not made for that.</exception>
+    /// <returns>The disk after power is restored. All files and folders exist, and each file has the contents of its last sync.</returns>
+    /// <exception cref="InvalidOperationException">The disk was created without <c>canLosePower</c>.</exception>
     public MemoryDisk CutPower()
     {
         if (!canLosePower) throw new InvalidOperationException("This disk does not keep what was synced.");
@@ -32,7 +31,7 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
             RequirePower("");
             _isOff = true;
 
-            // One after the other is as good as all at one moment: a write that depends on a sync comes after it, or not at all.
+            // The files need not lose power atomically: a write that depends on a sync happens after that sync, or not at all.
             foreach (var (path, file) in _files) disk._files.Add(path, file.CutPower(disk._budget));
             disk._directories.UnionWith(_directories);
         }
@@ -207,7 +206,7 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
         foreach (var name in _files.Keys.Where(name => IsWithin(name, from, prefix)).ToArray())
         {
             _files.Remove(name, out var file);
-            _files.Add(to + name[from.Length..], file!); // found by enumerating this very dictionary
+            _files.Add(to + name[from.Length..], file!); // the key came from this dictionary
         }
     }
 

@@ -2,13 +2,13 @@ namespace RaftLog.Storage.Disks;
 
 /// <summary>The bytes of one file of a <see cref="MemoryDisk"/>, in blocks, so that growth never copies. Thread-safe.</summary>
 /// <remarks>
-/// Counted references: one for the name, one for each open handle. The blocks are given back to the budget with the last.
-/// A block that was never written is null and reads as zeros.
+/// Reference-counted: one reference for the directory entry and one for each open handle. Releasing the last reference returns the blocks to the
+/// budget. A block that was never written is null and reads as zeros.
 /// </remarks>
-/// <param name="budget">What the blocks are taken from.</param>
+/// <param name="budget">The budget that the blocks count against.</param>
 /// <param name="keepsSynced">
-/// True to be able to restore what the last sync covered: a block is copied when its synced part is first changed. Appends do that, too, where a log has
-/// made room ahead. The copies are not taken from the budget.
+/// True to keep the last synced state restorable, by copying a block when its synced part first changes. Appends into preallocated space also cause a
+/// copy. The copies do not count against the budget.
 /// </param>
 internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
 {
@@ -32,7 +32,7 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
         lock (_gate) DropBlocksFrom(0);
     }
 
-    /// <summary>What is there now survives <see cref="CutPower"/>.</summary>
+    /// <summary>Makes the current contents survive <see cref="CutPower"/>.</summary>
     public void Sync(string path)
     {
         lock (_gate)
@@ -44,8 +44,8 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
         }
     }
 
-    /// <summary>Takes what the last sync covered out of this file, which answers nothing from then on.</summary>
-    /// <param name="survivors">What the file that is returned belongs to.</param>
+    /// <summary>Moves the last synced contents to a new file. All later I/O on this file fails.</summary>
+    /// <param name="survivors">The budget for the returned file.</param>
     public MemoryFile CutPower(MemoryBudget survivors)
     {
         lock (_gate)
@@ -114,7 +114,7 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
             for (var changed = block; length < _syncedLength && changed * (long)BlockBytes < _syncedLength; changed++) KeepSynced(changed);
             DropBlocksFrom(firstUnused);
 
-            // What is cut off must read as zeros if the file grows again.
+            // Truncated bytes must read as zeros if the file grows again.
             if (length < _length && within > 0 && _blocks[block] is { } last) last.AsSpan(within).Clear();
             while (_blocks.Count < firstUnused) _blocks.Add(null);
             Interlocked.Exchange(ref _length, length);
@@ -129,7 +129,7 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
         if (_isOff) throw new DiskException(DiskFailure.Io, path, "the memory disk is off");
     }
 
-    /// <summary>Called before a block changes that the last sync covered.</summary>
+    /// <summary>Saves a copy of a synced block before its first change.</summary>
     private void KeepSynced(int block)
     {
         if (!_syncedBlocks.ContainsKey(block)) _syncedBlocks.Add(block, (byte[]?)_blocks.ElementAtOrDefault(block)?.Clone());

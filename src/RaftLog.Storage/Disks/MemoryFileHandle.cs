@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Disks;
 
-/// <summary>An open file of a <see cref="MemoryDisk"/>; it goes on reading after the name is gone.</summary>
+/// <summary>An open file of a <see cref="MemoryDisk"/>. It stays readable after the file is deleted.</summary>
 internal sealed class MemoryFileHandle(MemoryFile file, string path, bool writable) : IDiskFile
 {
     private int _disposed;

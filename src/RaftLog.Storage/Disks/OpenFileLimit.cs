@@ -8,7 +8,7 @@ public static partial class OpenFileLimit
     private const int LinuxResource = 7;
 
     /// <summary>Raises the soft limit to the hard limit. The .NET runtime and the JVM do so at their start, but a native executable does not.</summary>
-    /// <returns>The limit in force afterwards; null on other systems than 64-bit Linux, or if it cannot be read.</returns>
+    /// <returns>The resulting limit; null if the system is not 64-bit Linux or the limit cannot be read.</returns>
     public static ulong? Raise()
     {
         if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess || GetLimit(LinuxResource, out var limit) != 0) return null;

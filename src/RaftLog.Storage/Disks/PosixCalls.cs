@@ -4,8 +4,7 @@ using Microsoft.Win32.SafeHandles;
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// The system calls .NET has no method for: fdatasync, the sync of a folder or a whole file system, an advisory lock, a
-/// rename that never turns into a copy, and when a file was made.
+/// System calls that .NET does not expose: fdatasync, directory fsync, syncfs, flock, statx, and a rename that never falls back to a copy.
 /// </summary>
 internal static partial class PosixCalls
 {
@@ -17,8 +16,8 @@ internal static partial class PosixCalls
     private const int OpenCloseOnExecMac = 0x1000000;
 
     /// <summary>
-    /// O_RDONLY with close-on-exec; O_DIRECTORY is left out because its number differs between processors, and opening a file
-    /// by mistake only syncs that file.
+    /// O_RDONLY with O_CLOEXEC. O_DIRECTORY is omitted because its value differs between architectures, and opening a regular file by mistake only
+    /// syncs that file.
     /// </summary>
     public static int OpenDirectoryFlags => OperatingSystem.IsMacOS() ? OpenCloseOnExecMac : OpenCloseOnExecLinux;
 
@@ -37,7 +36,7 @@ internal static partial class PosixCalls
     /// <summary>open.</summary>
     public static int Open(string path, int flags) => Uninterrupted((path, flags), static call => OpenOnce(call.path, call.flags));
 
-    /// <summary>statx, which no signal interrupts either.</summary>
+    /// <summary>statx, which never fails with EINTR.</summary>
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Statx(int directory, string path, int flags, uint mask, Span<byte> status);
 
@@ -45,14 +44,11 @@ internal static partial class PosixCalls
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     public static partial int FAllocate(SafeFileHandle file, long offset, long length);
 
-    /// <summary>rename, which POSIX lets no signal interrupt.</summary>
+    /// <summary>rename, which POSIX does not allow to fail with EINTR.</summary>
     [LibraryImport("libc", EntryPoint = "rename", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Rename(string from, string to);
 
-    /// <summary>
-    /// Makes a system call again for as long as a signal interrupts it, which happens on file systems that wait for a network or for another process.
-    /// Nothing has failed then.
-    /// </summary>
+    /// <summary>Retries a system call on EINTR, which is not a real failure. It occurs on network and user-space file systems.</summary>
     internal static int Uninterrupted<T>(T argument, Func<T, int> call)
     {
         while (true)

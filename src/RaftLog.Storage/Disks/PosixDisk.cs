@@ -3,13 +3,13 @@ using Microsoft.Win32.SafeHandles;
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// Real files below one folder. Made for POSIX; it runs on Windows too (<see cref="WindowsFiles"/>), where a folder cannot be synced and NTFS journals
-/// names itself.
+/// A disk backed by real files under one root folder. Designed for POSIX, but also runs on Windows (<see cref="WindowsFiles"/>), where folders cannot
+/// be synced and NTFS journals directory changes instead.
 /// </summary>
 /// <remarks>Thread-safe. Files are opened without sharing checks: <see cref="TryLock"/> keeps other processes out.</remarks>
 public sealed class PosixDisk : IDisk
 {
-    /// <summary>Files shared with other handles of ours; a segment is deleted while a reader still holds it.</summary>
+    /// <summary>Allows concurrent handles, and deleting a segment while a reader still has it open.</summary>
     private const FileShare Sharing = FileShare.ReadWrite | FileShare.Delete;
 
     private readonly string _root;
@@ -57,7 +57,7 @@ public sealed class PosixDisk : IDisk
         Guarded(full, () => CreatePrivateDirectory(full));
     }
 
-    /// <summary>The data holds records and SCRAM keys, so only the broker's user may enter. A directory that exists keeps its mode.</summary>
+    /// <summary>Uses mode 0700, because the data includes records and SCRAM keys. An existing directory keeps its mode.</summary>
     private static DirectoryInfo CreatePrivateDirectory(string path) => OperatingSystem.IsWindows()
         ? Directory.CreateDirectory(path)
         : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
@@ -76,7 +76,7 @@ public sealed class PosixDisk : IDisk
             return;
         }
 
-        // File.Move copies when the target is on another file system, which is neither atomic nor ever meant here.
+        // Avoid File.Move, which falls back to a non-atomic copy across file systems.
         if (PosixCalls.Rename(source, target) != 0) throw DiskErrors.FromLastError(source, $"rename to {target}");
     }
 
@@ -91,7 +91,7 @@ public sealed class PosixDisk : IDisk
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            // The file is gone, perhaps with its folder: what was asked for.
+            // The file or its folder is already deleted.
         }
         catch (Exception e) when (DiskErrors.IsDiskError(e))
         {
@@ -109,7 +109,7 @@ public sealed class PosixDisk : IDisk
         }
         catch (DirectoryNotFoundException)
         {
-            // Already gone: what was asked for.
+            // Already deleted.
         }
         catch (Exception e) when (DiskErrors.IsDiskError(e))
         {
@@ -130,8 +130,8 @@ public sealed class PosixDisk : IDisk
     }
 
     /// <summary>
-    /// Flushes everything the file system of the root holds (syncfs): cheaper than many fdatasyncs when the data directory has a
-    /// file system to itself. After a failure sync each file, to learn whose error it was.
+    /// Flushes the root's whole file system (syncfs). This is cheaper than many fdatasyncs if the data directory has a dedicated file system. After a
+    /// failure, sync each file to find which one is affected.
     /// </summary>
     /// <returns>False where the system has no such call; nothing was flushed then.</returns>
     /// <exception cref="DiskException">Something on the file system could not be written.</exception>
@@ -150,7 +150,7 @@ public sealed class PosixDisk : IDisk
         var handle = OpenUnshared(full);
         if (handle is null || OperatingSystem.IsWindows()) return handle;
 
-        // .NET locks unshared files by flock, but says nothing where that does not work or was switched off. This does.
+        // .NET uses flock for unshared files, but continues silently if locking is unsupported or disabled. An explicit call reports errors.
         if (PosixCalls.FLock(handle, PosixCalls.LockExclusive | PosixCalls.LockNonBlocking) == 0) return handle;
         var isHeld = DiskErrors.IsLastErrorWouldBlock();
         var failure = DiskErrors.FromLastError(full, "flock");
@@ -167,11 +167,11 @@ public sealed class PosixDisk : IDisk
     });
 
     /// <inheritdoc/>
-    /// <remarks>On Linux only: what .NET calls the creation time there is one that programs can set.</remarks>
+    /// <remarks>Linux only. Uses statx, because programs can change the creation time that .NET reports on Linux.</remarks>
     public FileIdentity? Identify(string path) => OperatingSystem.IsLinux() ? FileStatus.Identify(FullPath(path)) : null;
 
     /// <inheritdoc/>
-    /// <remarks>On Windows, where the file system or whoever has the old file open allows nothing better.</remarks>
+    /// <remarks>True on Windows, where the file system or an open handle to the target can prevent an atomic replace.</remarks>
     public bool ReplacesInTwoSteps => OperatingSystem.IsWindows();
 
     private static SafeFileHandle? OpenUnshared(string full)

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace RaftLog.Storage.Disks;
 
-/// <summary>A real file, reached by pread, pwrite, pwritev and fdatasync; no buffer of ours lies between.</summary>
+/// <summary>A real file, accessed with pread, pwrite, pwritev and fdatasync, without user-space buffering.</summary>
 internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskFile
 {
     public long Length
@@ -44,7 +44,7 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
     {
         try
         {
-            // RandomAccess.Write goes on after a short write until all is written or the system reports an error.
+            // RandomAccess.Write retries short writes until all bytes are written or an error occurs.
             RandomAccess.Write(handle, bytes, position);
         }
         catch (Exception e) when (DiskErrors.IsDiskError(e))
@@ -58,7 +58,7 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
         if (pieces.Count == 0) return;
         try
         {
-            // Also here .NET goes on after a short write, and splits what is more than IOV_MAX.
+            // This overload also retries short writes, and splits lists longer than IOV_MAX.
             RandomAccess.Write(handle, pieces, position);
         }
         catch (Exception e) when (DiskErrors.IsDiskError(e))
@@ -116,8 +116,8 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
     }
 
     /// <summary>
-    /// After a failed sync it is unknown what the disk holds, so no such error may be retried, whatever its code. With delayed allocation a full disk
-    /// is reported here, and those bytes are as lost as after EIO.
+    /// Classifies every fsync error as non-retriable, because the disk's contents are unknown afterwards. With delayed allocation, even ENOSPC can
+    /// surface here, and it loses data just as EIO does.
     /// </summary>
     private static DiskException SyncFailed(string path, DiskException cause) =>
         new(DiskFailure.Io, path, $"sync failed, unsynced data may be lost: {cause.Message}", cause);

@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace RaftLog.Storage.Disks;
 
-/// <summary>The one call that .NET has no method for on Windows: a rename as POSIX has it.</summary>
+/// <summary>A Windows rename with POSIX semantics, which .NET does not expose.</summary>
 internal static partial class WindowsCalls
 {
     private const uint DeleteAccess = 0x10000;
@@ -18,14 +18,14 @@ internal static partial class WindowsCalls
 
     private const string AnyLength = @"\\?\";
 
-    /// <summary>Longer paths are refused without <see cref="AnyLength"/> before them. .NET puts it there itself in calls of its own.</summary>
+    /// <summary>Longer paths need the <see cref="AnyLength"/> prefix, which .NET adds only in its own file APIs.</summary>
     private const int PlainPathMax = 259;
 
-    /// <summary>Puts a file in the place of another in one step, also while others have either open.</summary>
+    /// <summary>Atomically replaces a file, even while either file is open.</summary>
     /// <param name="source">The new file.</param>
-    /// <param name="target">The old one.</param>
-    /// <param name="error">What Windows says when it does not.</param>
-    /// <returns>False where that was refused, or the system or the file system does not know it: Windows 10 and NTFS do, Wine 8 and FAT do not.</returns>
+    /// <param name="target">The file to replace.</param>
+    /// <param name="error">The Win32 error code on failure.</param>
+    /// <returns>False if the rename failed or is unsupported. Windows 10 with NTFS supports it; Wine 8 and FAT do not.</returns>
     public static bool TryReplace(string source, string target, out int error)
     {
         using var file = CreateFile(OfAnyLength(Path.GetFullPath(source)), DeleteAccess, ShareAll, 0, OpenExisting, 0, 0);
@@ -37,7 +37,7 @@ internal static partial class WindowsCalls
         return isDone;
     }
 
-    /// <summary>A full path as Windows takes it, however long it is.</summary>
+    /// <summary>Adds the long-path prefix to a full path if necessary.</summary>
     internal static string OfAnyLength(string path)
     {
         if (path.Length <= PlainPathMax || path.StartsWith(AnyLength, StringComparison.Ordinal)) return path;
@@ -45,8 +45,8 @@ internal static partial class WindowsCalls
     }
 
     /// <summary>
-    /// FILE_RENAME_INFO: flags, a handle that stays null, the name's length in bytes, the name with a closing zero. The handle is as long as a pointer,
-    /// and begins at a multiple of that.
+    /// Builds a FILE_RENAME_INFO: flags, a null handle, the name's length in bytes, and the null-terminated name. The handle is pointer-sized and
+    /// pointer-aligned.
     /// </summary>
     internal static byte[] RenameInformation(string target, int pointerBytes)
     {

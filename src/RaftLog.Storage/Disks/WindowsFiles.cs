@@ -1,15 +1,15 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// What Windows refuses or puts off while somebody has a file open, and POSIX does not: we may read it ourselves, and a virus scanner or an indexer
-/// looks at every file that was written. Nobody tells when they close it, so what has no other way is tried again for a while.
+/// Works around operations that Windows, unlike POSIX, rejects or defers while a file is open. The handle may belong to RaftLog, a virus scanner or
+/// an indexer. There is no notification when the handle closes, so such operations are retried until a timeout.
 /// </summary>
 internal static class WindowsFiles
 {
     private const int AccessDenied = 5;
     private const int SharingViolation = 32;
 
-    /// <summary>As <c>SegmentNames.TemporarySuffix</c>: a log deletes what a crash leaves under such a name.</summary>
+    /// <summary>Equals <c>SegmentNames.TemporarySuffix</c>, so that log recovery deletes such files after a crash.</summary>
     private const string AsideSuffix = ".tmp";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -17,7 +17,7 @@ internal static class WindowsFiles
 
     private static int _asides;
 
-    /// <summary>Renames a folder, or a file, which takes the place of another.</summary>
+    /// <summary>Renames a folder or a file. An existing target file is replaced.</summary>
     public static void Rename(string source, string target)
     {
         if (Directory.Exists(source))
@@ -33,14 +33,14 @@ internal static class WindowsFiles
         }
         catch (UnauthorizedAccessException) when (File.Exists(target))
         {
-            // Somebody has the old file open, and on this file system it has to make way first.
+            // The target is open, and on this file system it must be moved aside first.
             ReplaceInTwoSteps(source, target);
         }
     }
 
     /// <summary>
-    /// Moves the old file out of the way and the new one into its place. For a moment neither has the name, and a kill leaves it so: whoever needs
-    /// the file finishes this at the next start (<see cref="IDisk.ReplacesInTwoSteps"/>).
+    /// Moves the target aside, then renames the source. A crash between the two steps leaves no target file. The file's owner must then complete the
+    /// rename at the next startup (<see cref="IDisk.ReplacesInTwoSteps"/>).
     /// </summary>
     internal static void ReplaceInTwoSteps(string source, string target)
     {
@@ -58,10 +58,10 @@ internal static class WindowsFiles
         IfPossible(() => File.Delete(aside));
     }
 
-    /// <summary>Deletes a file if it exists. Its name is free on return, also for as long as somebody reads the file.</summary>
+    /// <summary>Deletes a file if it exists. The name is reusable on return, even if the file is still open.</summary>
     /// <remarks>
-    /// NTFS frees the name by itself since Windows 10. Elsewhere the name is taken until the last reader is done, and whatever was opened under it
-    /// meanwhile goes with the old file. So the file gets another name first.
+    /// Since Windows 10, NTFS frees the name immediately. Elsewhere the name stays in use until the last handle closes, and a file opened under that
+    /// name in the meantime is deleted too. The file is therefore renamed first.
     /// </remarks>
     public static void Delete(string path)
     {
@@ -71,8 +71,8 @@ internal static class WindowsFiles
     }
 
     /// <summary>
-    /// True for the name of a file that was moved out of the way. It is of no use to anybody once its old name is taken, or was to be free, and is
-    /// still there when it could not be deleted.
+    /// True if the path names a file that was moved aside. Such a file remains if it could not be deleted. It is garbage once the replace or delete
+    /// has completed.
     /// </summary>
     public static bool IsAside(string path)
     {
@@ -82,19 +82,19 @@ internal static class WindowsFiles
         return number.Length > 0 && number.Length < numbered.Length - 1 && !number.ContainsAnyExceptInRange('0', '9');
     }
 
-    /// <summary>Opens a file, also when somebody else has it open for a moment who shares it with nobody.</summary>
+    /// <summary>Opens a file, retrying while another process briefly holds it exclusively.</summary>
     public static T Open<T>(Func<T> open)
     {
         T? opened = default;
         Patiently(SharingViolation, () => opened = open());
-        return opened!; // or it has thrown
+        return opened!; // set unless open threw
     }
 
     private static string MoveAside(string path)
     {
         string aside;
         do aside = $"{path}.{Interlocked.Increment(ref _asides)}{AsideSuffix}";
-        while (File.Exists(aside)); // an earlier run could not delete it, so it could not be replaced either
+        while (File.Exists(aside)); // skip leftovers that an earlier run could not delete
         Patiently(AccessDenied, () => File.Move(path, aside));
         return aside;
     }
@@ -111,7 +111,7 @@ internal static class WindowsFiles
         return true;
     }
 
-    /// <summary>For what is no reason to fail: the caller has what it wanted, or fails already.</summary>
+    /// <summary>Runs a best-effort cleanup. Errors are ignored, because the caller's outcome is already decided.</summary>
     private static void IfPossible(Action action)
     {
         try
@@ -120,7 +120,7 @@ internal static class WindowsFiles
         }
         catch (Exception e) when (DiskErrors.IsDiskError(e))
         {
-            // The file stays aside until the next start.
+            // The moved file remains until the next startup.
         }
     }
 

@@ -5,7 +5,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Inspection;
 
 /// <summary>
-/// Looks at a data directory for people. Unlike a start it believes no hint and reads every entry, and it changes nothing: it opens files for reading only, and
+/// Inspects a data directory for an operator. Unlike startup recovery, it reads every entry instead of trusting hints. It opens files read-only and
 /// takes no lock. Not thread-safe.
 /// </summary>
 public sealed class DirectoryInspection(IDisk disk)
@@ -14,12 +14,12 @@ public sealed class DirectoryInspection(IDisk disk)
     private readonly PayloadPool _pool = new();
     private readonly HashSet<RaftGroupId> _seen = [];
 
-    /// <summary>The folders of the logs, in order. Those in the trash and in quarantine are not among them.</summary>
+    /// <summary>The log folders, sorted, excluding the trash and the quarantine.</summary>
     public IReadOnlyList<string> Logs { get; } = [.. disk.ListDirectories("").Where(folder => folder is not (DataDirectory.TrashDirectory or DataDirectory.QuarantineDirectory or "lost+found"))];
 
     /// <summary>Reads one log from its first segment to its last.</summary>
     /// <param name="folder">One of <see cref="Logs"/>.</param>
-    /// <param name="visit">Sees each entry that reads back, with a payload that is valid during the call. It returns false to stop.</param>
+    /// <param name="visit">Called for each intact entry; the payload is valid only during the call. Returns false to stop.</param>
     public LogSummary Inspect(string folder, Func<StoredEntry, ReadOnlySpan<byte>, bool> visit)
     {
         var log = new LogInspection(disk, folder, _pool, _checkpoint, visit);
@@ -28,7 +28,9 @@ public sealed class DirectoryInspection(IDisk disk)
         return summary;
     }
 
-    /// <summary>Checks the node's identity and its journal of votes, and that each log which the journal knows of was found. Comes after all logs were inspected.</summary>
+    /// <summary>
+    /// Checks the node's identity file and state journal, and that every log in the journal was found. Call after inspecting all logs.
+    /// </summary>
     public IReadOnlyList<Finding> CheckNodeFiles()
     {
         var path = DataDirectory.MetaPath;

@@ -1,10 +1,10 @@
 namespace RaftLog.Storage.Inspection;
 
-/// <summary>Something in a data directory that is not as a clean stop leaves it.</summary>
-/// <param name="Path">The file or folder, below the data directory.</param>
-/// <param name="Position">The byte in the file; null when it is about all of it.</param>
-/// <param name="Problem">One sentence.</param>
-/// <param name="IsDamage">False for what a crash may leave, and a start puts right without losing anything that was synced.</param>
+/// <summary>An anomaly in a data directory: any state that a clean shutdown would not leave.</summary>
+/// <param name="Path">The file or folder, relative to the data directory.</param>
+/// <param name="Position">The byte position; null if the finding concerns the whole file.</param>
+/// <param name="Problem">A one-sentence description.</param>
+/// <param name="IsDamage">True for corruption; false for a normal crash leftover, which startup repairs without losing synced data.</param>
 public sealed record Finding(string Path, long? Position, string Problem, bool IsDamage = true)
 {
     /// <inheritdoc/>

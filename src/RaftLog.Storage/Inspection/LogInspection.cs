@@ -6,8 +6,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Inspection;
 
 /// <summary>
-/// Reads all files of one log, and tells damage from what a crash leaves by the rules of recovery (docs/internals/log-format.md, "Order of changes" and "Torn tail or
-/// corruption"). Used once.
+/// Reads all files of one log, and uses the recovery rules to distinguish corruption from crash leftovers (docs/internals/log-format.md, "Order of
+/// changes" and "Torn tail or corruption"). Single use.
 /// </summary>
 internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool, RecoveryCheckpoint checkpoint, Func<StoredEntry, ReadOnlySpan<byte>, bool> visit)
 {
@@ -16,10 +16,10 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
     private long _bytes;
     private bool _isStopped;
 
-    // Where the segment before has ended; null when that is not known.
+    // The end of the previous segment; null if unknown.
     private (SparseRow End, bool IsRewritten)? _before;
 
-    /// <summary>Whose log it is, by its first segment with a header; null when there is none.</summary>
+    /// <summary>The log's group, from the first valid segment header; null if there is none.</summary>
     internal RaftGroupId? Group { get; private set; }
 
     private LogIndex Promised => Group is { } group && checkpoint.TryGet(group, out var promise) ? promise.SyncedIndex : LogIndex.Zero;
@@ -30,7 +30,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
         List<LogIndex> Named(string suffix) => [.. names.Select(name => SegmentNames.TryParse(name, suffix, out var index) ? index : LogIndex.Zero).Where(static index => index > LogIndex.Zero)];
         var (segments, snapshots) = (Named(SegmentNames.LogSuffix), Named(SegmentNames.SnapshotSuffix));
 
-        // Until a start has finished these, segments are missing by design.
+        // Missing segments are expected until recovery has completed a pending reset or swap.
         var isChanging = Named(SegmentNames.ResetSuffix).Count + Named(SegmentNames.SwapSuffix).Count > 0;
         if (isChanging) _findings.Add(new Finding(folder, null, "segments were being replaced; a start finishes that", IsDamage: false));
         for (var i = 0; i < segments.Count && !_isStopped; i++)
@@ -89,7 +89,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
         return continues ? null : "the segment does not continue the one before";
     }
 
-    /// <returns>Where the entries end; null when that is lost in damage.</returns>
+    /// <returns>The end of the entries; null if corruption hides it or the visitor stopped.</returns>
     private SparseRow? ReadEntries(string path, IDiskFile file, SegmentHeader header, long length, bool isLast)
     {
         var (at, term) = (new SparseRow(header.FirstIndex, header.BaseOffset, SegmentHeader.Length, header.ChainSeed), header.PreviousTerm);
@@ -107,7 +107,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
             if (step == ReadStep.End) return reader.Following;
             var bad = reader.HasEntry ? reader.Row : reader.Following;
 
-            // Room for entries that never came.
+            // Unused preallocated space.
             if (isLast && TornTailScan.IsBlank(file, bad.Position, length)) return bad;
             if (isLast && !WasSynced(file, header, reader, bad, length))
             {
@@ -129,7 +129,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
         reader.IsUnsupported || reader.HasUnreadable || Promised >= bad.Index || Indexed(header) >= bad.Index
         || TornTailScan.FindProof(file, bad, reader.LastTerm, header.ChainSeed, length) is not null;
 
-    /// <summary>The last index that a segment's index file covers, which was synced before that was written.</summary>
+    /// <summary>Returns the last log index covered by a segment's index file. Those entries were synced before the file was written.</summary>
     private LogIndex Indexed(SegmentHeader header) =>
         IndexFile.TryLoad(disk, PathOf(header.FirstIndex, SegmentNames.IndexSuffix), header.FirstIndex, header.ChainSeed)?.LastIndex ?? LogIndex.Zero;
 
@@ -139,7 +139,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
         _before = null;
     }
 
-    /// <summary>A log begins at its first index or at a snapshot, and reaches as far as the checkpoint says.</summary>
+    /// <summary>Checks that the log starts at index 1 or at a snapshot, and reaches the checkpoint's synced index.</summary>
     private void CheckEnds(List<LogIndex> segments, List<LogIndex> snapshots, bool hasSideFiles)
     {
         if (segments.Count == 0 && hasSideFiles) _findings.Add(new Finding(folder, null, "it has files that belong to a segment, and no segment"));

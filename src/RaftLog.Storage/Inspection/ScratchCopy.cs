@@ -2,7 +2,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Inspection;
 
-/// <summary>Copies part of a data directory into memory. Opening a log repairs what a crash left, so a read-only tool opens the copy.</summary>
+/// <summary>Copies part of a data directory into memory. Opening a log runs crash recovery, which writes, so read-only tools open the copy.</summary>
 public static class ScratchCopy
 {
     /// <summary>Copies the files at the top of the data directory, and the files of one log.</summary>

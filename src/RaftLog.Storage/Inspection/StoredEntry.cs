@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Inspection;
 
-/// <summary>An entry that reads back, and where it lies.</summary>
+/// <summary>An intact entry and its location.</summary>
 /// <param name="Entry">The entry, without its payload.</param>
 /// <param name="Path">Its segment's file.</param>
 /// <param name="Position">The byte at which its header begins.</param>

@@ -2,7 +2,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>In memory mode, makes a log durable while appends go on.</summary>
+/// <summary>Syncs a <c>quorum-memory</c> log in the background, concurrently with appends.</summary>
 internal sealed class BackgroundSync(LogWriter writer, Lock flushGate) : IFlushable
 {
     public FlushPriority Priority => FlushPriority.Background;

@@ -5,12 +5,12 @@ using RaftLog.Records;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The few fields of a record batch v2 the log itself looks at (big-endian, KIP-98). Bytes 0 to 20 lie outside the batch's CRC:
-/// they are cross-checked with the entry header instead.
+/// Reads the record batch v2 fields that the log needs (big-endian, KIP-98). The batch's CRC does not cover bytes 0 to 20, so they are cross-checked
+/// against the entry header instead.
 /// </summary>
 internal static class BatchFields
 {
-    /// <summary>Length of a batch header in bytes: a shorter payload is no batch.</summary>
+    /// <summary>The size of a batch header, and therefore the minimum size of a batch.</summary>
     public const int HeaderLength = 61;
 
     /// <summary>The first byte covered by the batch's own CRC.</summary>
@@ -27,10 +27,10 @@ internal static class BatchFields
 
     public static long MaxTimestamp(ReadOnlySpan<byte> batch) => BinaryPrimitives.ReadInt64BigEndian(batch[35..]);
 
-    /// <summary>True when compaction has taken all its records, and left the header for its producer's sake.</summary>
+    /// <summary>True if compaction has removed all records, and kept the header to preserve producer state.</summary>
     public static bool IsEmpty(ReadOnlySpan<byte> batch) => BinaryPrimitives.ReadInt32BigEndian(batch[57..]) == 0;
 
-    /// <summary>Compares what the batch's CRC does not cover, and the span, with the header; null when all agree.</summary>
+    /// <summary>Compares the fields outside the batch's CRC, and the record span, with the entry header. Returns the mismatch, or null.</summary>
     public static string? Disagreement(in EntryHeader header, ReadOnlySpan<byte> batch)
     {
         if (batch.Length < HeaderLength) return "the batch is shorter than a batch header";
@@ -46,7 +46,7 @@ internal static class BatchFields
         return null;
     }
 
-    /// <summary>True when a data entry's payload is a batch with the entry's coordinates: asserted before it is written.</summary>
+    /// <summary>True if a data entry's batch matches the entry's base offset, term and record span. Asserted before writing.</summary>
     public static bool Agrees(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         if (payload.Length < HeaderLength) return false;

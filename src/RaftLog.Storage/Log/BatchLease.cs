@@ -11,13 +11,13 @@ public sealed class BatchLease : IDisposable
     private readonly List<ReadOnlyMemory<byte>> _batches = [];
     private readonly List<Payload> _owners = [];
 
-    /// <summary>The batches as they go on the wire, without entry headers. Neighbours may lie in one buffer.</summary>
+    /// <summary>The batches in wire format, without entry headers. Adjacent batches may share a buffer.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Batches => _batches;
 
     /// <summary>Sum of the batches' lengths.</summary>
     public long TotalBytes { get; private set; }
 
-    /// <summary>The memory that the lease keeps from being reused. A read from disk fills buffers that are larger than its batches.</summary>
+    /// <summary>The size of the buffers that the lease retains. For a disk read, the buffers are larger than the batches.</summary>
     public long RetainedBytes { get; private set; }
 
     /// <summary>The base offset of the first batch; meaningless when there is none.</summary>
@@ -26,7 +26,7 @@ public sealed class BatchLease : IDisposable
     /// <summary>The offset after the last batch (exclusive end); meaningless when there is none.</summary>
     public Offset EndOffset { get; private set; }
 
-    /// <summary>Gives every buffer back and forgets the batches.</summary>
+    /// <summary>Releases all buffers and clears the batches.</summary>
     public void Dispose()
     {
         foreach (var owner in _owners) owner.Release();
@@ -35,7 +35,7 @@ public sealed class BatchLease : IDisposable
         TotalBytes = RetainedBytes = 0;
     }
 
-    /// <summary>Adds a batch that lies in <paramref name="owner"/>, taking a reference; null for memory that is not pooled.</summary>
+    /// <summary>Adds a batch and takes a reference to its buffer, <paramref name="owner"/>, which is null for unpooled memory.</summary>
     internal void Add(ReadOnlyMemory<byte> batch, Payload? owner, Offset baseOffset, Offset endOffset)
     {
         if (owner is not null && (_owners.Count == 0 || !ReferenceEquals(_owners[^1], owner)))

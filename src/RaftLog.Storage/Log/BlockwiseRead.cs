@@ -3,19 +3,19 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Reads a segment from a disk that has bad blocks: each costs what lies in it, not the megabyte that was asked for with it. A block that cannot be read
-/// comes as zeros, which pass no check, so what was in it is damaged like bytes that have changed.
+/// Retries a failed read block by block, so that one bad disk block does not fail the whole read. An unreadable block is returned as zeros, which
+/// fail validation like any other corruption.
 /// </summary>
 internal static class BlockwiseRead
 {
-    /// <summary>What is read at a time where a larger read fails.</summary>
+    /// <summary>The read size after a larger read has failed.</summary>
     public const int BlockBytes = 4096;
 
-    /// <summary>As <see cref="IDiskFile.Read"/>.</summary>
+    /// <summary>Like <see cref="IDiskFile.Read"/>, but tolerates bad blocks.</summary>
     /// <param name="file">The file.</param>
-    /// <param name="buffer">Where the bytes go.</param>
-    /// <param name="position">Where they are in the file.</param>
-    /// <param name="isWhole">False when some of them could not be read.</param>
+    /// <param name="buffer">The destination.</param>
+    /// <param name="position">The file position to read from.</param>
+    /// <param name="isWhole">False if any block was unreadable.</param>
     public static int Read(IDiskFile file, Span<byte> buffer, long position, out bool isWhole)
     {
         isWhole = true;

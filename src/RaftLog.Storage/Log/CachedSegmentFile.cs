@@ -23,7 +23,7 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
 
     public string Path => path;
 
-    /// <summary>The place in the cache's list, guarded by the cache's lock.</summary>
+    /// <summary>The node in the cache's LRU list, guarded by the cache's lock.</summary>
     public LinkedListNode<CachedSegmentFile> Node => field ??= new(this);
 
     public bool IsInUse => Volatile.Read(ref _users) > 0;
@@ -96,7 +96,7 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             if (_syncFailure is { } failure) throw new DiskException(DiskFailure.Io, path, $"fsync before closing the file failed: {failure.Message}", failure);
 
-            // The eviction has synced it. Reopening could fail with EMFILE, which the caller would take for a failed fsync.
+            // Eviction has already synced the file. Reopening could fail with EMFILE, which the caller would mistake for a failed fsync.
             if (_file is null && isWritable) return;
             file = AddUser();
         }

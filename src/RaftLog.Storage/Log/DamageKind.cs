@@ -1,15 +1,15 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>Why a log cannot be trusted.</summary>
+/// <summary>The reason that a log cannot be trusted.</summary>
 public enum DamageKind : byte
 {
-    /// <summary>An entry that had been synced no longer reads back.</summary>
+    /// <summary>A synced entry is corrupt.</summary>
     BadEntry,
 
     /// <summary>A segment in use has an unreadable header.</summary>
     BadSegmentHeader,
 
-    /// <summary>A segment, or the end of one, that had been synced is not there any more.</summary>
+    /// <summary>A synced segment is missing or truncated.</summary>
     Missing,
 
     /// <summary>The files belong to another group.</summary>
@@ -22,15 +22,18 @@ public enum DamageKind : byte
     BadSnapshot,
 
     /// <summary>
-    /// The disk does not give back the end of the last segment, or the header of one. It may hold acknowledged entries, and the disk may return them later:
-    /// nothing is cut off, and the log is never used without them.
+    /// An I/O error prevents reading the end of the last segment, or a segment header. The range may hold acknowledged entries and the error may be
+    /// transient, so the log is neither truncated nor used.
     /// </summary>
     UnreadableEnd,
 
-    /// <summary>A witness knows of entries that are lost, or a copy was compacted by them: the leader does not have them.</summary>
+    /// <summary>The leader has lost entries that this witness has recorded, or that this replica's compaction relied on.</summary>
     Overtaken,
 
-    /// <summary>The other copies were compacted while this one was no member, or lay in a backup: it may hold records whose tombstones are gone.</summary>
+    /// <summary>
+    /// The other replicas were compacted while this replica was outside the group or in a backup. It may hold records whose tombstones have been
+    /// removed.
+    /// </summary>
     LeftBehind,
 
     /// <summary>The oldest segments are gone although no trim removed them, and another replica still has them.</summary>

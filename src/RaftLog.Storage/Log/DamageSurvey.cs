@@ -3,23 +3,23 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Finds out how far a place reaches where a segment does not read back, so that only what lies in it is lost to readers.</summary>
+/// <summary>Determines the extent of a corrupt range in a segment, so that readers lose only that range.</summary>
 internal sealed class DamageSurvey(SegmentFiles files, PayloadPool pool)
 {
-    /// <summary>Says what is lost where a reader stopped, and where the segment goes on.</summary>
+    /// <summary>Describes the corruption at which a reader stopped, and finds the next intact entry.</summary>
     /// <param name="segment">The segment.</param>
     /// <param name="file">Its file.</param>
-    /// <param name="reader">Stands where an entry or its payload is bad, or at the end of a segment that is shorter than it was.</param>
-    /// <param name="known">A later place of the segment, when one is known.</param>
-    /// <param name="end">Where the segment ends: its length, and what the next one begins with.</param>
-    /// <returns>The damage, and the place behind it; null when that is in the next segment, or nowhere.</returns>
+    /// <param name="reader">Positioned at a corrupt entry or payload, or at the end of a truncated segment.</param>
+    /// <param name="known">A later entry boundary in the segment, if one is known.</param>
+    /// <param name="end">The segment's end: its length, and the next segment's first index and offset.</param>
+    /// <returns>The corruption, and the next entry's position, which is null if this segment has no further intact entry.</returns>
     public (LogDamage Damage, SparseRow? Behind) Examine(Segment segment, IDiskFile file, SegmentReader reader, in SparseRow? known, in SparseRow end)
     {
         var bad = reader.HasEntry ? reader.Row : reader.Following;
         var behind = reader.HasEntry ? reader.Following
             : bad.Position >= end.Position ? null
             : SoundEntrySearch.Find(file, pool, bad, segment.ChainSeed, end.Position, known ?? end);
-        if (behind?.Position >= end.Position || behind?.Index > end.Index) behind = null; // what is about to be truncated is in the file still
+        if (behind?.Position >= end.Position || behind?.Index > end.Index) behind = null; // those entries await truncation
         var next = behind ?? end;
         var problem = reader.Problem.Length > 0 ? reader.Problem : "the segment is shorter than it was";
         var damage = new LogDamage(DamageKind.BadEntry, files.LogPath(segment), bad.Position, bad.Index, problem)
@@ -33,8 +33,8 @@ internal sealed class DamageSurvey(SegmentFiles files, PayloadPool pool)
     }
 
     /// <summary>
-    /// The header says what an entry is. Where it is the header that is bad, one entry without a payload is no configuration, and neither is a batch that is
-    /// whole.
+    /// True if the corrupt range may contain a configuration entry. An intact header gives the entry's kind. With a corrupt header, a single entry is
+    /// ruled out only if its payload is empty or a valid batch.
     /// </summary>
     public static bool MayHideConfiguration(SegmentReader reader, IDiskFile file, in SparseRow bad, in SparseRow behind)
     {

@@ -1,21 +1,21 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>What the opening of a log may pass over.</summary>
+/// <summary>The corruption that is tolerated when opening a log.</summary>
 public enum DamageTolerance : byte
 {
-    /// <summary>Nothing: a damaged log is refused as a whole.</summary>
+    /// <summary>None: a corrupt log fails to open.</summary>
     None,
 
-    /// <summary>Places that do not read back, as long as the log ends where it had ended.</summary>
+    /// <summary>Corrupt ranges, provided that the log's end is intact.</summary>
     KeepsEnd,
 
     /// <summary>
-    /// A lost end, too: the log ends before it. For a replica that is told by another what was there, and is not trusted until then.
+    /// Also a lost tail, which is truncated. For a replica that can refetch the tail from another replica, and is suspect until then.
     /// </summary>
     GivesUpEnd,
 
     /// <summary>
-    /// A lost end, too: the log goes on behind it, so that no index or offset is used twice. For a replica that has nobody to ask what was there.
+    /// Also a lost tail, which is skipped so that no index or offset is reused. For a replica that has no peer to refetch the tail from.
     /// </summary>
     GoesOnBehindEnd,
 }

@@ -4,17 +4,16 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// One log's part in the <see cref="DiskTurns"/>: whether it is a modest one, and where its writes are cut into slices. The writer's own.
+/// One log's state in the fsync scheduler (<see cref="DiskTurns"/>). Tracks whether the log is low-volume ("modest"), and splits large writes into
+/// slices. Owned by the log's writer.
 /// </summary>
-/// <remarks>
-/// A slice may end within an entry. Its sync promises nothing by itself: a crash after it leaves a torn tail, as one in the middle of any write does.
-/// </remarks>
-/// <param name="turns">Null where the disk is not shared out.</param>
-/// <param name="options">A log that acknowledges from memory takes no part: nobody waits for its syncs.</param>
+/// <remarks>A slice may end within an entry, and syncing a slice acknowledges nothing. A crash between slices leaves an ordinary torn tail.</remarks>
+/// <param name="turns">The scheduler; null if fair fsync scheduling is off.</param>
+/// <param name="options">The log's options. A <c>quorum-memory</c> log bypasses the scheduler, because no request waits for its fsyncs.</param>
 /// <param name="sync">Syncs the active file.</param>
 internal sealed class DiskShare(DiskTurns? turns, LiveOptions options, Action sync)
 {
-    /// <summary>A log is modest when none of its syncs has covered more than this for a while.</summary>
+    /// <summary>A log is low-volume if no fsync within <c>ModestAfter</c> has covered more than this many bytes.</summary>
     private const int ModestBytesMax = 64 << 10;
     private static readonly TimeSpan ModestAfter = TimeSpan.FromSeconds(1);
 
@@ -27,14 +26,16 @@ internal sealed class DiskShare(DiskTurns? turns, LiveOptions options, Action sy
     /// <summary>True when a sync now would cover most of a slice.</summary>
     public bool IsSliceNearlyFull => _unsyncedBytes > SliceBytes / 2;
 
-    /// <summary>True when the log has lately synced much at once: one large batch among small ones is no backlog. Also asked between flushes.</summary>
+    /// <summary>
+    /// True if the log recently had a large fsync. This distinguishes a backlog from one large batch among small batches. Also read between flushes.
+    /// </summary>
     public bool IsHeavy => Turns?.Now < _modestFrom;
 
     private DiskTurns? Turns => options.Current.SyncMode == SyncMode.Durable ? turns : null;
 
     private long SliceBytes => Turns?.SliceBytes ?? long.MaxValue;
 
-    /// <summary>Writes pieces back to back. What is more than a slice is cut into equal ones, and all but the last are synced.</summary>
+    /// <summary>Writes the pieces consecutively. A large write is split into equal slices, and all but the last slice are synced.</summary>
     public void Write(IDiskFile file, IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position, long entryBytes)
     {
         var slices = (long)Math.Round((double)entryBytes / SliceBytes);
@@ -49,7 +50,7 @@ internal sealed class DiskShare(DiskTurns? turns, LiveOptions options, Action sy
         _unsyncedBytes += entryBytes;
     }
 
-    /// <summary>Syncs what was written, in its turn.</summary>
+    /// <summary>Syncs the written data when the scheduler allows it.</summary>
     public void Sync()
     {
         var (bytes, isSlice) = (_unsyncedBytes, IsSliceNearlyFull);

@@ -4,28 +4,32 @@ using RaftLog.Records;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The offsets without records that a read has passed: gaps, and batches that compaction has emptied. A consumer moves only by the batches that it gets, so
-/// a read that finds nothing else answers with one empty batch that spans them.
+/// Tracks offsets without records that a read has skipped: gaps, and batches emptied by compaction. A consumer advances only by receiving batches, so
+/// a read that finds no records returns one empty batch that leads past these offsets.
 /// </summary>
-/// <param name="from">Where the read begins.</param>
-/// <param name="endExclusive">Where it has to end.</param>
+/// <param name="from">The read's start offset.</param>
+/// <param name="endExclusive">The read's end offset.</param>
 internal struct EmptyRange(Offset from, Offset endExclusive)
 {
     private Offset _start;
     private Offset _end;
     private Term _term;
 
-    /// <summary>Notes an entry without records.</summary>
+    /// <summary>Tracks a skipped entry that has no records.</summary>
     public void Pass(Offset baseOffset, Offset endOffset, Term term)
     {
         var (start, end) = (Offset.Max(baseOffset, from), Offset.Min(endOffset, endExclusive));
         if (start < end) (_start, _end, _term) = (start, end, term);
     }
 
-    /// <summary>Records follow, for which there is no room now. The consumer waits for those: some clients take an empty batch badly.</summary>
+    /// <summary>
+    /// Clears the range when a batch follows. If that batch does not fit, the consumer waits, because some clients mishandle empty batches.
+    /// </summary>
     public void Forget() => _end = _start;
 
-    /// <summary>Ends a read. The batch stands for the last entry passed, whose term is right for its offsets (KIP-320).</summary>
+    /// <summary>
+    /// Completes a read. The empty batch covers only the last skipped entry, so that its leader epoch is correct for its offsets (KIP-320).
+    /// </summary>
     public readonly LogReadStatus Answer(BatchLease into, int bytesMax, bool atLeastOne)
     {
         if (into.Batches.Count > 0) return LogReadStatus.Hit;

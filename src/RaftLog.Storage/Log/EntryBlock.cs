@@ -7,7 +7,7 @@ public sealed class EntryBlock
 {
     private EntryBlock(List<(LogEntry Entry, ReadOnlyMemory<byte> Payload)> entries) => Entries = entries;
 
-    /// <summary>At least one entry. The payloads are beside the entries, and are not pooled.</summary>
+    /// <summary>At least one entry. Each payload is held separately from its entry, in unpooled memory.</summary>
     public IReadOnlyList<(LogEntry Entry, ReadOnlyMemory<byte> Payload)> Entries { get; }
 
     /// <summary>Encodes entries. The caller releases the result.</summary>

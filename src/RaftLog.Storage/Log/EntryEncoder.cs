@@ -5,16 +5,15 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Lays entries out for one write: headers and small payloads are copied back to back into a slab, large payloads go as they are. At
-/// below 16 KiB a copy is cheaper than another piece of a gathered write; above, the copy would cost more.
+/// Encodes entries for one vectored write. Headers and small payloads are copied into a slab, and large payloads are referenced. Below 16 KiB, a copy
+/// is cheaper than an extra iovec.
 /// </summary>
 /// <remarks>
-/// Its arrays are rented, and no larger than what there is to lay out: every flusher thread keeps one of a kind, and a thousand logs take
-/// turns on them. Not thread-safe.
+/// The arrays are rented and sized to the data, so thousands of logs share the few arrays that each flusher thread caches. Not thread-safe.
 /// </remarks>
 internal sealed class EntryEncoder : IDisposable
 {
-    /// <summary>The most zeros a write brings along.</summary>
+    /// <summary>The maximum number of zero bytes that one write preallocates.</summary>
     internal const int RoomBytesMax = 64 << 10;
 
     private const int BytesMax = 1 << 20;
@@ -31,27 +30,27 @@ internal sealed class EntryEncoder : IDisposable
     private int _used;
     private int _pieceStart;
 
-    /// <summary>One entry laid out.</summary>
+    /// <summary>One encoded entry.</summary>
     /// <param name="Header">Its header as written.</param>
     /// <param name="MaxTimestampMs">A batch's largest timestamp; -1 for other kinds.</param>
     internal readonly record struct Row(EntryHeader Header, long MaxTimestampMs);
 
-    /// <summary>What to write, back to back.</summary>
+    /// <summary>The buffers to write, in order.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Pieces => _layout;
 
-    /// <summary>The entries laid out; valid until the next call.</summary>
+    /// <summary>The encoded entries; valid until the next call.</summary>
     public ReadOnlySpan<Row> Rows => _rows.AsSpan(0, _rowCount);
 
     /// <summary>Sum of the entries' lengths.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Lays out entries from <paramref name="first"/> on, as many as make one good write.</summary>
+    /// <summary>Encodes as many entries as fit in one write, starting at <paramref name="first"/>.</summary>
     /// <param name="entries">The entries.</param>
-    /// <param name="first">The position of the first.</param>
-    /// <param name="syncedIndex">What the headers state as synced.</param>
-    /// <param name="chain">The chain value before the first.</param>
+    /// <param name="first">The list position of the first entry to encode.</param>
+    /// <param name="syncedIndex">The synced index to store in the headers.</param>
+    /// <param name="chain">The chained CRC before the first entry.</param>
     /// <param name="segmentSeed">The segment's seed.</param>
-    /// <returns>How many entries were laid out.</returns>
+    /// <returns>The number of entries encoded.</returns>
     public int Encode(List<LogEntry> entries, int first, LogIndex syncedIndex, uint chain, uint segmentSeed)
     {
         Clear();
@@ -73,10 +72,10 @@ internal sealed class EntryEncoder : IDisposable
         return count;
     }
 
-    /// <summary>Adds zeros behind the entries, to be written with them; at most <see cref="RoomBytesMax"/>.</summary>
+    /// <summary>Adds zeros after the entries to preallocate file space; at most <see cref="RoomBytesMax"/>.</summary>
     public void AddRoom(int bytes) => _layout.Add(Zeros.AsMemory(0, bytes));
 
-    /// <summary>Takes them away again.</summary>
+    /// <summary>Removes the zeros that <c>AddRoom</c> added.</summary>
     public void RemoveRoom() => _layout.RemoveLast();
 
     public void Dispose()
@@ -91,7 +90,7 @@ internal sealed class EntryEncoder : IDisposable
     private static int CopiedBytes(in LogEntry entry) =>
         EntryHeader.Length + (entry.PayloadLength < CopyBelowBytes ? entry.PayloadLength : 0);
 
-    /// <summary>How many entries make one good write, and what of them goes through the slab.</summary>
+    /// <summary>Returns the number of entries that fit in one write, and the slab size that they need.</summary>
     private static int Measure(List<LogEntry> entries, int first, out int slabBytes)
     {
         slabBytes = 0;
@@ -129,7 +128,7 @@ internal sealed class EntryEncoder : IDisposable
             _rows = ArrayPool<Row>.Shared.Rent(rows);
         }
 
-        // A header before and a payload between any two pieces, and the room behind them.
+        // Worst case: a header piece and a payload piece per entry, plus the preallocation.
         _layout.EnsureCapacity((2 * rows) + 2);
     }
 
@@ -174,7 +173,7 @@ internal sealed class EntryEncoder : IDisposable
 
         internal void Add(ReadOnlyMemory<byte> piece) => _pieces[Count++] = piece;
 
-        /// <summary>Lets go of the memory, too: a pooled array must not keep a payload's bytes alive.</summary>
+        /// <summary>Also clears the elements, so that the pooled array does not keep payloads alive.</summary>
         internal void Clear()
         {
             _pieces.AsSpan(0, Count).Clear();

@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Judges one batch or command of a segment that is rewritten. Each is asked about once, in the order of the log.</summary>
+/// <summary>Decides whether a segment rewrite keeps, replaces or drops a batch or command. Called once per entry, in log order.</summary>
 /// <param name="entry">The entry, without its payload.</param>
 /// <param name="payload">The payload's bytes, valid during the call only.</param>
 /// <param name="replacement">

@@ -18,16 +18,16 @@ namespace RaftLog.Storage.Log;
 ///  |                |                |                | span   |        |
 ///  +----------------+----------------+----------------+--------+--------+
 /// </code>
-/// The header CRC covers bytes 4 to 63 and is seeded with the previous entry's (the first of a segment with the segment header's
-/// seed), so no stale entry passes for a continuation. The check at byte 10 is a 16-bit fold of an unchained CRC-32C, seeded by the
-/// segment: it recognises an entry whose predecessor is unreadable, which recovery needs to tell a hole from corruption.
+/// The header CRC covers bytes 4 to 63. It is seeded with the previous header's CRC, or with the segment's seed for the first entry, so a stale entry
+/// cannot continue the chain. The check at byte 10 is a 16-bit fold of an unchained CRC-32C, seeded by the segment. It identifies an entry whose
+/// predecessor is unreadable, which recovery needs to distinguish a torn write from corruption.
 /// </remarks>
 internal readonly struct EntryHeader
 {
     public const int Length = 64;
     public const byte CurrentVersion = 1;
 
-    /// <summary>Where in the header the term is.</summary>
+    /// <summary>The byte position of the term in the header.</summary>
     public const int TermPosition = 60;
 
     public uint HeaderCrc { get; init; }
@@ -62,11 +62,11 @@ internal readonly struct EntryHeader
 
     public long EntryLength => (long)Length + PayloadLength;
 
-    /// <summary>Writes the header of <paramref name="entry"/>; returns its CRC, the seed of the next one.</summary>
+    /// <summary>Writes the header of <paramref name="entry"/>. Returns the header's CRC, which seeds the next header's CRC.</summary>
     public static uint Write(Span<byte> to, in LogEntry entry, LogIndex syncedIndex, uint chain, uint segmentSeed) =>
         Write(to, entry, entry.PayloadSpan, syncedIndex, chain, segmentSeed);
 
-    /// <summary>Likewise, for an entry whose payload lies elsewhere.</summary>
+    /// <summary>Writes the header of an entry whose payload is passed separately.</summary>
     public static uint Write(Span<byte> to, in LogEntry entry, ReadOnlySpan<byte> payload, LogIndex syncedIndex, uint chain, uint segmentSeed)
     {
         var payloadCrc = entry.Kind == EntryKind.Data ? BatchFields.Crc(payload) : Crc32C.Compute(payload);
@@ -88,7 +88,7 @@ internal readonly struct EntryHeader
     }
 
     /// <summary>
-    /// Reads the fields; nothing is believed until <see cref="IsChainedTo"/> or <see cref="PassesUnchainedCheck"/> says so.
+    /// Reads the fields, which are untrusted until <see cref="IsChainedTo"/> or <see cref="PassesUnchainedCheck"/> has validated them.
     /// </summary>
     public static EntryHeader Read(ReadOnlySpan<byte> from) => new()
     {
@@ -106,7 +106,7 @@ internal readonly struct EntryHeader
         Term = new Term(BinaryPrimitives.ReadInt32LittleEndian(from[TermPosition..])),
     };
 
-    /// <summary>True when the bytes are a header written right after the one whose CRC is <paramref name="chain"/>.</summary>
+    /// <summary>True if the bytes are a valid header whose predecessor's CRC is <paramref name="chain"/>.</summary>
     public static bool IsChainedTo(ReadOnlySpan<byte> header, uint chain) =>
         Crc32C.Append(chain, header[4..Length]) == BinaryPrimitives.ReadUInt32LittleEndian(header);
 
@@ -114,9 +114,9 @@ internal readonly struct EntryHeader
     public static bool PassesUnchainedCheck(ReadOnlySpan<byte> header, uint segmentSeed) =>
         UnchainedCheck(header, segmentSeed) == BinaryPrimitives.ReadUInt16LittleEndian(header[10..]);
 
-    /// <summary>What is wrong with the payload; null when it is the one the header speaks of.</summary>
+    /// <summary>Validates the payload against this header. Returns the error, or null if it matches.</summary>
     /// <param name="payload">Exactly the payload.</param>
-    /// <param name="checkCrc">False skips the CRC over the whole payload; the cross-check of a batch's head is always made.</param>
+    /// <param name="checkCrc">False skips the payload CRC. A batch's header fields are always cross-checked.</param>
     public string? PayloadProblem(ReadOnlySpan<byte> payload, bool checkCrc = true)
     {
         if (Kind != EntryKind.Data)

@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Consecutive entries with a reference to each payload, given back by <see cref="Dispose"/>. May be used again afterwards. Not
+/// Consecutive entries, with a reference to each payload. <see cref="Dispose"/> releases the references; the lease may then be reused. Not
 /// thread-safe.
 /// </summary>
 public sealed class EntryLease : IDisposable
@@ -16,7 +16,7 @@ public sealed class EntryLease : IDisposable
     /// <summary>Sum of the payloads' lengths.</summary>
     public long PayloadBytes { get; private set; }
 
-    /// <summary>Releases every payload and forgets the entries.</summary>
+    /// <summary>Releases every payload and clears the entries.</summary>
     public void Dispose()
     {
         foreach (var entry in _entries) entry.Payload?.Release();

@@ -1,14 +1,14 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>What becomes of an entry when its segment is rewritten.</summary>
+/// <summary>The action to take on an entry when its segment is rewritten.</summary>
 public enum EntryVerdict : byte
 {
-    /// <summary>It stays as it is.</summary>
+    /// <summary>The entry is kept unchanged.</summary>
     Keep,
 
-    /// <summary>It stays, with another payload.</summary>
+    /// <summary>The entry is kept with a new payload.</summary>
     Replace,
 
-    /// <summary>Its index and its offsets become part of a gap.</summary>
+    /// <summary>The entry is removed. Its index and offsets become part of a gap.</summary>
     Drop,
 }

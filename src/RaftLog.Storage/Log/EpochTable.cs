@@ -3,9 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Which term each index and offset belongs to: one row per term, derived from the entries. Immutable, so that any thread may
-/// hold one;
-/// a new term is rare.
+/// The leader epoch cache: maps indexes and offsets to terms, with one row per term, derived from the entries. Immutable and therefore thread-safe.
+/// Copying is cheap because new terms are rare.
 /// </summary>
 /// <remarks>
 /// Invariants: rows ascend strictly by term and by start index, and never descend by offset. The first row covers the log's
@@ -38,7 +37,7 @@ public sealed class EpochTable
         return rows.IsEmpty ? Empty : new EpochTable(rows.ToArray());
     }
 
-    /// <summary>The term of the batch that holds <paramref name="offset"/>; the last one at the log end.</summary>
+    /// <summary>The term of the batch that holds <paramref name="offset"/>. For the log end offset, the last term.</summary>
     public Term At(Offset offset)
     {
         var term = Term.Zero;
@@ -51,7 +50,7 @@ public sealed class EpochTable
         return term;
     }
 
-    /// <summary>The table with a row for <paramref name="term"/> added, or itself when that is the last term already.</summary>
+    /// <summary>Returns a table with a row added for <paramref name="term"/>, or this table if that is already the last term.</summary>
     public EpochTable With(Term term, LogIndex index, Offset offset)
     {
         Invariant.Check(term >= LastTerm);
@@ -67,7 +66,7 @@ public sealed class EpochTable
         return keep == _rows.Length ? this : new EpochTable(_rows[..keep]);
     }
 
-    /// <summary>The table without the terms that ended before <paramref name="boundary"/>; the one covering it stays.</summary>
+    /// <summary>The table without the terms that ended before <paramref name="boundary"/>. The term that covers the boundary is kept.</summary>
     public EpochTable TrimmedTo(LogIndex boundary)
     {
         var drop = 0;
@@ -97,7 +96,7 @@ public sealed class EpochTable
         return notAfter;
     }
 
-    /// <summary>Where <paramref name="term"/> ended, as OffsetForLeaderEpoch answers it (KIP-279).</summary>
+    /// <summary>Returns the end offset of <paramref name="term"/>, with OffsetForLeaderEpoch semantics (KIP-279).</summary>
     /// <param name="term">The epoch asked for.</param>
     /// <param name="logEndOffset">The end of the last epoch.</param>
     public EpochEnd EndOf(Term term, Offset logEndOffset)

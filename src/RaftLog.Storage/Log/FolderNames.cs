@@ -3,35 +3,35 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Makes the folders of one node's logs and their names durable. One sync of the root serves all folders that were made before it began: a topic
-/// with a thousand partitions costs a few, and not a thousand. Any thread.
+/// Creates a node's log folders durably. One fsync of the root covers all folders created before it began, so a topic with a thousand partitions
+/// needs only a few fsyncs. Thread-safe.
 /// </summary>
 public sealed class FolderNames(IDisk disk)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, long> _prepared = [];
 
-    // Held while the root is synced: who waits for it mostly finds that the sync was theirs too.
+    // Held during the fsync of the root. A waiting thread usually finds that this fsync also covered its folder.
     private readonly Lock _syncGate = new();
     private long _lastMade;
     private long _lastDurable;
 
-    /// <summary>Makes a new log's folder ahead of its first entry, so that its name becomes durable with those of others. Blocks.</summary>
-    /// <exception cref="DiskException">The disk refused; <see cref="Create"/> tries again.</exception>
+    /// <summary>Creates a new log's folder before its first append, so that one fsync can cover many folders. Blocks.</summary>
+    /// <exception cref="DiskException">An I/O error. <see cref="Create"/> retries.</exception>
     public void Prepare(string directory)
     {
         disk.CreateDirectory(directory);
         lock (_gate) _prepared[directory] = ++_lastMade;
     }
 
-    /// <summary>A folder is about to be renamed or deleted: it has to be made again before anything is written there.</summary>
+    /// <summary>Call before renaming or deleting a folder, so that it is recreated before the next write.</summary>
     public void Forget(string directory)
     {
         lock (_gate) _prepared.Remove(directory);
     }
 
-    /// <summary>Makes a folder, durably up to the root: a folder whose name was not synced can be lost like a file. Blocks.</summary>
-    /// <exception cref="DiskException">The disk refused.</exception>
+    /// <summary>Creates a folder and syncs its ancestors, because an unsynced directory entry can be lost in a crash. Blocks.</summary>
+    /// <exception cref="DiskException">An I/O error.</exception>
     internal void Create(string directory)
     {
         var made = Make(directory);

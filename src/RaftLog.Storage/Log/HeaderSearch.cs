@@ -6,14 +6,14 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Looks for entries behind one that does not read back. They cannot be checked against their chain, so each is recognised by everything else:
-/// version, kind, plausible coordinates, the 16-bit unchained check seeded by this very segment, and the payload's checksum.
+/// Searches for entries after a corrupt entry. The CRC chain is broken there, so an entry is recognised by its version, kind, plausible index and
+/// offset, 16-bit unchained check (seeded by this segment) and payload CRC.
 /// </summary>
 /// <param name="file">The segment.</param>
-/// <param name="bad">Where the bad entry begins, and the coordinates it should have.</param>
+/// <param name="bad">The corrupt entry's position, and its expected index and offset.</param>
 /// <param name="segmentSeed">The segment's seed.</param>
-/// <param name="start">Where to begin.</param>
-/// <param name="end">Where the entries end, in bytes from the start of the file.</param>
+/// <param name="start">The file position at which the search starts.</param>
+/// <param name="end">The file position at which the entries end.</param>
 internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSeed, long start, long end)
 {
     private const int ChunkBytes = 1 << 20;
@@ -23,14 +23,14 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
     private int _bufferLength = -1;
     private int _next;
 
-    /// <summary>The entry found, as a place to read on from.</summary>
+    /// <summary>The position of the found entry, from which reading can resume.</summary>
     public SparseRow Found { get; private set; }
 
-    /// <summary>Its term.</summary>
+    /// <summary>The found entry's term.</summary>
     public Term Term { get; private set; }
 
     /// <summary>Moves to the next entry; false when there is none.</summary>
-    /// <param name="syncedMin">Only entries count that were written when a sync had covered this index.</param>
+    /// <param name="syncedMin">Matches only entries whose header records a synced index of at least this value.</param>
     public bool MoveNext(LogIndex syncedMin)
     {
         while (TryFill())
@@ -50,7 +50,7 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
         return false;
     }
 
-    /// <summary>Reads on when too little is left to hold a header; the last bytes are looked at again as the beginning of one.</summary>
+    /// <summary>Refills the buffer when less than a header remains. The remaining bytes are read again, because they may start a header.</summary>
     private bool TryFill()
     {
         if (_bufferLength >= 0 && _next <= _bufferLength - EntryHeader.Length) return true;
@@ -63,7 +63,7 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
 
     private bool IsHeader(ReadOnlySpan<byte> bytes, LogIndex syncedMin)
     {
-        // The cheapest test first: hardly any bytes that are not a later header get past it.
+        // Cheapest test first: it rejects almost everything that is not a later header.
         var synced = BinaryPrimitives.ReadInt64LittleEndian(bytes[40..]);
         var index = BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]);
         if (synced < syncedMin.Value || synced >= index || index <= bad.Index.Value) return false;

@@ -6,9 +6,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The <c>.index</c> file of a segment (docs/internals/log-format.md, Index files): rows to start reading from, and what a scan of the
-/// covered part would find.
-/// Written whole under a temporary name and renamed, after the covered part was synced: so it also proves that this part was synced.
+/// A segment's <c>.index</c> file (docs/internals/log-format.md, Index files): a sparse index, and a summary of the part of the segment that it
+/// covers. The file is written under a temporary name and renamed after that part was synced, so it also proves that the part is durable.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -17,8 +16,7 @@ namespace RaftLog.Storage.Log;
 /// 68  chain                72  chain seed          76  rows                  80  epochs         84  configurations   88  last untimed
 /// 96  rows: index (8), offset (8), position (8), chain (4); epochs: term (4), index (8), offset (8); positions of configurations (8)
 /// </code>
-/// A row found by binary search is a hint until the entry at its position proves it; the whole body is checked when it is loaded
-/// whole.
+/// A row found by binary search is only a hint until the entry at its position validates it. The body CRC is checked only on a full load.
 /// </remarks>
 internal sealed record IndexFile
 {
@@ -31,7 +29,7 @@ internal sealed record IndexFile
 
     public required uint ChainSeed { get; init; }
 
-    /// <summary>The part of the segment the index speaks of: everything before this byte.</summary>
+    /// <summary>The length of the segment prefix that this index covers.</summary>
     public required long CoveredBytes { get; init; }
 
     public required LogIndex LastIndex { get; init; }
@@ -46,7 +44,7 @@ internal sealed record IndexFile
 
     public required long LastAppendTimeMs { get; init; }
 
-    /// <summary>The append time of the last batch without timestamps; -1 when there is none, or the file is of a release that did not say.</summary>
+    /// <summary>The append time of the last batch without timestamps; -1 if there is none, or the file predates this field.</summary>
     public long LastUntimedMs { get; init; } = -1;
 
     public required IReadOnlyList<SparseRow> Rows { get; init; }
@@ -54,7 +52,7 @@ internal sealed record IndexFile
     /// <summary>The terms that begin in the covered part.</summary>
     public required EpochTable Epochs { get; init; }
 
-    /// <summary>Where in the file the entries are that carry a configuration.</summary>
+    /// <summary>The positions of the configuration entries in the segment file.</summary>
     public required IReadOnlyList<long> ConfigurationPositions { get; init; }
 
     public byte[] Encode()
@@ -97,7 +95,7 @@ internal sealed record IndexFile
         return bytes;
     }
 
-    /// <summary>Reads the whole file; null when it is missing, wrong, or of another segment: it is only a hint.</summary>
+    /// <summary>Reads the whole file. The file is only a hint, so this returns null if it is missing, invalid or from another segment.</summary>
     public static IndexFile? TryLoad(IDisk disk, string path, LogIndex firstIndex, uint chainSeed)
     {
         if (WholeFile.TryRead(disk, path) is not { } bytes || bytes.Length < HeaderLength) return null;
@@ -134,7 +132,7 @@ internal sealed record IndexFile
         return index.MakesSense() ? index : null;
     }
 
-    /// <summary>The chain seed of the segment that the file is of, for a segment whose own header is lost; null when the file does not tell.</summary>
+    /// <summary>Reads the segment's chain seed, for use when the segment header is corrupt. Returns null if the file is missing or invalid.</summary>
     public static uint? TryReadChainSeed(IDisk disk, string path, LogIndex firstIndex)
     {
         if (WholeFile.TryRead(disk, path) is not { Length: >= HeaderLength } bytes) return null;
@@ -143,11 +141,10 @@ internal sealed record IndexFile
     }
 
     /// <summary>
-    /// Finds the last row not after an index (or an offset, when <paramref name="byOffset"/>) by binary search through the file,
-    /// a page
-    /// cache hit per step instead of megabytes in memory.
+    /// Finds the last row at or before an index (or an offset, if <paramref name="byOffset"/>). The binary search reads the file directly, which
+    /// costs one page cache hit per step instead of keeping indexes in memory.
     /// </summary>
-    /// <returns>False when the file is missing or of no use; true with null when the place lies before the first row.</returns>
+    /// <returns>False if the file is missing or invalid. True with a null row if the target precedes the first row.</returns>
     public static bool TryFindFloor(
         IDisk disk, string path, LogIndex firstIndex, uint chainSeed, long value, bool byOffset, out SparseRow? floor)
     {
@@ -178,8 +175,8 @@ internal sealed record IndexFile
     }
 
     /// <summary>
-    /// True when every place lies within the covered part, and the rows rise. Checksums tell what decayed, not what was written by a bug or
-    /// by somebody's hand, and the places are read from.
+    /// True if all positions are within the covered part and the rows ascend. Reads rely on these positions, and checksums detect bit rot but not
+    /// bugs or manual edits.
     /// </summary>
     private bool MakesSense()
     {

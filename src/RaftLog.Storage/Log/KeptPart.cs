@@ -3,19 +3,19 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Finds where a segment is to be cut, and what it holds before that.</summary>
-/// <remarks>What does not read back of the entries to keep is passed over, and stays in the file as it is.</remarks>
+/// <summary>Finds the file position for a truncation, and summarises the entries before it.</summary>
+/// <remarks>Corrupt entries in the retained part are skipped, and stay in the file unchanged.</remarks>
 internal sealed class KeptPart(SegmentFiles files, PayloadPool pool, LogOptions options)
 {
     private readonly DamageSurvey _survey = new(files, pool);
 
-    /// <summary>The part of a segment before an index: from the nearest row of the segment's index on, by the entries between.</summary>
+    /// <summary>Summarises the part of a segment before an index, by scanning from the nearest sparse index row.</summary>
     /// <param name="segment">The segment.</param>
     /// <param name="file">Its file.</param>
-    /// <param name="content">What it holds.</param>
-    /// <param name="from">The first index that goes.</param>
-    /// <param name="endOffset">The offset that goes with it.</param>
-    /// <exception cref="LogCorruptException">An entry is of a later format.</exception>
+    /// <param name="content">The summary of the whole segment.</param>
+    /// <param name="from">The first index to remove.</param>
+    /// <param name="endOffset">The log end offset after the truncation.</param>
+    /// <exception cref="LogCorruptException">An entry has a newer format.</exception>
     public SegmentContent Of(Segment segment, IDiskFile file, SegmentContent content, LogIndex from, Offset endOffset)
     {
         var kept = content.UpTo(content.Index.Floor(from - 1, segment.Start), segment);
@@ -38,8 +38,8 @@ internal sealed class KeptPart(SegmentFiles files, PayloadPool pool, LogOptions 
     }
 
     /// <summary>
-    /// Where an entry goes when nobody knows where those before it end: behind all that does not read back, and never where that begins, since the entry
-    /// would pass for the first of them.
+    /// Returns the append position for a truncation inside a corrupt range. The position is after the whole range. It is never the range's start,
+    /// where the new entry would be mistaken for the first corrupt entry.
     /// </summary>
     private static SparseRow BehindHole(LogIndex index, Offset offset, SegmentContent before, in SparseRow behind) =>
         new(index, offset, Math.Max(behind.Position, before.Bytes + EntryHeader.Length), behind.Chain);

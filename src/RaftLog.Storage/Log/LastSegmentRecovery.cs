@@ -5,42 +5,42 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Reads the last segment of a log to its end, and cuts off what was never synced whole. What had been synced and does not read back is damage, or is
-/// passed over (docs/internals/log-format.md, Torn tail or corruption).
+/// Scans a log's last segment and truncates a torn tail. A bad entry that had been synced is corruption, which either fails recovery or is skipped
+/// (docs/internals/log-format.md, Torn tail or corruption).
 /// </summary>
 internal sealed class LastSegmentRecovery(
     SegmentFiles files, Segment segment, LogOptions options, LogCheckpoint? checkpoint, PayloadPool pool, DamageTolerance tolerance)
 {
-    // How far the log is known to have been synced.
+    // The point up to which the log is known to have been synced.
     private LogCheckpoint? _promised = checkpoint;
 
-    // Which terms begin where, by an index that covers more than there is.
+    // The term starts from an index file that covers more bytes than the segment has.
     private EpochTable _terms = EpochTable.Empty;
 
-    /// <summary>The disk refused this log something in this very process, and may have refused the mark that says so too.</summary>
+    /// <summary>True if this log had an I/O error earlier in this process. Writing the failed-fsync marker may have failed too.</summary>
     public bool HasFailed { get; init; }
 
-    /// <summary>What the segment holds.</summary>
+    /// <summary>The summary of the segment's entries.</summary>
     public SegmentContent Content { get; private set; } = new(segment);
 
-    /// <summary>Bytes cut off that were more than room for entries.</summary>
+    /// <summary>The size of the truncated torn tail; 0 if only preallocated zeros were removed.</summary>
     public long BytesCut { get; private set; }
 
-    /// <summary>Why the log is refused; null when it is not.</summary>
+    /// <summary>The corruption that prevents using the log; null if none.</summary>
     public LogDamage? Damage { get; private set; }
 
-    /// <summary>What was passed over, in order.</summary>
+    /// <summary>The skipped corrupt ranges, in log order.</summary>
     public List<LogDamage> PassedOver { get; } = [];
 
-    /// <summary>Where the log had ended, when that is lost; null when its end is there.</summary>
+    /// <summary>The log's former end, if the tail is lost and the log continues after it; otherwise null.</summary>
     public LogCheckpoint? LostEnd { get; private set; }
 
-    /// <summary>True when the log ends before its lost end.</summary>
+    /// <summary>True if a lost tail was truncated.</summary>
     public bool HasGivenUpEnd { get; private set; }
 
     private IDisk Disk => files.Disk;
 
-    /// <summary>Scans the file; false when the log is damaged.</summary>
+    /// <summary>Scans the file. Returns false on corruption that is not tolerated.</summary>
     public bool Run(IDiskFile file)
     {
         var path = files.LogPath(segment);
@@ -65,12 +65,12 @@ internal sealed class LastSegmentRecovery(
 
         if (tolerance != DamageTolerance.None && _promised?.SyncedIndex > Content.LastIndex && !LoseEnd("the log ends here")) return false;
 
-        // What cannot be read may still be of use to somebody, so it stays where the log goes on behind it.
+        // If the log continues after a lost tail, keep the corrupt bytes: they may still be useful for data recovery.
         var end = LostEnd is null ? Content.Bytes : length;
         if (HasGivenUpEnd) ForgetIndex();
         if (length > end) file.SetLength(end);
 
-        // What a kill left in the page cache reads back, but may not be on disk yet; from here on it counts as synced.
+        // After a process crash, readable data may exist only in the page cache. Sync it, because it counts as durable from here on.
         var hasSyncFailed = HasFailed || FailedSync.IsMarked(Disk, path);
         if (hasSyncFailed) FailedSync.WriteAgain(file, end);
         if (!isKnownSynced || hasSyncFailed) FailedSync.Sync(Disk, path, file);
@@ -82,7 +82,7 @@ internal sealed class LastSegmentRecovery(
         return true;
     }
 
-    /// <summary>The index covers more than there is: it only says where the segment had ended.</summary>
+    /// <summary>Handles an index file that covers more bytes than the segment has. Only its end position and its terms are used.</summary>
     private bool ForgetHints(long length)
     {
         if (tolerance == DamageTolerance.None)
@@ -98,19 +98,19 @@ internal sealed class LastSegmentRecovery(
         return true;
     }
 
-    /// <summary>True when nothing shows that the entry the scan stopped at had ever been synced.</summary>
+    /// <summary>True if there is no evidence that the bad entry was ever synced.</summary>
     private bool IsTorn(IDiskFile file, SegmentReader reader, long length)
     {
-        var bad = Content.End; // the scan notes every sound entry, so this is where it stopped
+        var bad = Content.End; // the scan stopped after the last intact entry
         if (reader.IsUnsupported) return Damaged(DamageKind.UnsupportedFormat, bad.Position, bad.Index, reader.Problem);
         if (_promised is { } promise && promise.SyncedIndex >= bad.Index)
             return Damaged(DamageKind.BadEntry, bad.Position, bad.Index, reader.Problem + "; the checkpoint says that it had been synced");
 
-        // Room for entries that never came.
+        // Unused preallocated space.
         var isBlank = TornTailScan.IsBlank(file, bad.Position, length);
         var proof = isBlank ? null : TornTailScan.FindProof(file, bad, Content.LastTerm, segment.ChainSeed, length);
 
-        // What a disk does not give back reads as zeros here, which say nothing.
+        // Unreadable blocks also appear as zeros, so zeros prove nothing after an I/O error.
         if (proof is null && reader.HasUnreadable) return IsUnreadable(bad);
         if (isBlank) return true;
         BytesCut = length - bad.Position;
@@ -120,17 +120,17 @@ internal sealed class LastSegmentRecovery(
             $"{reader.Problem}; the entry at byte {proof} states that it had been synced");
     }
 
-    /// <summary>Goes on behind an entry that had been synced and does not read back; false when that is not allowed, or nothing is behind.</summary>
+    /// <summary>Skips a corrupt entry, or handles a lost tail if no intact entry follows. Returns false if that is not tolerated.</summary>
     private bool PassOver(IDiskFile file, SegmentReader reader, long length)
     {
         if (tolerance == DamageTolerance.None || reader.IsUnsupported || Damage is { Kind: DamageKind.UnreadableEnd }) return false;
         var bad = Content.End;
         var behind = reader.HasEntry ? reader.Following : SoundEntrySearch.Find(file, pool, bad, segment.ChainSeed, length, known: null);
 
-        // A disk that gives nothing back may do so after a while. By then others must not have got the same offsets.
+        // The I/O error may be transient. The unreadable entries' offsets must not be reassigned in the meantime.
         if (behind is null && reader.HasUnreadable && tolerance == DamageTolerance.GoesOnBehindEnd) return IsUnreadable(bad);
         if (behind is not { } next) return LoseEnd(reader.Problem);
-        PassedOver.Add(Damage! with // set by whoever found it
+        PassedOver.Add(Damage! with // set by IsTorn
         {
             NextIndex = next.Index,
             Offset = bad.Offset,
@@ -177,7 +177,7 @@ internal sealed class LastSegmentRecovery(
         return true;
     }
 
-    /// <summary>It vouches for what is about to be cut off, so it goes first, durably.</summary>
+    /// <summary>Durably deletes the index files before the truncation, because they claim that the truncated entries were synced.</summary>
     private void ForgetIndex()
     {
         Disk.DeleteFile(files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix));

@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>The options a log runs by, which a topic's altered configuration replaces as a whole. Read by any thread.</summary>
+/// <summary>Holds a log's current options, which are replaced atomically when the topic's configuration changes. Thread-safe.</summary>
 internal sealed class LiveOptions(LogOptions initial)
 {
     private LogOptions _current = initial;

@@ -2,27 +2,27 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Where a log is damaged and how that is known; for the operator, and for the refill from peers.</summary>
-/// <param name="Kind">The kind of damage.</param>
+/// <summary>Describes corruption in a log, for the operator and for the refill from peers.</summary>
+/// <param name="Kind">The kind of corruption.</param>
 /// <param name="Path">The file concerned.</param>
-/// <param name="Position">The byte in the file where it begins.</param>
+/// <param name="Position">The file position at which the corruption starts.</param>
 /// <param name="Index">The first index that cannot be trusted.</param>
-/// <param name="Problem">One sentence.</param>
+/// <param name="Problem">A one-sentence description.</param>
 public sealed record LogDamage(DamageKind Kind, string Path, long Position, LogIndex Index, string Problem)
 {
-    /// <summary>The first index behind it that reads back; 0 when nobody has looked.</summary>
+    /// <summary>The first intact index after the corruption; 0 if the extent is unknown.</summary>
     public LogIndex NextIndex { get; init; }
 
     /// <summary>The first offset whose record cannot be read.</summary>
     public Offset Offset { get; init; }
 
-    /// <summary>The offset behind the last such record; equal to <see cref="Offset"/> when no record is concerned, or nobody has looked.</summary>
+    /// <summary>The offset after the last unreadable record. Equals <see cref="Offset"/> if no record is affected or the extent is unknown.</summary>
     public Offset EndOffset { get; init; }
 
-    /// <summary>True when a change of the group's members may be among what does not read back.</summary>
+    /// <summary>True if the corrupt range may contain a Raft configuration change.</summary>
     public bool MayHideConfiguration { get; init; }
 
-    /// <summary>True when records cannot be read because of it.</summary>
+    /// <summary>True if the corrupt range contains records.</summary>
     public bool HidesRecords => EndOffset > Offset;
 
     /// <inheritdoc/>

@@ -2,20 +2,20 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>One thing the pump has decided and the flusher has to make true on disk, in order.</summary>
+/// <summary>A log change that the pump has queued and that the flusher applies to disk, in order.</summary>
 internal abstract class LogOperation
 {
-    /// <summary>The last index of the log once this has been carried out.</summary>
+    /// <summary>The log's last index after this operation.</summary>
     public abstract LogIndex LastIndexAfter { get; }
 
-    /// <summary>Gives back what the operation holds; it will not be carried out.</summary>
+    /// <summary>Releases the resources of an operation that will not run.</summary>
     public virtual void Discard()
     {
     }
 }
 
 /// <summary>Entries to write, with a reference to each payload.</summary>
-/// <param name="capacity">How many are expected.</param>
+/// <param name="capacity">The expected number of entries.</param>
 internal sealed class AppendOperation(int capacity) : LogOperation
 {
     private readonly List<LogEntry> _entries = new(capacity);
@@ -37,14 +37,14 @@ internal sealed class AppendOperation(int capacity) : LogOperation
         Bytes += EntryHeader.Length + entry.PayloadLength;
     }
 
-    /// <summary>Lets go of the first <paramref name="count"/> entries, which have been written.</summary>
+    /// <summary>Releases the first <paramref name="count"/> entries, which have been written.</summary>
     public void RemoveFirst(int count)
     {
         for (var i = 0; i < count; i++) Release(_entries[i]);
         _entries.RemoveRange(0, count);
     }
 
-    /// <summary>Lets go of the entries from <paramref name="index"/> on, which have been truncated before they were written.</summary>
+    /// <summary>Releases the entries at and after <paramref name="index"/>, which were truncated before being written.</summary>
     public void RemoveFrom(LogIndex index)
     {
         while (_entries.Count > 0 && _entries[^1].Index >= index)
@@ -64,21 +64,21 @@ internal sealed class AppendOperation(int capacity) : LogOperation
     }
 }
 
-/// <summary>Remove the entries from an index on.</summary>
+/// <summary>Removes the entries at and after an index.</summary>
 internal sealed class TruncateOperation(LogIndex from, Offset endOffset, Segment active) : LogOperation
 {
     public LogIndex From { get; } = from;
 
-    /// <summary>The offset the log ends at afterwards, as the pump believes; the file must agree.</summary>
+    /// <summary>The log end offset that the pump expects after the truncation. The file must agree.</summary>
     public Offset EndOffset { get; } = endOffset;
 
-    /// <summary>The segment that becomes, or stays, the last.</summary>
+    /// <summary>The active segment after the truncation.</summary>
     public Segment Active { get; } = active;
 
     public override LogIndex LastIndexAfter => From - 1;
 }
 
-/// <summary>Seal the active segment and start another, behind a snapshot where there is one.</summary>
+/// <summary>Seals the active segment and starts a new segment, optionally with a snapshot.</summary>
 internal sealed class RollOperation(Segment next, LogSnapshot? snapshot) : LogOperation
 {
     public Segment Next { get; } = next;
@@ -88,7 +88,7 @@ internal sealed class RollOperation(Segment next, LogSnapshot? snapshot) : LogOp
     public override LogIndex LastIndexAfter => Next.FirstIndex - 1;
 }
 
-/// <summary>Discard everything and start again behind a snapshot, or from nothing.</summary>
+/// <summary>Discards the whole log and restarts it after a snapshot, or empty.</summary>
 internal sealed class ResetOperation(Segment next, LogSnapshot snapshot) : LogOperation
 {
     public Segment Next { get; } = next;

@@ -1,17 +1,17 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>What a read found.</summary>
+/// <summary>The result of a log read.</summary>
 public enum LogReadStatus : byte
 {
     /// <summary>At least one batch or entry was added to the lease.</summary>
     Hit,
 
-    /// <summary>There is nothing in the range, or nothing that fits the bound on bytes.</summary>
+    /// <summary>The range is empty, or nothing fits within the byte limit.</summary>
     Empty,
 
-    /// <summary>The range begins before what memory holds; a read from disk, which blocks, will answer.</summary>
+    /// <summary>The range starts before the tail cache, so a blocking disk read is needed.</summary>
     NotInMemory,
 
-    /// <summary>The range begins before the log does.</summary>
+    /// <summary>The range starts before the log start.</summary>
     BelowStart,
 }

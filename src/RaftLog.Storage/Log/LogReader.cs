@@ -4,8 +4,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Reads from the segment files, on any thread, beside the pump and the flusher. A read works on what the log was when it began; when
-/// bytes were replaced under it (a truncation, a reset, a trim, a swap), it notices and begins again.
+/// Reads the segment files on any thread, concurrently with the pump and the flusher. A read uses a view of the log taken at its start. If a
+/// truncation, reset, trim or swap invalidates that view, the read restarts.
 /// </summary>
 internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions options, PayloadPool pool)
 {
@@ -16,16 +16,16 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     private readonly SegmentLookup _lookup = new(state, files, options, pool);
     private readonly DamageSurvey _survey = new(files, pool);
 
-    /// <summary>Where the last scan stopped. The rows of a large segment's index are further apart than a scan goes at a time.</summary>
+    /// <summary>The position at which the last scan stopped. Cached because a large segment's index rows are more than one scan step apart.</summary>
     private (long Rewrites, SparseRow Row) _scanned;
 
-    /// <summary>What to do with an entry met on the way, or with a place where entries do not read back.</summary>
-    /// <param name="reader">Stands at the entry.</param>
-    /// <param name="damage">What does not read back; null for an entry.</param>
-    /// <returns>False to stop before it.</returns>
+    /// <summary>Called for each entry and each corrupt range.</summary>
+    /// <param name="reader">Positioned at the entry.</param>
+    /// <param name="damage">The corrupt range; null for an intact entry.</param>
+    /// <returns>False to stop before this entry or range.</returns>
     private delegate bool Visit(SegmentReader reader, LogDamage? damage);
 
-    /// <summary>True to read the intact entries of a log that is refused as a whole.</summary>
+    /// <summary>True to read intact entries even if the whole log is marked corrupt.</summary>
     public bool ReadsRefusedLog { get; init; }
 
     /// <summary>See <see cref="PartitionLog.Read"/>.</summary>
@@ -73,7 +73,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
     }
 
-    /// <summary>See <see cref="PartitionLog.ReadEntries"/>: the part on disk.</summary>
+    /// <summary>The disk part of <see cref="PartitionLog.ReadEntries"/>.</summary>
     public LogReadStatus ReadEntries(LogIndex from, LogIndex last, long bytesMax, EntryLease into)
     {
         Invariant.Check(into.Entries.Count == 0);
@@ -105,11 +105,11 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
     }
 
-    /// <summary>Visits the entries on disk from <paramref name="from"/> on; returns the index after the last one visited.</summary>
+    /// <summary>Visits the entries on disk, starting at <paramref name="from"/>. Returns the index after the last visited entry.</summary>
     /// <param name="from">The first index wanted.</param>
     /// <param name="last">The last index wanted.</param>
-    /// <param name="visitor">Sees each entry.</param>
-    /// <param name="damageMet">Told what is passed over because it does not read back; null to refuse that.</param>
+    /// <param name="visitor">Called for each entry.</param>
+    /// <param name="damageMet">Called for each skipped corrupt range. If null, corruption throws.</param>
     public LogIndex Replay(LogIndex from, LogIndex last, EntryVisitor visitor, Action<LogDamage>? damageMet)
     {
         var next = from;
@@ -186,7 +186,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             if (first == view.Segments.Length) return null;
             var finished = TryWalk(view, segment => _lookup.FloorTime(segment, timestampMs), first, SmallestReadBytes, (reader, damage) =>
             {
-                // Whoever looks for a time is told of the next record that can be read.
+                // A timestamp lookup skips corruption and returns the next readable batch.
                 if (damage is not null) return true;
                 var header = reader.Header;
                 if (header.Kind != EntryKind.Data) return true;
@@ -234,8 +234,8 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
     }
 
-    /// <summary>Visits entries in order, from a place in one segment on through the following ones.</summary>
-    /// <returns>False when the log was rewritten meanwhile, or an index was wrong: what was visited is void.</returns>
+    /// <summary>Visits entries in order, starting at a position in one segment and continuing through later segments.</summary>
+    /// <returns>False if the log changed or an index was wrong. The caller must discard the results and retry.</returns>
     private bool TryWalk(in View view, Func<Segment, SparseRow> place, int firstSegment, int bufferBytes, Visit visit)
     {
         for (var i = firstSegment; i < view.Segments.Length; i++)
@@ -258,7 +258,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         return !HasChanged(view);
     }
 
-    /// <summary>Opens a segment at a place; nothing when it has gone since the read began.</summary>
+    /// <summary>Opens a segment and finds the start position. The file is null if the segment was removed during the read.</summary>
     private (SharedFile? File, SparseRow Start) Enter(in View view, Segment segment, Func<Segment, SparseRow> place)
     {
         try
@@ -274,7 +274,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
     }
 
-    /// <summary>Visits the entries of one segment from a place on, and the places among them where none read back.</summary>
+    /// <summary>Visits one segment's entries and corrupt ranges, starting at the given position.</summary>
     private WalkOutcome WalkSegment(in View view, Segment segment, IDiskFile file, SparseRow start, int bufferBytes, Visit visit)
     {
         var isHint = start != segment.Start;
@@ -294,7 +294,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
     }
 
-    /// <summary>Visits entries until the end of the segment or a bad one; false when the visitor has enough, or nothing more is on disk.</summary>
+    /// <summary>Visits entries up to the segment's end or a corrupt entry. Returns false if the visitor stops or the written data ends.</summary>
     private bool VisitSound(in View view, Segment segment, SegmentReader reader, Visit visit)
     {
         try
@@ -320,7 +320,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
     }
 
-    /// <summary>Where a segment ends, and a place in it behind the one a reader stands at.</summary>
+    /// <summary>Returns the segment's end and, after a corrupt header, the next index row beyond the reader's position.</summary>
     private (SparseRow? End, SparseRow? Known) EndOf(Segment segment, SegmentReader reader)
     {
         SparseRow? end;
@@ -328,7 +328,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         return (end, end is not null && reader.Problem.Length > 0 && !reader.HasEntry ? _lookup.Ceiling(segment, reader.NextIndex) : null);
     }
 
-    /// <summary>True when what a read relied on has been replaced or has gone.</summary>
+    /// <summary>True if the view is stale because data was replaced or trimmed.</summary>
     private bool HasChanged(in View view)
     {
         lock (state.Gate) return state.Rewrites != view.Rewrites || state.FirstIndex != view.FirstIndex;
@@ -340,16 +340,16 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
 
     private enum WalkOutcome : byte
     {
-        /// <summary>The next segment comes.</summary>
+        /// <summary>Continue with the next segment.</summary>
         End,
 
-        /// <summary>The visitor has enough, or nothing more is on disk.</summary>
+        /// <summary>The visitor stopped, or the written data ended.</summary>
         Stopped,
 
         /// <summary>The segment was rewritten, or its index was wrong: begin again.</summary>
         Void,
     }
 
-    /// <summary>Leaves a visit when the payload does not read back; never seen outside.</summary>
+    /// <summary>Aborts a visit when the payload is corrupt. Never escapes this class.</summary>
     private sealed class BadEntryFoundException : Exception;
 }

@@ -7,14 +7,14 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Opens a log's folder after a clean stop, a kill or a power cut: finishes or undoes what was under way, checks what can be checked
-/// without reading sealed segments, scans the end of the last one, and says what it found (docs/internals/log-format.md, Order of changes).
+/// Recovers a log's folder after a clean shutdown, a crash or a power failure. Completes or undoes interrupted operations, validates sealed segments
+/// without reading their entries where possible, and scans the tail of the last segment (docs/internals/log-format.md, Order of changes).
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The open file is handed over with what was found, or closed at the end of Run.")]
 internal sealed class LogRecovery(
     SegmentFiles files, RaftGroupId group, LogOptions options, LogCheckpoint? checkpoint, PayloadPool pool)
 {
-    /// <summary>A leader's first entries, before it takes any that has a time: one for each of its terms.</summary>
+    /// <summary>The number of entries to search for an append time. A log may start with one untimed entry for each leader term.</summary>
     private const int UntimedEntriesMax = 16;
 
     private readonly List<Segment> _segments = [];
@@ -30,31 +30,31 @@ internal sealed class LogRecovery(
     private bool _hasGivenUpEnd;
     private long _bytesCut;
 
-    /// <summary>The disk has failed this log in this very process, and may also have refused the mark that records it.</summary>
+    /// <summary>True if this log had an I/O error earlier in this process. Writing the failed-fsync marker may have failed too.</summary>
     public bool HasFailed { get; init; }
 
-    /// <summary>What is passed over instead of refusing the log.</summary>
+    /// <summary>The corruption that recovery skips instead of rejecting the log.</summary>
     public DamageTolerance Tolerance { get; init; }
 
     private IDisk Disk => files.Disk;
 
-    /// <summary>What a log needs to continue. Null content means a log that was never written.</summary>
+    /// <summary>The recovered state of a log. The content is null if the log was never written.</summary>
     public readonly record struct Found(
         List<Segment> Segments, SegmentContent? Content, SharedFile? Active, EpochTable Epochs, List<ConfigurationEntry> Configurations,
         LogSnapshot? LatestSnapshot, LogDamage? Damage, long BytesCut)
     {
-        /// <summary>What was passed over.</summary>
+        /// <summary>The skipped corrupt ranges.</summary>
         public required IReadOnlyList<LogDamage> PassedOver { get; init; }
 
-        /// <summary>True when the log ends before where it had ended.</summary>
+        /// <summary>True if a lost tail was truncated.</summary>
         public required bool HasGivenUpEnd { get; init; }
 
-        /// <summary>True when a change of the members may be among that.</summary>
+        /// <summary>True if corruption may hide the latest Raft configuration.</summary>
         public required bool MayLackConfiguration { get; init; }
     }
 
-    /// <summary>Looks at everything; damage is part of the answer, only a failing disk throws.</summary>
-    /// <exception cref="StorageFailedException">The disk refused to answer.</exception>
+    /// <summary>Runs recovery. Corruption is reported in the result; only I/O errors throw.</summary>
+    /// <exception cref="StorageFailedException">An I/O error.</exception>
     public Found Run()
     {
         try
@@ -91,7 +91,7 @@ internal sealed class LogRecovery(
         return false;
     }
 
-    /// <summary>A change of the members may be anywhere that was not read, and counts unless a later one was.</summary>
+    /// <summary>True if an unreadable range may hold a configuration entry, and no later configuration was read.</summary>
     private bool MayLackConfiguration()
     {
         if (_damage is { Kind: DamageKind.UnreadableEnd }) return true;
@@ -104,7 +104,7 @@ internal sealed class LogRecovery(
         return end > LogIndex.Zero && (_configurations.Count == 0 || _configurations[^1].Index < end);
     }
 
-    /// <summary>Goes on in spite of damage, when that is allowed.</summary>
+    /// <summary>Records corruption. Returns true if the tolerance allows recovery to continue.</summary>
     private bool PassOver(LogDamage damage)
     {
         if (Tolerance == DamageTolerance.None)
@@ -117,7 +117,7 @@ internal sealed class LogRecovery(
         return true;
     }
 
-    /// <summary>A decided reset is finished whatever else is in the folder.</summary>
+    /// <summary>Completes an interrupted reset, regardless of the other files in the folder.</summary>
     private bool FinishReset()
     {
         foreach (var name in Disk.ListFiles(files.Directory))
@@ -133,7 +133,7 @@ internal sealed class LogRecovery(
         return true;
     }
 
-    /// <summary>A decided swap is finished first: it says which segments count.</summary>
+    /// <summary>Lists the segments. First completes any interrupted swap, which determines the valid segments.</summary>
     private bool ListSegments()
     {
         _damage = SegmentSwap.Recover(files, group);
@@ -173,15 +173,15 @@ internal sealed class LogRecovery(
             var chainSeed = header?.ChainSeed ?? 0;
             if (header is null)
             {
-                // A header is durable before the first entry is written: without entries, the segment never came into use, unless entries in
-                // it are known to have been synced.
+                // A header is durable before the first entry is written. So a last segment with a bad header and no entries was never used, unless
+                // the checkpoint shows that it had synced entries.
                 var unused = kind == DamageKind.BadSegmentHeader && i == _segments.Count - 1 && file.Length <= SegmentHeader.Length
                     && !(checkpoint?.SyncedIndex >= first);
                 if (unused) return Undo(i);
                 var damage = new LogDamage(kind, path, 0, first, problem);
                 if (kind == DamageKind.BadSegmentHeader && Tolerance != DamageTolerance.None) header = MakeUpHeader(i, file, out chainSeed);
 
-                // Without it nothing behind it is read either, and the disk may give both back.
+                // The segment cannot be read without its header. An I/O error is reported separately, because it may be transient.
                 if (header is null) return Damaged(isWhole ? kind : DamageKind.UnreadableEnd, path, 0, first, problem);
                 _passedOver.Add(damage);
             }
@@ -209,8 +209,8 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>
-    /// What a damaged header said, as far as the segment's first entry, its index, its snapshot and its neighbours tell; null when nobody knows where it
-    /// begins.
+    /// Reconstructs a corrupt segment header from the segment's first entry, index file, snapshot and neighbours. Returns null if the base offset
+    /// cannot be determined.
     /// </summary>
     private SegmentHeader? MakeUpHeader(int position, IDiskFile file, out uint chainSeed)
     {
@@ -222,7 +222,7 @@ internal sealed class LogRecovery(
         chainSeed = Crc32C.SeedOf(entry.HeaderCrc, bytes[4..]);
         var isSound = isRead && entry.Version == EntryHeader.CurrentVersion && entry.Index == first && EntryHeader.PassesUnchainedCheck(bytes, chainSeed);
 
-        // One that fits whatever is there would have it read as an entry.
+        // A seed derived from a corrupt entry would make that entry pass its CRC check.
         if (!isSound) chainSeed = IndexFile.TryReadChainSeed(Disk, files.PathOf(first, SegmentNames.IndexSuffix), first) ?? 0;
         var before = position > 0 && SegmentScan.LoadHints(files, _segments[position - 1]) is { } hints && hints.LastIndex + 1 == first ? hints : null;
         var baseOffset = isSound ? entry.BaseOffset : first.Value == 1 ? Offset.Zero : snapshot?.EndOffset ?? before?.EndOffset ?? OffsetBehind(position);
@@ -239,7 +239,7 @@ internal sealed class LogRecovery(
         };
     }
 
-    /// <summary>The offset that follows a segment of which nothing can be read, which then passes for where it begins; null when nobody knows.</summary>
+    /// <summary>Returns the end offset of a completely unreadable segment, to be used as its base offset; null if unknown.</summary>
     private Offset? OffsetBehind(int position)
     {
         if (position + 1 == _segments.Count)
@@ -249,8 +249,8 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>
-    /// The age of a log's first segment, which is made before any time is known, by its first entry that has one; 0 when that cannot be told, and
-    /// it counts from the next.
+    /// Returns the first append time in a segment, as the creation time of a log's first segment, whose header has none. Returns 0 if no time is
+    /// found; the segment's age then counts from the next append.
     /// </summary>
     private static long FirstAppendTime(IDiskFile file, uint segmentSeed)
     {
@@ -277,8 +277,8 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>
-    /// A log starts at a snapshot. What stands before the first one and was begun without is left of a trim, which had a sound snapshot to start from.
-    /// Without that, a segment was lost, and the others stay for whoever can bring it back.
+    /// Completes an interrupted trim. A log starts at a snapshot, so leading segments without a snapshot are leftovers, provided that the first
+    /// snapshot is intact. Otherwise a segment was lost, and the remaining segments are kept so that the log can be restored.
     /// </summary>
     private bool FinishTrim()
     {
@@ -295,7 +295,7 @@ internal sealed class LogRecovery(
         return true;
     }
 
-    /// <summary>Each segment states what the one before it held when it was sealed, and that had been synced.</summary>
+    /// <summary>Checks each sealed segment against the next segment's header, which records the sealed segment's synced state.</summary>
     private bool CheckNeighbours()
     {
         for (var i = 1; i < _segments.Count; i++)
@@ -308,7 +308,7 @@ internal sealed class LogRecovery(
                 continue;
             }
 
-            // A rewritten segment speaks for itself: the next header describes a file that was replaced, unless it was begun later.
+            // A rewritten segment records its own length. The next header describes the replaced file, unless it was created after the rewrite.
             var bytes = _headers[i - 1].Rewrite is { } mark && mark.NextIndex == next.FirstIndex ? mark.Bytes : next.PreviousBytes;
             if (bytes != sealedSegment.WrittenBytes && next.PreviousBytes != sealedSegment.WrittenBytes)
             {
@@ -333,8 +333,8 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>
-    /// What the next segment's header said of the times in a segment, by its index files or its entries: without them a look-up by time would pass it over,
-    /// and retention would keep it for ever.
+    /// Loads a segment's timestamps from its index files or entries, when the next segment's header cannot supply them. Without timestamps, time
+    /// lookups would skip the segment and retention would never delete it.
     /// </summary>
     private void NoteTimes(Segment segment, SegmentHeader next)
     {
@@ -350,7 +350,7 @@ internal sealed class LogRecovery(
         segment.TakeTimes(content);
     }
 
-    /// <summary>The first segment needs the snapshot it starts from; of the others the newest readable one saves work.</summary>
+    /// <summary>Reads the first segment's snapshot, which is required, and the newest readable snapshot, which shortens the replay.</summary>
     private bool ReadSnapshots()
     {
         for (var i = _segments.Count - 1; i >= 0; i--)
@@ -374,7 +374,7 @@ internal sealed class LogRecovery(
         return true;
     }
 
-    /// <summary>The snapshot a segment starts from; null when it cannot be read, or does not fit.</summary>
+    /// <summary>Reads the snapshot that a segment starts from. Returns null if it is unreadable or does not match the segment.</summary>
     private LogSnapshot? ReadSnapshotOf(Segment segment, out string problem)
     {
         if (ReadSnapshot(files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix), segment.FirstIndex, out problem) is not { } snapshot) return null;
@@ -397,7 +397,7 @@ internal sealed class LogRecovery(
         return snapshot;
     }
 
-    /// <summary>Whatever belongs to no segment is left over from a crash between two steps.</summary>
+    /// <summary>Deletes temporary and orphaned files left by a crash.</summary>
     private void DeleteStrays()
     {
         var deleted = false;
@@ -415,15 +415,13 @@ internal sealed class LogRecovery(
             deleted = true;
         }
 
-        // A kill may have come between a new name and the sync of its folder. The checkpoint vouches for the names it knows: after a
-        // clean stop, thousands of logs open without a flush.
+        // The process may have crashed between creating a file and syncing the folder. The checkpoint proves that its segment's name is durable, so
+        // after a clean shutdown thousands of logs open without an fsync.
         if (deleted || (_segments.Count > 0 && checkpoint?.SegmentFirstIndex != _segments[^1].FirstIndex))
             Disk.SyncDirectory(files.Directory);
     }
 
-    /// <summary>
-    /// Reads the last segment (and those without a snapshot before it) to its end, and cuts what was never synced whole.
-    /// </summary>
+    /// <summary>Scans the segments after the latest snapshot, and truncates a torn tail.</summary>
     private bool ScanToEnd()
     {
         if (_segments.Count == 0) return true;
@@ -451,7 +449,7 @@ internal sealed class LogRecovery(
         return true;
     }
 
-    /// <summary>A log that has lost the snapshot it starts from still knows the term before its first entry.</summary>
+    /// <summary>Builds the initial epoch table without a snapshot, from the previous term in the first segment's header.</summary>
     private static EpochTable EpochsBefore(Segment first) => first.FirstIndex.Value == 1
         ? EpochTable.Empty
         : EpochTable.Empty.With(first.PreviousTerm, first.FirstIndex - 1, first.BaseOffset);
@@ -480,8 +478,8 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>
-    /// Begins a segment where the log had ended: what is lost keeps its indexes and offsets, or others would be written under the same ones, and
-    /// consumers that had read them would take the new ones for read.
+    /// Starts a new segment at the log's former end, so that the lost indexes and offsets are never reused. Otherwise, consumers that had read the
+    /// lost records would skip the new records.
     /// </summary>
     private void GoOnBehind(in LogCheckpoint end)
     {
@@ -553,18 +551,18 @@ internal sealed class LogRecovery(
         }
     }
 
-    /// <summary>The checkpoint vouches for an end; less than that, or another, means that synced bytes are gone.</summary>
+    /// <summary>Checks the log against the checkpoint. A shorter or different log means that synced data was lost.</summary>
     private void CheckPromise()
     {
         if (checkpoint is not { SyncedIndex.Value: > 0 } promise || _content is null || _hasGivenUpEnd) return;
 
-        // The entries it covers were trimmed since: a trim deletes whole segments without waiting for the next checkpoint.
+        // The checkpointed entries have been trimmed. A trim deletes segments without waiting for the next checkpoint.
         if (promise.SyncedIndex < _segments[0].FirstIndex - 1) return;
         var term = promise.SyncedIndex == _segments[0].FirstIndex - 1 ? _segments[0].PreviousTerm : _epochs.TermAt(promise.SyncedIndex);
         var isSamePlace = _content.LastIndex == promise.SyncedIndex && _segments[^1].FirstIndex == promise.SegmentFirstIndex;
         var isSame = !isSamePlace || _content.Chain == promise.Chain || _segments[^1].IsRewritten; // a repair starts a new chain
 
-        // Of an entry that is passed over the term may not be known.
+        // The term of a skipped corrupt entry may be unknown.
         var isSameTerm = term == promise.Term || _passedOver.Exists(damage => damage.Index <= promise.SyncedIndex && promise.SyncedIndex < damage.NextIndex);
         if (_content.LastIndex >= promise.SyncedIndex && isSameTerm && isSame) return;
         Damaged(

@@ -29,7 +29,7 @@ public sealed class LogRepairer
     /// <summary>False once the log is closed, unless it was closed for a repair. Never blocks.</summary>
     public bool IsAvailable => !_isOver;
 
-    /// <summary>The stored states, which a repair may outdate.</summary>
+    /// <summary>The stored state machine snapshots, which a repair may make stale.</summary>
     public StateRepair States { get; }
 
     internal LogReader Reader { get; }
@@ -94,7 +94,7 @@ public sealed class LogRepairer
         _isOver = false;
     }
 
-    /// <summary>Ends a repair in progress, and allows no other: the folder may soon belong to another log.</summary>
+    /// <summary>Cancels any repair in progress and prevents new repairs, because another log may soon reuse the folder.</summary>
     internal void End()
     {
         lock (Gate)
@@ -125,7 +125,7 @@ public sealed class LogRepairer
     {
         if (!_state.IsClosed) return _log.Rewriter.Swap(replacement);
 
-        // The log in memory describes the old file from here on, so it has to be opened again.
+        // After the swap, the in-memory state describes the old file, so the log must be reopened.
         _isOver = true;
         _files.Dispose();
         replacement.Draft.HandOver().Dispose();

@@ -4,9 +4,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The second half of starting again behind a snapshot. The durable name <c>N.reset</c> is the decision; from then on everything
-/// else in
-/// the folder is void, and a crash only means that recovery does this again.
+/// The second phase of resetting a log to a snapshot. The durable file <c>N.reset</c> is the commit point. Once it exists, all other files in the
+/// folder are obsolete, and recovery repeats this phase after a crash.
 /// </summary>
 internal static class LogReset
 {
@@ -26,7 +25,7 @@ internal static class LogReset
         CreatedTimeMs = createdTimeMs,
     };
 
-    /// <summary>Deletes the old log, creates the new segment, and only then gives the snapshot its lasting name.</summary>
+    /// <summary>Deletes the old log, creates the new segment, and only then renames the snapshot to its final name.</summary>
     public static void Finish(SegmentFiles files, RaftGroupId group, LogSnapshot snapshot, long createdTimeMs)
     {
         var disk = files.Disk;
@@ -45,7 +44,7 @@ internal static class LogReset
             file.SyncData();
         }
 
-        // Before the rename, so that no old file is left once the decision has lost its name.
+        // Sync before the rename, so that no old file can outlive the .reset file.
         disk.SyncDirectory(files.Directory);
         var reset = files.PathOf(first, SegmentNames.ResetSuffix);
         if (snapshot.LastIndex > LogIndex.Zero) disk.Rename(reset, files.PathOf(first, SegmentNames.SnapshotSuffix));

@@ -4,12 +4,15 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// One pass over closed segments, in steps that block and are as short as the caller likes. Each new segment takes the place of a run of old ones at once,
-/// oldest first: wherever the pass ends, the log is new up to some segment and old from there on. Any thread but the pump.
+/// One compaction pass over closed segments, run in blocking steps of a size that the caller chooses. Each new segment atomically replaces a run of
+/// old segments, oldest first, so an interrupted pass leaves a rewritten prefix. Must not run on the pump.
 /// </summary>
 public sealed class LogRewrite : IDisposable
 {
-    /// <summary>A draft asks for room in such pieces. It gets the first in any case, so that a disk which is nearly full can still be relieved.</summary>
+    /// <summary>
+    /// Free space is checked each time the draft grows by this much. The first increment is always allowed, so that compaction can still free a
+    /// nearly full disk.
+    /// </summary>
     private const int GrantBytes = 8 << 20;
 
     private readonly LogRewriter _log;
@@ -38,12 +41,12 @@ public sealed class LogRewrite : IDisposable
     /// <summary>Bytes of entries that went into new segments so far.</summary>
     public long BytesWritten { get; private set; }
 
-    /// <summary>The exclusive end of what is durably rewritten.</summary>
+    /// <summary>The exclusive end of the durably rewritten range.</summary>
     public LogIndex DoneEnd { get; private set; }
 
     /// <summary>Reads about <paramref name="bytesMax"/> bytes, at least one entry, and finishes at most one segment. After an exception the pass is over.</summary>
     /// <exception cref="LogCorruptException">An entry is corrupt, and the pass does not skip corrupt segments.</exception>
-    /// <exception cref="StorageFailedException">The disk refused. That alone does not fail the log.</exception>
+    /// <exception cref="StorageFailedException">An I/O error. It does not by itself fail the log.</exception>
     public RewriteStatus Step(long bytesMax)
     {
         lock (_log.StepGate)
@@ -56,12 +59,12 @@ public sealed class LogRewrite : IDisposable
             }
             catch (Exception e) when (e is DiskException or LogCorruptException && _merge is { } merge && !_log.Holds(merge))
             {
-                // The files went while they were read.
+                // The source segments were removed during the read.
                 return _status;
             }
             catch (LogCorruptException e) when (_segmentSkipped is not null && _merge is not null && e.Damage.Kind != DamageKind.UnsupportedFormat)
             {
-                // The draft holds a part of the corrupt segment, so the next step begins it again.
+                // The draft holds part of the corrupt segment, so the next step starts a new draft.
                 _corrupt.Add(_merge.Sources[^1]);
                 EndMerge();
                 _segmentSkipped(e.Damage);
@@ -82,7 +85,7 @@ public sealed class LogRewrite : IDisposable
         }
     }
 
-    /// <summary>Ends the pass, and deletes the segment that is unfinished. Waits for a step under way.</summary>
+    /// <summary>Ends the pass and deletes the unfinished draft. Waits for a running step.</summary>
     public void Dispose()
     {
         lock (_log.StepGate)

@@ -5,10 +5,10 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// What compaction needs of a log: to read its closed segments, and to put shorter ones in their place (docs/internals/log-format.md, Rewritten segments). What stays
-/// is the caller's decision. Any thread but the pump, unless a member says otherwise.
+/// The log operations for compaction: reading closed segments and replacing them with smaller ones (docs/internals/log-format.md, Rewritten
+/// segments). The caller decides which entries to keep. Must not be called on the pump, unless noted otherwise.
 /// </summary>
-/// <remarks>Locks are taken in this order: <see cref="StepGate"/>, the log's flush gate, the gate of its state.</remarks>
+/// <remarks>Lock order: <see cref="StepGate"/>, the log's flush gate, then <c>LogState.Gate</c>.</remarks>
 [SuppressMessage("Reliability", "CA1001", Justification = "A pass is its caller's; the end of the log only cuts it short.")]
 public sealed class LogRewriter
 {
@@ -26,15 +26,15 @@ public sealed class LogRewriter
     internal LogRewriter(PartitionLog log, LogState state, SegmentFiles files, LogReader reader, LogWriter writer, Lock flushGate, LogServices services) =>
         (_log, _state, _files, _reader, _writer, _flushGate, _services) = (log, state, files, reader, writer, flushGate, services);
 
-    /// <summary>Held during a step, so that nothing touches the folder once the log is closed: it may be another log's by then.</summary>
+    /// <summary>Held during a step, so that no step touches the folder after the log has closed. Another log may own the folder by then.</summary>
     internal Lock StepGate { get; } = new();
 
-    /// <summary>True while a full disk keeps the last new segment from getting its name.</summary>
+    /// <summary>True while a full disk prevents the last swap from completing.</summary>
     internal bool OwesSwap => _files.IsSwapping;
 
     /// <summary>
-    /// The exclusive end of what may be rewritten: closed, synced and committed, and followed by a snapshot, so that no start has to replay it.
-    /// The log's first index when there is nothing. Any thread; never blocks.
+    /// Returns the exclusive end of the rewritable segments, or the log's first index if there are none. They must be closed, synced, committed and
+    /// followed by a snapshot, so that recovery never replays them. Thread-safe; never blocks.
     /// </summary>
     /// <param name="committed">The last index that is known to be committed.</param>
     public LogIndex RewritableEnd(LogIndex committed)
@@ -46,25 +46,27 @@ public sealed class LogRewriter
         }
     }
 
-    /// <summary>Visits written entries from <paramref name="from"/> on, until about <paramref name="bytesMax"/> bytes were read. Skips what was trimmed.</summary>
+    /// <summary>
+    /// Visits about <paramref name="bytesMax"/> bytes of written entries, starting at <paramref name="from"/>. Skips trimmed entries.
+    /// </summary>
     /// <param name="from">The first index.</param>
     /// <param name="end">The exclusive end.</param>
     /// <param name="bytesMax">A soft limit.</param>
     /// <param name="scanner">Visits an entry; returns false to stop before it.</param>
     /// <param name="skips">Visits a corrupt range in the same way. If null, corruption throws.</param>
-    /// <returns>Where to go on; at least <paramref name="end"/> (exclusive) when there is no more, or the log is closed.</returns>
-    /// <exception cref="LogCorruptException">An entry does not read back as written.</exception>
-    /// <exception cref="StorageFailedException">The disk refused the read.</exception>
+    /// <returns>The index at which to continue; at least <paramref name="end"/> if the scan is complete or the log is closed.</returns>
+    /// <exception cref="LogCorruptException">An entry is corrupt.</exception>
+    /// <exception cref="StorageFailedException">An I/O error.</exception>
     public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner, Func<LogDamage, bool>? skips = null)
     {
         lock (StepGate) return _isOver || from >= end ? end : _reader.Scan(from, end, bytesMax, scanner, skips);
     }
 
-    /// <summary>Begins a pass over the segments that hold a range of entries, and ends the pass before it.</summary>
-    /// <param name="from">The first entry to judge.</param>
-    /// <param name="end">The exclusive end of those; at most <see cref="RewritableEnd"/>. Other entries of the same segments stay.</param>
-    /// <param name="filter">Judges batches and commands. Configurations stay; no-ops become gaps.</param>
-    /// <param name="mergeSpanMs">Neighbours are merged only while their records span at most so much time.</param>
+    /// <summary>Begins a pass over the segments that hold a range of entries. Ends any previous pass.</summary>
+    /// <param name="from">The first index to filter.</param>
+    /// <param name="end">The exclusive end of the range; at most <see cref="RewritableEnd"/>. Entries outside the range are kept.</param>
+    /// <param name="filter">Filters batches and commands. Configurations are always kept; no-ops become gaps.</param>
+    /// <param name="mergeSpanMs">The maximum timestamp span of adjacent segments that may be merged.</param>
     /// <param name="segmentSkipped">
     /// Reports a corrupt segment, which the pass leaves unchanged. The filter may then see some earlier entries again. If null, corruption throws.
     /// </param>
@@ -78,23 +80,23 @@ public sealed class LogRewriter
         }
     }
 
-    /// <summary>Keeps a few bytes that say how far compaction has come, as well as the disk lets it. They go when closed segments are cut or reset.</summary>
+    /// <summary>Saves compaction progress, best effort. The note is deleted when closed segments are truncated or the log is reset.</summary>
     /// <param name="note">The bytes.</param>
-    /// <param name="generation">The <see cref="PartitionLog.Generation"/> that they speak of; with any other, nothing is saved.</param>
+    /// <param name="generation">The <see cref="PartitionLog.Generation"/> that the note describes. If it is stale, nothing is saved.</param>
     public void SaveNote(ReadOnlySpan<byte> note, long generation) => TrySave(RewriteNote.Progress, note, generation);
 
-    /// <summary>What was saved last; null when it is gone, about to go, or does not read back.</summary>
+    /// <summary>Reads the progress note. Returns null if it is missing, corrupt or about to be deleted.</summary>
     public byte[]? ReadNote() => Read(RewriteNote.Progress);
 
-    /// <summary>As <see cref="SaveNote"/>, for a few bytes that say what the log was copied from. Only a reset deletes them.</summary>
-    /// <returns>True when they are durable.</returns>
+    /// <summary>Like <see cref="SaveNote"/>, but for the note that describes the logs this log was copied from. Only a reset deletes it.</summary>
+    /// <returns>True if the note is durable.</returns>
     public bool TrySaveOrigin(ReadOnlySpan<byte> note, long generation) => TrySave(RewriteNote.Origin, note, generation);
 
-    /// <summary>As <see cref="ReadNote"/>, for those bytes.</summary>
-    /// <exception cref="StorageFailedException">The disk refused, so there may be some.</exception>
+    /// <summary>Like <see cref="ReadNote"/>, but for the origin note.</summary>
+    /// <exception cref="StorageFailedException">An I/O error. The note may exist.</exception>
     public byte[]? ReadOrigin() => Read(RewriteNote.Origin);
 
-    /// <summary>The log is about to be closed. Waits for a step under way.</summary>
+    /// <summary>Stops all rewriting before the log closes. Waits for a running step.</summary>
     internal void End()
     {
         lock (StepGate)
@@ -112,14 +114,17 @@ public sealed class LogRewriter
 
     internal SegmentMerge NewMerge() => new(_files, _log.Group, _log.Options, _services.Pool);
 
-    /// <summary>True when the broker would still take produces with so many bytes more on its disk.</summary>
+    /// <summary>True if the broker would still accept produce requests after writing this many more bytes.</summary>
     internal bool HasRoomFor(long bytes)
     {
         var space = _files.Disk.GetSpace();
         return space.Free - bytes >= new DiskSpaceMonitor(_services.FreeDiskBytesMin).ResumeFrom(space.Total);
     }
 
-    /// <summary>The segment that holds an index, or else the first, and the one behind it; null unless it is closed, and the log as the pass knows it.</summary>
+    /// <summary>
+    /// Returns the segment that holds an index (or else the first segment) and its successor. Returns null if the segment is not closed, or the log
+    /// is unusable, under repair or was reset during the pass.
+    /// </summary>
     internal (Segment Source, Segment Next)? FindClosed(LogIndex index)
     {
         lock (_state.Gate)
@@ -136,7 +141,7 @@ public sealed class LogRewriter
         lock (_state.Gate) return _state.PositionOf(merge) >= 0;
     }
 
-    /// <summary>Puts a sealed draft in the place of its sources.</summary>
+    /// <summary>Replaces the source segments with a sealed draft.</summary>
     internal RewriteStatus Swap(ISegmentReplacement merge)
     {
         lock (_flushGate)

@@ -5,9 +5,8 @@ using RaftLog.Records;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// A group's state as of one index: what the entries up to there amount to. Taken at each roll (then the log may start after
-/// it), sent by
-/// InstallSnapshot. The encoded form is the same on disk and on the wire (docs/internals/log-format.md, Snapshots).
+/// A group's state after applying all entries up to one index. Taken at segment rolls, so that the log can be trimmed there, and sent by
+/// InstallSnapshot. The encoding is the same on disk and on the wire (docs/internals/log-format.md, Snapshots).
 /// </summary>
 /// <remarks>
 /// <code>
@@ -23,7 +22,7 @@ public sealed record LogSnapshot
     private const int EpochLength = 20;
     private const ushort CurrentVersion = 1;
 
-    /// <summary>The last index it covers; the log that continues it starts right after.</summary>
+    /// <summary>The last index that the snapshot covers. The log continues at the next index.</summary>
     public required LogIndex LastIndex { get; init; }
 
     /// <summary>The term at <see cref="LastIndex"/>.</summary>
@@ -36,12 +35,11 @@ public sealed record LogSnapshot
     public EpochTable Epochs { get; init; } = EpochTable.Empty;
 
     /// <summary>
-    /// The configuration in force at <see cref="LastIndex"/>, last, and the one before it when known: a truncation may revert to
-    /// it.
+    /// Up to two configurations, oldest first. The last is in force at <see cref="LastIndex"/>; a truncation may revert to the previous one.
     /// </summary>
     public IReadOnlyList<ConfigurationEntry> Configurations { get; init; } = [];
 
-    /// <summary>The state machine's own bytes.</summary>
+    /// <summary>The serialised state machine.</summary>
     public ReadOnlyMemory<byte> State { get; init; }
 
     private static ReadOnlySpan<byte> Magic => "RLSNAPSH"u8;
@@ -78,7 +76,7 @@ public sealed record LogSnapshot
         return bytes;
     }
 
-    /// <summary>Reads a snapshot of <paramref name="group"/>; null with the reason when the bytes are anything else.</summary>
+    /// <summary>Decodes a snapshot of <paramref name="group"/>. Returns null and the reason if the bytes are invalid.</summary>
     public static LogSnapshot? TryDecode(ReadOnlyMemory<byte> bytes, RaftGroupId group, out string problem)
     {
         var from = bytes.Span;
@@ -116,7 +114,7 @@ public sealed record LogSnapshot
         };
     }
 
-    /// <summary>True for what a later version has written, which is none the worse for it.</summary>
+    /// <summary>True if the snapshot has a newer format version, which is not corruption.</summary>
     internal static bool IsOfLaterVersion(ReadOnlySpan<byte> bytes) =>
         bytes.Length >= HeaderLength && bytes[..8].SequenceEqual(Magic) && BinaryPrimitives.ReadUInt16LittleEndian(bytes[12..]) > CurrentVersion;
 

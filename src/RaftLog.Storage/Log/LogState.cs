@@ -4,16 +4,16 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// What the two sides of a log share. The pump writes the logical part, the flusher the physical part, and readers look at both, all
-/// under <see cref="Gate"/>; the pump may read its own part without.
+/// The state shared by a log's two sides. The pump writes the logical part, the flusher writes the physical part, and readers read both, all under
+/// <see cref="Gate"/>. The pump may read the logical part without the lock.
 /// </summary>
 /// <remarks>
 /// Invariants, with the gate held:
 /// <list type="number">
-/// <item><c>FirstIndex &lt;= LastIndex + 1</c>, <c>DiskEnd &lt;= LastIndex + 1</c>, <c>AckableIndex &lt; DiskEnd</c> or the
-/// boundary.</item>
-/// <item>Every entry from <see cref="DiskEnd"/> on is in <see cref="Tail"/>; every entry below is on disk, as it is logically.</item>
-/// <item><see cref="Segments"/> ascend by first index; the last is the one appends go to.</item>
+/// <item><c>FirstIndex &lt;= LastIndex + 1</c> and <c>DiskEnd &lt;= LastIndex + 1</c>.</item>
+/// <item><c>AckableIndex</c> is below <c>DiskEnd</c>, or is the boundary (<c>FirstIndex - 1</c>).</item>
+/// <item>Entries at and after <see cref="DiskEnd"/> are in <see cref="Tail"/>. Below it, the disk matches the logical log.</item>
+/// <item><see cref="Segments"/> are sorted by first index; the last is the active segment.</item>
 /// </list>
 /// </remarks>
 internal sealed class LogState
@@ -30,7 +30,7 @@ internal sealed class LogState
 
     public EpochTable Epochs { get; set; } = EpochTable.Empty;
 
-    /// <summary>Configurations in the log and the last ones before it, by ascending index.</summary>
+    /// <summary>The configurations in the log, and the latest ones from before the log start, by ascending index.</summary>
     public List<ConfigurationEntry> Configurations { get; } = [];
 
     public LogIndex FirstIndex { get; set; } = new(1);
@@ -48,25 +48,25 @@ internal sealed class LogState
     /// <summary>Entries below this index may be read from disk.</summary>
     public LogIndex DiskEnd { get; set; } = new(1);
 
-    /// <summary>Counts truncations, resets and swaps, so that a read from disk notices that bytes were replaced under it.</summary>
+    /// <summary>Counts truncations, resets and swaps, so that a disk read can detect a concurrent change.</summary>
     public long Rewrites { get; set; }
 
     /// <summary>While true, the flusher takes nothing from the queue.</summary>
     public bool HoldsWrites { get; set; }
 
-    /// <summary>Counts the truncations and resets the pump decided.</summary>
+    /// <summary>Counts the truncations and resets that the pump has issued.</summary>
     public long Generation { get; set; }
 
-    /// <summary>Counts the resets alone.</summary>
+    /// <summary>Counts only the resets.</summary>
     public long Resets { get; set; }
 
-    /// <summary>The segment the log has been trimmed to; those before it are to be deleted.</summary>
+    /// <summary>The first segment to keep after a trim. Earlier segments await deletion.</summary>
     public Segment? TrimTarget { get; set; }
 
-    /// <summary>Sealed segments whose index a reader had to build again; the flusher writes the files.</summary>
+    /// <summary>Sealed segments whose index a reader has rebuilt. The flusher writes the index files.</summary>
     public List<(Segment Segment, SegmentContent Content)> Rebuilt { get; } = [];
 
-    /// <summary>How far the log is durable; null while entries it vouched for are being dropped, or nothing was written.</summary>
+    /// <summary>The durable end of the log; null while synced entries are being dropped, or if nothing was written.</summary>
     public LogCheckpoint? Synced { get; set; }
 
     public bool IsClosed { get; set; }
@@ -102,9 +102,7 @@ internal sealed class LogState
         return found;
     }
 
-    /// <summary>
-    /// Where the written part of a segment ends (with the gate held): its length, and what comes next; null when the segment has gone.
-    /// </summary>
+    /// <summary>Returns a segment's written length with the next index and offset, or null if the segment was removed. Requires the gate.</summary>
     public SparseRow? EndOf(Segment segment)
     {
         var at = Array.IndexOf(Segments, segment);
@@ -116,16 +114,16 @@ internal sealed class LogState
         return new SparseRow(DiskEnd, endOffset, segment.WrittenBytes, 0);
     }
 
-    /// <summary>Where the sources of a merge are (with the gate held); -1 when one of them has gone, or is no longer closed.</summary>
+    /// <summary>
+    /// Returns the array position of a merge's first source, or -1 if any source was removed or is no longer closed. Requires the gate.
+    /// </summary>
     public int PositionOf(ISegmentReplacement merge)
     {
         var at = Array.IndexOf(Segments, merge.Sources[0]);
         return IsSound && at >= 0 && Array.IndexOf(Segments, merge.Next, at) == at + merge.Sources.Count ? at : -1;
     }
 
-    /// <summary>
-    /// Adds <paramref name="entry"/> at the logical end (with the gate held); returns the bytes the tail is charged.
-    /// </summary>
+    /// <summary>Adds <paramref name="entry"/> at the logical end. Returns the bytes to charge to the tail cache. Requires the gate.</summary>
     public long Append(in LogEntry entry)
     {
         CheckContinues(entry);

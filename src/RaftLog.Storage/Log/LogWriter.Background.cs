@@ -3,30 +3,32 @@ using System.Runtime.ExceptionServices;
 namespace RaftLog.Storage.Log;
 
 /// <content>
-/// In memory mode, syncs that run while appends go on: nobody waits for them, and a page cache takes writes to a file that is being synced.
-/// Everything else that changes the files waits until such a sync is over, and so does every other sync: the system tells of a failure once, and
-/// whoever comes after it would believe that all is well.
+/// Background fsyncs in memory mode. Appends continue meanwhile, because the page cache accepts writes during an fsync. All other file changes and
+/// all other fsyncs wait for it: the kernel reports a writeback error only once, so a concurrent fsync could falsely succeed.
 /// </content>
 internal sealed partial class LogWriter
 {
-    /// <summary>With so many syncs' worth of bytes unsynced the disk does not keep up, and appends wait for it.</summary>
+    /// <summary>If this many times <c>BackgroundSyncBytes</c> is unsynced, the disk is not keeping up, and appends wait for an fsync.</summary>
     private const int LateSyncsMax = 4;
 
-    /// <summary>Held by a sync that runs beside appends. Whoever takes it has the log's flush gate, so that no other sync begins.</summary>
+    /// <summary>Held during a background fsync. Acquired only under the flush gate, so that no other fsync can start.</summary>
     private readonly Lock _syncing = new();
 
     private bool _isSyncing;
     private Exception? _syncFailure;
 
-    /// <summary>Counts what made everything written durable, or void: a sync that began before has nothing to add.</summary>
+    /// <summary>Incremented when all written data has been synced or discarded. A background fsync that began earlier is then ignored.</summary>
     private long _syncEpoch;
     private long _epochOfSync;
 
-    /// <summary>True when a sync beside appends should begin. Any thread; one that misses it sees it at the next write or tick.</summary>
+    /// <summary>True if a background fsync should start. Thread-safe; a stale result is corrected at the next write or tick.</summary>
     public bool BackgroundSyncIsDue => !Volatile.Read(ref _isSyncing) && UnsyncedBytes > 0 && options.Current.SyncMode == SyncMode.Memory
         && (UnsyncedBytes >= options.Current.BackgroundSyncBytes || Volatile.Read(ref _syncRequested) || Volatile.Read(ref _checkpointRequested));
 
-    /// <summary>Begins one, with the flush gate; null when none is due. The same thread calls <see cref="SyncBeside"/> next, without the gate.</summary>
+    /// <summary>
+    /// Starts a background fsync, or returns null if none is due. Requires the flush gate. The same thread must then release the gate and call
+    /// <see cref="SyncBeside"/>.
+    /// </summary>
     public SyncPoint? BeginSync()
     {
         if (state.Failure is not null || state.IsClosed || !store.HasActive || !BackgroundSyncIsDue) return null;
@@ -40,7 +42,7 @@ internal sealed partial class LogWriter
         return point;
     }
 
-    /// <summary>The sync itself, while others may append. Never throws.</summary>
+    /// <summary>Runs the fsync while other threads may append. Never throws.</summary>
     public void SyncBeside(SyncPoint point)
     {
         try
@@ -49,7 +51,7 @@ internal sealed partial class LogWriter
         }
         catch (Exception exception)
         {
-            // The boundary of the flusher thread. Threads that wait are told, and the log fails while the flush gate is held.
+            // The flusher thread's exception boundary. Waiting threads see this error, and the log is failed later, under the flush gate.
             _syncFailure = exception;
         }
         finally
@@ -58,7 +60,7 @@ internal sealed partial class LogWriter
         }
     }
 
-    /// <summary>Notes what has become durable, with the flush gate. Never throws: failures go to the observer.</summary>
+    /// <summary>Records the result of a background fsync. Requires the flush gate. Never throws: failures go to the observer.</summary>
     public void EndSync(SyncPoint point)
     {
         Volatile.Write(ref _isSyncing, false);
@@ -74,14 +76,14 @@ internal sealed partial class LogWriter
         _bytesSinceCheckpoint = point.Index is null ? _bytesSinceCheckpoint + point.Bytes : 0;
     }
 
-    /// <summary>Returns when no sync runs beside appends, and makes the outcome of the last one mean nothing; the caller has the flush gate.</summary>
+    /// <summary>Waits for any background fsync and discards its result. Requires the flush gate.</summary>
     public void GiveUp()
     {
         lock (_syncing) _syncFailure = null;
         _syncEpoch++;
     }
 
-    /// <summary>Returns when no sync runs beside appends; the caller has the flush gate. Throws what ended the last one.</summary>
+    /// <summary>Waits for any background fsync and rethrows its error. Requires the flush gate.</summary>
     private void WaitForSync()
     {
         lock (_syncing)

@@ -6,8 +6,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The physical side of a log: makes on disk what the pump has decided, in order, and reports what may be acknowledged. Called by one
-/// thread at a time; the only one that writes the log's files.
+/// The physical side of a log: applies the pump's queued operations to disk in order, and reports the index that may be acknowledged. Called by one
+/// thread at a time. It is the only writer of the log's live segment files.
 /// </summary>
 internal sealed partial class LogWriter(LogState state, SegmentFiles files, SegmentStore store, LiveOptions options, DiskReserve? reserve)
 {
@@ -29,18 +29,16 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     /// <summary>As <see cref="IFlushable.BacklogBytes"/>.</summary>
     public long BacklogBytes => store.Share.IsHeavy ? state.Queue.PendingBytes : 0;
 
-    /// <summary>The last index handed to the file system; exact while nothing is queued or in hand.</summary>
+    /// <summary>The last index written to the file system. Exact only while no operation is queued or in progress.</summary>
     public LogIndex WrittenIndex => store.WrittenIndex;
 
-    /// <summary>Who is told what became of the writes; set before the first of them.</summary>
+    /// <summary>Sets the observer for write results. Call before the first write.</summary>
     public void Attach(ILogObserver observer) => _observer = observer;
 
-    /// <summary>
-    /// Asks for the active segment's index to be written by the next flush, so that recovery need not scan what lies before.
-    /// </summary>
+    /// <summary>Makes the next flush write the active segment's index, so that recovery need not scan the data that it covers.</summary>
     public void RequestCheckpoint() => Volatile.Write(ref _checkpointRequested, true);
 
-    /// <summary>In memory mode: asks for a sync once bytes have been unsynced for long enough. True when it is due.</summary>
+    /// <summary>In memory mode, requests an fsync once unsynced data is old enough. Returns true if it did.</summary>
     public bool RequestSyncWhenDue(long nowMs)
     {
         if (UnsyncedBytes == 0)
@@ -56,10 +54,12 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         return true;
     }
 
-    /// <summary>Carries out what is pending; true when more became pending. Never throws: failures go to the observer.</summary>
+    /// <summary>Runs pending operations. Returns true if work remains. Never throws: failures go to the observer.</summary>
     public bool Flush() => Run(appendsOnly: false);
 
-    /// <summary>In memory mode: carries out appends and leaves everything that waits for the disk; true when there is such. Never throws.</summary>
+    /// <summary>
+    /// In memory mode, writes pending appends but does nothing that waits for the disk. Returns true if such work remains. Never throws.
+    /// </summary>
     public bool WriteAppends() => Run(appendsOnly: true);
 
     private bool Run(bool appendsOnly)
@@ -75,13 +75,15 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
         catch (Exception exception)
         {
-            // The seam of the flusher thread: whatever it is, this log never acknowledges anything again.
+            // The flusher thread's exception boundary. After any other error, this log never acknowledges anything again.
             Fail(exception);
             return false;
         }
     }
 
-    /// <summary>Puts a sealed draft in the place of its sources; false when these have gone. Never throws: failures go to the observer.</summary>
+    /// <summary>
+    /// Replaces the source segments with a sealed draft. Returns false if they were removed. Never throws: failures go to the observer.
+    /// </summary>
     public bool TrySwap(ISegmentReplacement merge)
     {
         try
@@ -91,19 +93,19 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
         catch (DiskException full) when (full.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
-            // The next flush goes on with it.
+            // The next flush completes the swap.
         }
         catch (Exception exception)
         {
-            // As in Flush: the seam.
+            // An exception boundary, as in Flush.
             Fail(exception);
         }
 
         return true;
     }
 
-    /// <summary>Syncs all and writes the active segment's index; only after <see cref="Flush"/> has nothing left.</summary>
-    /// <returns>False when something is not durable; the log is as after a crash then.</returns>
+    /// <summary>Syncs everything and writes the active segment's index. Call only after <see cref="Flush"/> has no work left.</summary>
+    /// <returns>False if some data is not durable. The log is then in the same state as after a crash.</returns>
     public bool TryFinish()
     {
         try
@@ -125,7 +127,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
     }
 
-    /// <summary>So that the next start finds the file as long as the checkpoint says, and has nothing to look into.</summary>
+    /// <summary>Truncates the preallocated space, so that the file length matches the checkpoint and the next startup needs no scan.</summary>
     private void GiveRoomBack()
     {
         try
@@ -134,7 +136,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
         catch (DiskException full) when (full.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
-            // Then it does look.
+            // The next startup scans the preallocated space instead.
         }
     }
 
@@ -151,7 +153,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         var bytesMax = store.Share.IsSliced ? DiskTurns.SliceBytesMin : FlushBytesMax;
         while (written < bytesMax && TakeOperation() is { } operation) written += CarryOut(operation);
 
-        // In memory mode what is written is acknowledged at once, and not after a sync that only bounds what a power cut can take.
+        // Memory mode acknowledges right after the write. The fsync only limits the data that a power failure can lose.
         if (options.Current.SyncMode == SyncMode.Memory && !_syncComesFirst) Report();
         if (SyncIsDue()) SyncWritten();
         Report();
@@ -164,7 +166,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         WriteCheckpointIfDue();
         store.WriteRebuiltIndexes();
 
-        // Last, and one at a time: to delete a large file takes longer than to write and sync what is new.
+        // Trim last, one segment at a time: deleting a large file takes longer than writing and syncing new entries.
         var mayTrimMore = store.Trim(segmentsMax: 1) > 0;
         lock (state.Gate) return mayTrimMore || (!state.Queue.IsEmpty && !state.HoldsWrites);
     }
@@ -202,16 +204,16 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
                 NothingIsUnsynced();
                 break;
             case RollOperation roll:
-                // Its snapshot knows no terms of what was trimmed, so recovery must not find that any more.
+                // Finish any trim first. The new snapshot omits the trimmed terms, so recovery must not find the trimmed segments.
                 store.Trim();
 
-                // Always synced: the next segment states this one's length, and an earlier cut may have had no sync since.
+                // Always sync: the next segment's header records this segment's length, and an earlier length change may be unsynced.
                 store.CutRoom();
                 SyncWritten(evenIfNothingIs: true);
                 store.Roll(roll);
                 break;
             case ResetOperation reset:
-                // Before the reset, not after it: a full disk may end it half way, and then no file is left to sync.
+                // Clear the count first: a full disk may interrupt the reset and leave no file to sync.
                 NothingIsUnsynced();
                 store.Reset(reset);
                 break;
@@ -228,16 +230,16 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         var bytes = append.Bytes;
         store.CreateFirstSegment();
 
-        // Who votes is durable before it counts, whatever the records' durability: a replica that forgot a change of voters would hold elections
-        // of its own with those of before.
+        // A configuration entry is synced before it is acknowledged, even in memory mode. A replica that lost a voter change would hold elections
+        // among the old voters.
         foreach (ref readonly var entry in System.Runtime.InteropServices.CollectionsMarshal.AsSpan(append.Entries))
         {
             if (entry.Kind == EntryKind.Configuration) _syncComesFirst = true;
 
-            // So is the first entry of a term: the election floor assumes that a reported term survives a power cut (ADR 0028).
+            // Sync a term's first entry too: the election floor assumes that a reported term survives a power failure (ADR 0028).
             _syncComesFirst |= entry.Kind == EntryKind.NoOp;
 
-            // So is a transaction's marker: nobody would write it again, and the transaction would stay open or end with its producer's next.
+            // Sync transaction markers too. A lost marker is never resent, so its transaction would stay open or merge with the producer's next.
             _syncComesFirst |= entry.Kind == EntryKind.Data && new RecordBatchHeader(entry.PayloadSpan).IsControl;
         }
 
@@ -248,7 +250,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
             SetUnsynced(_unsyncedBytes + encoder.Bytes);
             if (!store.Share.IsSliceNearlyFull) continue;
 
-            // Many answers at once would bring as many new batches at once, and keep a socket's thread from its other clients.
+            // Report after each slice. A burst of responses would trigger a burst of new batches, and starve the socket thread's other clients.
             SyncWritten();
             Report();
         }
@@ -256,7 +258,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         return bytes;
     }
 
-    /// <summary>True when what is pending has to wait for a sync.</summary>
+    /// <summary>True if the written data must be synced before the writer continues.</summary>
     private bool SyncIsDue() => _unsyncedBytes > 0
         && (options.Current.SyncMode == SyncMode.Durable || _syncComesFirst || _unsyncedBytes >= LateSyncsMax * options.Current.BackgroundSyncBytes);
 
@@ -279,7 +281,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
     private void SetUnsynced(long bytes) => Volatile.Write(ref _unsyncedBytes, bytes);
 
-    /// <summary>Tells the observer how far the log may be acknowledged, when that has advanced.</summary>
+    /// <summary>Reports the ackable index to the observer, if it has advanced.</summary>
     private void Report()
     {
         LogIndex ackable;
@@ -298,14 +300,14 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         _observer?.Ackable(ackable, term, generation);
     }
 
-    /// <summary>The pump does not wait for a disk, and least of all for a full one.</summary>
+    /// <summary>Requeues the operation for a flusher thread, because the pump must not wait for the disk.</summary>
     private bool LeaveToFlusher()
     {
         lock (state.Gate) state.Queue.PutBack();
         return true;
     }
 
-    /// <summary>The disk is full: what was written is synced and reported, the rest stays pending until asked again.</summary>
+    /// <summary>Handles a full disk: syncs and reports the written entries, and keeps the rest queued for a retry.</summary>
     private bool StayPending(DiskException cause)
     {
         lock (state.Gate) state.Queue.PutBack();
@@ -322,7 +324,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
         catch (Exception exception)
         {
-            // As in Flush: the seam.
+            // An exception boundary, as in Flush.
             Fail(exception);
             return false;
         }
@@ -342,7 +344,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         return reserve.TryRelease(bytes, priority);
     }
 
-    /// <summary>That takes a file descriptor, and perhaps there was none left.</summary>
+    /// <summary>Truncates a partial write. Returns false if disk space or file descriptors are still exhausted.</summary>
     private bool TryCutUnfinishedWrite()
     {
         try

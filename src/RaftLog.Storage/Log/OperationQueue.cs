@@ -4,8 +4,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// What the flusher still has to do, oldest first. The oldest may be in its hands: then the pump leaves that one alone. Guarded by the
-/// log's lock. Not bounded here: the group bounds its pending bytes.
+/// The flusher's pending operations, oldest first. The pump never modifies the oldest operation while it is in progress ("in hand"). Guarded by the
+/// log's lock. Unbounded, because the Raft group limits its pending bytes.
 /// </summary>
 internal sealed class OperationQueue
 {
@@ -16,16 +16,16 @@ internal sealed class OperationQueue
 
     public bool IsEmpty => _operations.Count == 0;
 
-    /// <summary>True when the oldest is an append.</summary>
+    /// <summary>True if the oldest operation is an append.</summary>
     public bool StartsWithAppend => _operations.First?.Value is AppendOperation;
 
     /// <summary>Bytes of entries not yet handed to the file system.</summary>
     public long PendingBytes { get; private set; }
 
-    /// <summary>The last index once everything queued is done; null when nothing is.</summary>
+    /// <summary>The log's last index after all queued operations; null if the queue is empty.</summary>
     public LogIndex? LastIndexAfter => _operations.Last?.Value.LastIndexAfter;
 
-    /// <summary>No index from here on may be acknowledged: a truncation not yet durable begins there.</summary>
+    /// <summary>The lowest index of any pending truncation or reset. No index at or above it may be acknowledged.</summary>
     public LogIndex TruncationFloor
     {
         get
@@ -41,7 +41,9 @@ internal sealed class OperationQueue
         }
     }
 
-    /// <summary>The claim of the queued operations on the disk reserve. They are written in order, so a command needs space for the records before it.</summary>
+    /// <summary>
+    /// Returns the queue's priority for the disk reserve. Writes are ordered, so a command also needs space for the records before it.
+    /// </summary>
     public ReservePriority FindReservePriority()
     {
         var kinds = _operations.OfType<AppendOperation>().SelectMany(static append => append.Entries).Select(static entry => entry.Kind).ToHashSet();
@@ -63,19 +65,19 @@ internal sealed class OperationQueue
 
     public void Add(LogOperation operation) => _operations.AddLast(operation);
 
-    /// <summary>Forgets what is queued behind the operation in hand and would be undone by a truncation.</summary>
+    /// <summary>Removes queued work that a truncation would undo, except the operation in progress.</summary>
     public void TruncateFrom(LogIndex index)
     {
         while (_operations.Last?.Value is { } last && !IsInHand(last) && Undo(last, index)) _operations.RemoveLast();
     }
 
-    /// <summary>Forgets everything but the operation in hand.</summary>
+    /// <summary>Discards all operations except the one in progress.</summary>
     public void Clear()
     {
         while (_operations.Last?.Value is { } last && !IsInHand(last)) Discard(last);
     }
 
-    /// <summary>Gives the oldest operation to the flusher.</summary>
+    /// <summary>Returns the oldest operation and marks it as in progress.</summary>
     public LogOperation? Take()
     {
         Invariant.Check(!_firstIsInHand);
@@ -83,7 +85,7 @@ internal sealed class OperationQueue
         return _operations.First?.Value;
     }
 
-    /// <summary>The operation in hand has been carried out.</summary>
+    /// <summary>Removes the operation in progress, which has completed.</summary>
     public void Complete()
     {
         Invariant.Check(_firstIsInHand);
@@ -92,20 +94,20 @@ internal sealed class OperationQueue
         _operations.RemoveFirst();
     }
 
-    /// <summary>The operation in hand could not be carried out, or not whole; it is the oldest again.</summary>
+    /// <summary>Returns the incomplete operation in progress to the front of the queue.</summary>
     public void PutBack()
     {
         _firstIsInHand = false;
         if (_operations.First?.Value is not AppendOperation append) return;
 
-        // Entries that have been truncated meanwhile need not be written, least of all on a full disk.
+        // Drop entries that were truncated in the meantime, so that they take no space on a full disk.
         var before = append.Bytes;
         append.RemoveFrom(TruncationFloor);
         PendingBytes -= before - append.Bytes;
         if (append.Count == 0) _operations.RemoveFirst();
     }
 
-    /// <summary>The first entries of the append in hand have been written.</summary>
+    /// <summary>Removes the written entries from the append in progress.</summary>
     public void Written(AppendOperation append, int count)
     {
         var before = append.Bytes;
@@ -115,7 +117,7 @@ internal sealed class OperationQueue
 
     private bool IsInHand(LogOperation operation) => _firstIsInHand && ReferenceEquals(_operations.First!.Value, operation);
 
-    /// <summary>True when nothing of <paramref name="operation"/> remains.</summary>
+    /// <summary>Applies a truncation to <paramref name="operation"/>. Returns true if nothing of the operation remains.</summary>
     private bool Undo(LogOperation operation, LogIndex index)
     {
         switch (operation)

@@ -2,10 +2,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Log;
 
-/// <content>Where one segment ends and the next begins, and what retention is told of them.</content>
+/// <content>Segment rolling, and segment metadata for retention.</content>
 public sealed partial class PartitionLog
 {
-    /// <summary>The segments, oldest first: what retention decides by.</summary>
+    /// <summary>The segments' metadata for retention, oldest first.</summary>
     public SegmentBoundary[] SegmentBoundaries
     {
         get
@@ -33,10 +33,10 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>The first index of the segment that is written to (pump).</summary>
+    /// <summary>The first index of the active segment (pump).</summary>
     public LogIndex LastSegmentIndex => _state.ActiveSegment.FirstIndex;
 
-    /// <summary>Size of the segments from the last one that begins with a snapshot on, in bytes; of all when none does.</summary>
+    /// <summary>The size in bytes of the segments after the latest snapshot, or of all segments if there is no snapshot.</summary>
     public long BytesSinceSnapshot
     {
         get
@@ -55,17 +55,17 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>True while the segment that is written to holds no batch, whose time would say how old the segment is (pump).</summary>
+    /// <summary>True until the active segment has its first batch, whose timestamp determines the segment's age (pump).</summary>
     public bool AwaitsFirstBatch
     {
         get { lock (_state.Gate) return _state.ActiveSegment.FirstTimestampMs is null; }
     }
 
-    /// <summary>True when <see cref="Roll"/> should come before an entry is appended: size, age, or a full index (pump).</summary>
-    /// <param name="payloadBytes">The entry's payload, with headers and payloads of entries that will be appended before it.</param>
+    /// <summary>True if the segment's size, age or index size requires a <see cref="Roll"/> before the next append (pump).</summary>
+    /// <param name="payloadBytes">The entry's payload size, plus the full size of any entries that will be appended before it.</param>
     /// <param name="nowMs">The wall clock, for the segment's age.</param>
-    /// <param name="forgetsAll">The entry does away with everything before it, which can be deleted once it is in segments of its own.</param>
-    /// <param name="timestampMs">The largest record timestamp of the batch to append, -1 when its records have none; null for what is no batch.</param>
+    /// <param name="forgetsAll">True if the entry makes all earlier entries obsolete. Rolling lets their segments be deleted.</param>
+    /// <param name="timestampMs">The batch's largest timestamp; -1 if its records have none; null if the entry is not a batch.</param>
     public bool ShouldRollBefore(long payloadBytes, long nowMs, bool forgetsAll = false, long? timestampMs = null)
     {
         lock (_state.Gate)
@@ -80,11 +80,11 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Starts a new segment after <see cref="LastIndex"/>, behind a snapshot of the state as of that index (pump). The snapshot is durable
-    /// before the segment is used; from then on <see cref="TrimTo"/> may drop what lies before.
+    /// Starts a new segment after <see cref="LastIndex"/>, with a snapshot of the state at that index (pump). The snapshot is durable before the
+    /// segment is used. <see cref="TrimTo"/> may then drop the earlier segments.
     /// </summary>
     /// <param name="snapshotState">The state machine's bytes; not copied, so they must not change.</param>
-    /// <param name="configuration">The configuration in force at that index; null when only the log's own entries tell.</param>
+    /// <param name="configuration">The configuration in force at that index; null to take it from the log's entries.</param>
     /// <param name="nowMs">The wall clock, for the new segment's age.</param>
     public void Roll(ReadOnlyMemory<byte> snapshotState, ConfigurationEntry? configuration, long nowMs)
     {
@@ -106,8 +106,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Starts a new segment after <see cref="LastIndex"/> without a snapshot (pump): the log cannot be trimmed to it, and a start replays the segment
-    /// before as well. For a state that is larger than what was appended since the last snapshot (<see cref="BytesSinceSnapshot"/>).
+    /// Starts a new segment after <see cref="LastIndex"/> without a snapshot (pump), for a state larger than <see cref="BytesSinceSnapshot"/>. The
+    /// log cannot be trimmed to this segment, and recovery also replays the previous segment.
     /// </summary>
     public void RollWithoutSnapshot(long nowMs)
     {
@@ -115,7 +115,7 @@ public sealed partial class PartitionLog
         _services.Scheduler.Schedule(this);
     }
 
-    /// <summary>Begins the next segment, behind a snapshot or without (with the gate held).</summary>
+    /// <summary>Starts the next segment, with an optional snapshot. Requires the gate.</summary>
     private void Begin(LogSnapshot? snapshot, long nowMs)
     {
         CheckWritable();

@@ -5,18 +5,16 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>
-/// The log of one partition, which is the log of its Raft group: entries in segment files, addressed by index and by offset.
-/// </summary>
+/// <summary>A partition's log, which is also its Raft log: entries in segment files, addressed by index and by offset.</summary>
 /// <remarks>
-/// Two sides. The <em>logical</em> side (everything documented as the pump's) is called by one thread at a time, decides at once and never
-/// waits for the disk; what it decided is carried out later by the <em>physical</em> side, <see cref="Flush"/>, on a flusher thread, and reported
-/// to the <see cref="ILogObserver"/>. In memory mode the pump carries out small appends itself (<see cref="WriteAppended"/>). Reads are for any
-/// thread; those named <c>Try…</c> look at memory only, the others may block on the disk.
+/// The log has two sides. The <em>logical</em> side, whose members are marked "(pump)", runs on one thread at a time and updates memory without
+/// waiting for the disk. The <em>physical</em> side, <see cref="Flush"/>, later applies those changes on a flusher thread and reports to the
+/// <see cref="ILogObserver"/>. In memory mode the pump writes small appends itself (<see cref="WriteAppended"/>). Reads are thread-safe: the
+/// <c>Try…</c> methods read only memory, and the others may block on the disk.
 /// </remarks>
 public sealed partial class PartitionLog : IFlushable
 {
-    /// <summary>What an entry takes beside its payload, in bytes.</summary>
+    /// <summary>The size of an entry header, in bytes.</summary>
     public const int EntryHeaderBytes = EntryHeader.Length;
 
     private const long WrittenHereBytesMax = 64 << 10;
@@ -28,7 +26,7 @@ public sealed partial class PartitionLog : IFlushable
     private readonly LiveOptions _options;
     private readonly LogServices _services;
 
-    // Held while the files are changed: by a flush, and by the close that ends them. Appending, trimming and reading do without it.
+    // Held while a flush or a close modifies the files. Append, TrimTo and reads do not take it.
     private readonly Lock _flushGate = new();
     private readonly BackgroundSync _backgroundSync;
     private readonly TailCacheBudget.Owner _tailOwner;
@@ -48,7 +46,7 @@ public sealed partial class PartitionLog : IFlushable
         _stateFiles = new StateFiles(files, group);
         Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _flushGate, services);
         Repairer = new LogRepairer(this, _state, files, _options, services.Pool);
-        if (found.Damage is not null) _state.Synced = checkpoint; // nothing else may say that the log has lost its end
+        if (found.Damage is not null) _state.Synced = checkpoint; // may be the only evidence of a lost tail
         if (found.Damage is not null || found.Content is not { } content) return;
         store.Restore(found.Segments, content, found.Active!); // recovered with the content
         files.SetActive(found.Active);
@@ -62,7 +60,7 @@ public sealed partial class PartitionLog : IFlushable
         _state.AckableIndex = content.LastIndex;
     }
 
-    /// <summary>True once it was closed with everything durable that was written or pending.</summary>
+    /// <summary>True if the log was closed with all written and pending data durable.</summary>
     public bool IsClosedDurably { get; private set; }
 
     /// <summary>The group this log belongs to.</summary>
@@ -92,33 +90,33 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>The term at <see cref="LastIndex"/> (pump).</summary>
     public Term LastTerm => _state.LastTerm;
 
-    /// <summary>
-    /// The offset of the first record kept, inclusive. Physical: the log start clients see may lie inside a batch after it.
-    /// </summary>
+    /// <summary>The first offset physically retained. The log start offset that clients see may be higher, even inside a batch.</summary>
     public Offset FirstOffset => _state.FirstOffset;
 
     /// <summary>The offset the next record will get (pump).</summary>
     public Offset EndOffset => _state.EndOffset;
 
-    /// <summary>How often the log was truncated or reset since it was opened (pump); flush reports carry it.</summary>
+    /// <summary>The number of truncations and resets since the log was opened (pump). Flush reports include it.</summary>
     public long Generation => _state.Generation;
 
     /// <summary>The last index that may be acknowledged: synced, or in memory mode written. Any thread.</summary>
     public LogIndex AckableIndex => _state.AckableIndex;
 
-    /// <summary>Which term each index and offset belongs to; immutable. Any thread.</summary>
+    /// <summary>The immutable mapping from indexes and offsets to terms. Thread-safe.</summary>
     public EpochTable Epochs
     {
         get { lock (_state.Gate) return _state.Epochs; }
     }
 
-    /// <summary>Where the log is damaged; null when it is sound. A damaged log serves nothing until <see cref="ResetTo"/>.</summary>
+    /// <summary>The corruption that makes the log unusable until <see cref="ResetTo"/>; null if none.</summary>
     public LogDamage? Damage => _state.Damage;
 
-    /// <summary>Why the log can no longer be written; null while it can. Final for this incarnation.</summary>
+    /// <summary>The error that permanently stopped writes to this instance; null if none.</summary>
     public StorageFailedException? Failure => _state.Failure;
 
-    /// <summary>What syncs have covered, also after a failure or damage; null when the log was never synced, or was about to drop entries. Any thread.</summary>
+    /// <summary>
+    /// The durable end of the log, even after a failure or corruption; null if never synced or while dropping entries. Thread-safe.
+    /// </summary>
     public LogCheckpoint? Synced
     {
         get { lock (_state.Gate) return _state.Synced; }
@@ -133,7 +131,7 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>Bytes a sync has not covered yet: pending, or written since the last one.</summary>
     public long UnflushedBytes => PendingBytes + _writer.UnsyncedBytes;
 
-    /// <summary>Size of all segments in bytes, with what is pending.</summary>
+    /// <summary>The size of all segments in bytes, including pending writes.</summary>
     public long Bytes
     {
         get
@@ -148,13 +146,13 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>Opens the log in <paramref name="directory"/>, recovering it as needed. Blocks. The folder is made on the first append.</summary>
     /// <param name="disk">The disk.</param>
     /// <param name="directory">The log's own folder.</param>
-    /// <param name="group">Files of any other group are refused as damage.</param>
+    /// <param name="group">The log's group. Files of any other group are treated as corruption.</param>
     /// <param name="options">Settings.</param>
-    /// <param name="checkpoint">What the node's checkpoint says of this log; null when it says nothing.</param>
-    /// <param name="services">What the log shares with others.</param>
-    /// <param name="hasFailed">True when the disk refused it before in this process: then what reads back counts only once written again.</param>
-    /// <param name="tolerance">What is passed over instead of refusing the log.</param>
-    /// <exception cref="StorageFailedException">The disk refused to answer. Damage is no exception but part of the result.</exception>
+    /// <param name="checkpoint">This log's entry in the node's recovery checkpoint; null if none.</param>
+    /// <param name="services">Services shared with other logs.</param>
+    /// <param name="hasFailed">True if the log had an I/O error earlier in this process. Its tail must then be rewritten to count as durable.</param>
+    /// <param name="tolerance">The corruption to skip instead of rejecting the log.</param>
+    /// <exception cref="StorageFailedException">An I/O error. Corruption is reported in the result instead.</exception>
     public static RecoveredLog Open(
         IDisk disk, string directory, RaftGroupId group, LogOptions options, LogCheckpoint? checkpoint, LogServices services,
         bool hasFailed = false, DamageTolerance tolerance = DamageTolerance.None)
@@ -178,12 +176,12 @@ public sealed partial class PartitionLog : IFlushable
         };
     }
 
-    /// <summary>Says who is told what became of the writes; once, before the first append.</summary>
+    /// <summary>Sets the observer for write results. Call once, before the first append.</summary>
     public void Attach(ILogObserver observer) => _writer.Attach(observer);
 
     /// <summary>
-    /// While true, nothing that was appended, truncated or reset reaches the disk (pump). Set while a term is not durable, because an entry
-    /// of a term later than the one on record would make the replica refuse to start.
+    /// While true, no append, truncation or reset reaches the disk (pump). Set until a new term is durable, because a replica refuses to start if its
+    /// log has a later term than its persisted term.
     /// </summary>
     public bool HoldsWrites
     {
@@ -196,8 +194,8 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Takes over altered options; they count for what comes after (pump). On the way to <see cref="SyncMode.Durable"/> what was only written is
-    /// synced, and reported once more as what may be acknowledged.
+    /// Applies new options to subsequent operations (pump). On a switch to <see cref="SyncMode.Durable"/>, unsynced entries are synced and then
+    /// reported as ackable again.
     /// </summary>
     public void Configure(LogOptions options)
     {
@@ -229,8 +227,8 @@ public sealed partial class PartitionLog : IFlushable
         LogIndex.Max(FirstIndex - 1, _state.Epochs.LastIndexWithTermAtMost(term, LogIndex.Min(notAfter, LastIndex)));
 
     /// <summary>
-    /// The last index such that the entries from <paramref name="from"/> to it take about <paramref name="bytesMax"/> bytes; at least
-    /// <paramref name="from"/>, at most <paramref name="last"/>. Exact for what is in memory, an estimate else (pump).
+    /// Returns the index, between <paramref name="from"/> and <paramref name="last"/> inclusive, at which the entries total about
+    /// <paramref name="bytesMax"/> bytes. Exact for entries in memory, otherwise an estimate (pump).
     /// </summary>
     public LogIndex LimitBytes(LogIndex from, LogIndex last, long bytesMax)
     {
@@ -240,12 +238,10 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Appends entries (pump). Their payloads get references of our own; the caller keeps its. Nothing is written before the next
-    /// <see cref="WriteAppended"/>, which comes after what is more urgent: followers have the longer way to their disks.
+    /// Appends entries (pump). The log adds its own payload references. The write is started by the next <see cref="WriteAppended"/>, so that the
+    /// caller can first send the entries to the followers, whose path to disk is longer.
     /// </summary>
-    /// <exception cref="InvariantBrokenException">
-    /// An entry does not continue the log, its batch disagrees with it, or the log is damaged, failed or closed.
-    /// </exception>
+    /// <exception cref="InvariantBrokenException">An entry is out of sequence or mismatches its batch, or the log is corrupt or closed.</exception>
     public void Append(ReadOnlySpan<LogEntry> entries)
     {
         if (entries.IsEmpty) return;
@@ -266,10 +262,10 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Has what was appended written (pump). In memory mode, where that is a copy into the page cache, little is written here and now: waking a
-    /// flusher thread costs several times as much. A flusher thread does it all the same when the writer would have to sleep.
+    /// Starts writing the appended entries (pump). In memory mode, small appends are copied to the page cache inline, because waking a flusher thread
+    /// costs several times more. If the kernel might throttle the write, a flusher thread does it anyway.
     /// </summary>
-    /// <param name="mayWriteHere">False on a thread that must not sleep, however unlikely that is.</param>
+    /// <param name="mayWriteHere">False on a thread that must never risk blocking.</param>
     public void WriteAppended(bool mayWriteHere = true)
     {
         if (!_hasAppended) return;
@@ -295,8 +291,8 @@ public sealed partial class PartitionLog : IFlushable
         ScheduleBackgroundSync();
     }
 
-    /// <summary>Drops the entries from <paramref name="index"/> on (pump). Reads a few KiB from disk when the entry is not in memory.</summary>
-    /// <exception cref="StorageFailedException">The entry had to be read and could not be.</exception>
+    /// <summary>Drops the entries at and after <paramref name="index"/> (pump). Reads a few KiB if that entry is not in memory.</summary>
+    /// <exception cref="StorageFailedException">Reading the entry from disk failed.</exception>
     public void TruncateFrom(LogIndex index)
     {
         if (index > LastIndex) return;
@@ -306,11 +302,11 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Drops the entries from <paramref name="index"/> on, without any I/O (pump). The truncation is durable before anything appended after it
-    /// is reported flushed.
+    /// Drops the entries at and after <paramref name="index"/>, without any I/O (pump). The truncation is durable before any later append is reported
+    /// as flushed.
     /// </summary>
-    /// <param name="index">The first to drop; above the boundary.</param>
-    /// <param name="endOffset">Where the log ends then: the base offset of the entry that takes the place (a follower has it from its leader).</param>
+    /// <param name="index">The first index to drop; must be above the boundary.</param>
+    /// <param name="endOffset">The new log end offset, which a follower takes from the base offset of the leader's replacement entry.</param>
     public void TruncateFrom(LogIndex index, Offset endOffset)
     {
         if (index > LastIndex) return;
@@ -339,8 +335,8 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Drops the segments before <paramref name="firstIndex"/>, which must be the first index of a segment with a snapshot (pump). Their
-    /// files go later, oldest first.
+    /// Drops the segments before <paramref name="firstIndex"/>, which must be the first index of a segment with a snapshot (pump). Their files are
+    /// deleted later, oldest first.
     /// </summary>
     /// <returns>False when no such segment exists, or its snapshot file was lost: the log stays as it is.</returns>
     public bool TrimTo(LogIndex firstIndex)
@@ -366,8 +362,8 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Discards everything and starts again right after <paramref name="snapshot"/> (InstallSnapshot, Raft §7), or from nothing when its last
-    /// index is 0 (pump). Also the way out of damage. Reported to the observer at the snapshot's last index once durable.
+    /// Discards the log and restarts it after <paramref name="snapshot"/> (InstallSnapshot, Raft §7), or empty if the snapshot's last index is 0
+    /// (pump). This also clears corruption. Once the reset is durable, that index is reported to the observer.
     /// </summary>
     public void ResetTo(LogSnapshot snapshot, long nowMs)
     {
@@ -399,9 +395,7 @@ public sealed partial class PartitionLog : IFlushable
         _services.Scheduler.Schedule(this);
     }
 
-    /// <summary>
-    /// Refuses everything from now on but <see cref="ResetTo"/>: a read, or the scrubber, found bytes unlike those written (pump).
-    /// </summary>
+    /// <summary>Marks the log corrupt after a read or the scrubber found bad data. Only <see cref="ResetTo"/> is then allowed (pump).</summary>
     public void MarkDamaged(LogDamage damage)
     {
         lock (_state.Gate) _state.Damage ??= damage;
@@ -412,7 +406,7 @@ public sealed partial class PartitionLog : IFlushable
 
     long IFlushable.BacklogBytes => _writer.BacklogBytes;
 
-    /// <summary>The physical side: carries out what is pending, on a flusher thread. Does nothing once the log is closed.</summary>
+    /// <summary>Runs the pending disk operations on a flusher thread. Does nothing once the log is closed.</summary>
     public bool Flush()
     {
         bool more;
@@ -422,25 +416,25 @@ public sealed partial class PartitionLog : IFlushable
         return more;
     }
 
-    /// <summary>Tries the pending writes again, after room was made or as a probe. Any thread.</summary>
+    /// <summary>Retries the pending writes, after space was freed or as a probe. Thread-safe.</summary>
     public void RetryAfterDiskFull() => _services.Scheduler.Schedule(this);
 
-    /// <summary>Has the active segment's index written, so that the next start scans only what follows. Any thread; for a log going idle.</summary>
+    /// <summary>Schedules a write of the active segment's index, which shortens recovery. For a log that is going idle. Thread-safe.</summary>
     public void RequestCheckpoint()
     {
         _writer.RequestCheckpoint();
         _services.Scheduler.Schedule(this);
     }
 
-    /// <summary>In memory mode, syncs in the background what has been unsynced for long enough; called now and then by one thread.</summary>
+    /// <summary>In memory mode, schedules a background fsync if unsynced data is old enough. Called periodically by one thread.</summary>
     public void Tick(long nowMs)
     {
         if (_options.Current.SyncMode == SyncMode.Memory && _writer.RequestSyncWhenDue(nowMs)) ScheduleBackgroundSync();
     }
 
     /// <summary>
-    /// How far the log is durable, for the node's <see cref="RecoveryCheckpoint"/>; null when it should say nothing of this log: nothing was
-    /// written, or entries are just being dropped. Any thread.
+    /// Returns the log's durable end for the node's <see cref="RecoveryCheckpoint"/>. Returns null if nothing was written, the log has failed, or
+    /// synced entries are being dropped. Thread-safe.
     /// </summary>
     public LogCheckpoint? TakeCheckpoint()
     {
@@ -452,10 +446,12 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Writes what is pending, syncs, writes the indexes (so that the next start scans nothing) and closes the files. The caller has stopped the
-    /// pump; a flush under way is waited for, and later ones find nothing to do. Closing again does nothing.
+    /// Writes and syncs pending entries, writes the indexes so that the next startup needs no scan, and closes the files. The caller must have
+    /// stopped the pump. Waits for a running flush; later flushes and closes do nothing.
     /// </summary>
-    /// <returns>As <see cref="TakeCheckpoint"/>, covering the whole log unless it is damaged; null when not everything is durable, as after a crash.</returns>
+    /// <returns>
+    /// The result of <see cref="TakeCheckpoint"/>, which covers the whole log unless it is corrupt; null if some data is not durable.
+    /// </returns>
     public LogCheckpoint? Close()
     {
         Rewriter.End();
@@ -464,8 +460,8 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>
-    /// Closes the files and writes nothing, neither what is pending nor an index: for a log that is about to be deleted, or that is not to be used. An index would
-    /// cover places that do not read back, and the next start would not see them. The caller has stopped the pump.
+    /// Closes a log that will be deleted or not used, without writing pending entries or an index. An index could cover corrupt ranges and hide them
+    /// from the next recovery. The caller must have stopped the pump.
     /// </summary>
     public void Discard()
     {
@@ -479,7 +475,7 @@ public sealed partial class PartitionLog : IFlushable
         }
     }
 
-    /// <summary>Lets entries below <paramref name="end"/> go from memory; false when some of them are not written yet.</summary>
+    /// <summary>Evicts entries below <paramref name="end"/> from the tail cache. Returns false if some are not written yet.</summary>
     internal bool EvictTailBelow(LogIndex end)
     {
         long bytes;
@@ -501,7 +497,7 @@ public sealed partial class PartitionLog : IFlushable
 
     private bool FinishAndClose()
     {
-        // Each call takes a bounded part of what is pending.
+        // Each call writes a bounded part of the pending data.
         while (_writer.Flush()) continue;
         IsClosedDurably = _writer.TryFinish();
         CloseFiles();
@@ -538,7 +534,7 @@ public sealed partial class PartitionLog : IFlushable
     private void CheckWritable() =>
         Invariant.Check(!_state.IsClosed && _state.Damage is null);
 
-    /// <summary>Takes back what the flusher has not begun, and has it undo the rest (with the gate held).</summary>
+    /// <summary>Cancels queued writes, and queues a truncation for entries that the flusher has already taken. Requires the gate.</summary>
     private void ForgetUnwritten(LogIndex index, Offset endOffset)
     {
         _state.Queue.TruncateFrom(index);
@@ -546,7 +542,7 @@ public sealed partial class PartitionLog : IFlushable
         if (lastOnDisk >= index) _state.Queue.Add(new TruncateOperation(index, endOffset, _state.ActiveSegment));
     }
 
-    /// <summary>The last two configurations at or before the end, of which a truncation may need the first.</summary>
+    /// <summary>Returns the last two configurations, because a truncation may revert to the earlier one.</summary>
     private List<ConfigurationEntry> LastConfigurations(ConfigurationEntry? inForce)
     {
         var known = _state.Configurations;

@@ -1,40 +1,38 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>A log as it was found on disk.</summary>
+/// <summary>The result of opening and recovering a log.</summary>
 public sealed record RecoveredLog
 {
-    /// <summary>
-    /// The log; when <see cref="Verdict"/> is corrupt, it refuses everything but <see cref="PartitionLog.ResetTo"/>.
-    /// </summary>
+    /// <summary>The log. If <see cref="Verdict"/> is corrupt, only <see cref="PartitionLog.ResetTo"/> is allowed.</summary>
     public required PartitionLog Log { get; init; }
 
-    /// <summary>Whether anything was cut off or is damaged.</summary>
+    /// <summary>Whether the log was clean, had a torn tail, or is corrupt.</summary>
     public required RecoveryVerdict Verdict { get; init; }
 
-    /// <summary>True when there are segment files, if only empty ones; their names and headers are durable before anything is written.</summary>
+    /// <summary>True if segment files exist, even empty ones. A segment's name and header are durable before its first entry is written.</summary>
     public required bool HasSegments { get; init; }
 
-    /// <summary>Bytes cut off the end.</summary>
+    /// <summary>The size of the truncated torn tail.</summary>
     public long BytesCut { get; init; }
 
-    /// <summary>Where the damage is, when <see cref="Verdict"/> says corrupt.</summary>
+    /// <summary>The corruption, if <see cref="Verdict"/> is corrupt.</summary>
     public LogDamage? Damage { get; init; }
 
-    /// <summary>Damage that the log is used in spite of, in its order; empty unless that was allowed.</summary>
+    /// <summary>The corrupt ranges that recovery skipped; empty unless the tolerance allows them.</summary>
     public IReadOnlyList<LogDamage> PassedOver { get; init; } = [];
 
-    /// <summary>True when the log ends before where it had ended: its replica may have acknowledged what is gone.</summary>
+    /// <summary>True if a lost tail was truncated. The replica may have acknowledged the lost entries.</summary>
     public bool HasGivenUpEnd { get; init; }
 
-    /// <summary>True when <see cref="Configurations"/> may lack the newest one, because of what was passed over.</summary>
+    /// <summary>True if corruption may have hidden the latest configuration from <see cref="Configurations"/>.</summary>
     public bool MayLackConfiguration { get; init; }
 
     /// <summary>
-    /// The configurations the log knows, by ascending index: those of the latest snapshot and those found after it. The last one is in
-    /// force; the one before is what a truncation would revert to. Empty when the group still has the one it was created with, or the log is refused.
+    /// The configurations in and after the latest snapshot, by ascending index. The last is in force; a truncation may revert to the previous one.
+    /// Empty if the group still has its initial configuration, and may be empty if the log is corrupt.
     /// </summary>
     public IReadOnlyList<ConfigurationEntry> Configurations { get; init; } = [];
 
-    /// <summary>The newest readable snapshot, to start the state machine from; null when it starts from nothing.</summary>
+    /// <summary>The newest readable snapshot, which initialises the state machine; null to start with an empty state.</summary>
     public LogSnapshot? LatestSnapshot { get; init; }
 }

@@ -1,16 +1,14 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>What opening a log found.</summary>
+/// <summary>The outcome of log recovery.</summary>
 public enum RecoveryVerdict : byte
 {
-    /// <summary>Every byte is accounted for.</summary>
+    /// <summary>The log is usable and has no torn tail.</summary>
     Clean,
 
-    /// <summary>The end held bytes that were never synced whole, as after a power cut or a kill; they have been cut off.</summary>
+    /// <summary>The log ended with an incomplete, unsynced write, as after a power failure or a crash. That tail was truncated.</summary>
     TornTail,
 
-    /// <summary>
-    /// Something that had been synced is gone or changed: the log is damaged, serves nothing, and its replica must not vote.
-    /// </summary>
+    /// <summary>Synced data is missing or corrupt. The log serves no reads, and its replica must not vote.</summary>
     Corrupt,
 }

@@ -9,10 +9,10 @@ internal sealed class RewriteNote(string name, bool isDurable)
 {
     private const int CrcBytes = 4;
 
-    /// <summary>How far compaction has come. Without it, work is done again.</summary>
+    /// <summary>The compaction progress. If this note is lost, compaction repeats work.</summary>
     public static RewriteNote Progress { get; } = new("compaction", isDurable: false);
 
-    /// <summary>How far the logs were compacted that this one was copied from.</summary>
+    /// <summary>The compaction progress of the logs that this log was copied from.</summary>
     public static RewriteNote Origin { get; } = new("origin", isDurable: true);
 
     /// <summary>See <see cref="StateRepair.ReadSkipped"/>.</summary>
@@ -42,7 +42,7 @@ internal sealed class RewriteNote(string name, bool isDurable)
         {
             if (WholeFile.TryRead(files.Disk, PathOf(files)) is not { Length: > CrcBytes } bytes) return null;
 
-            // A kill may have come between the rename and the sync.
+            // The process may have crashed between the rename and the directory fsync.
             if (isDurable) files.Disk.SyncDirectory(files.Directory);
             return BinaryPrimitives.ReadUInt32LittleEndian(bytes) == Crc32C.Compute(bytes.AsSpan(CrcBytes)) ? bytes[CrcBytes..] : null;
         }
@@ -52,7 +52,7 @@ internal sealed class RewriteNote(string name, bool isDurable)
         }
     }
 
-    /// <summary>Durably, so that it never speaks of entries that come later.</summary>
+    /// <summary>Deletes the note durably, so that it cannot reappear and be applied to newer entries.</summary>
     public void Delete(SegmentFiles files)
     {
         if (!files.Disk.FileExists(PathOf(files))) return;
@@ -60,6 +60,6 @@ internal sealed class RewriteNote(string name, bool isDurable)
         files.Disk.SyncDirectory(files.Directory);
     }
 
-    /// <summary>By its suffix it goes with a reset.</summary>
+    /// <summary>Uses the state suffix, so that a log reset deletes the note.</summary>
     private string PathOf(SegmentFiles files) => $"{files.Directory}/{name}{SegmentNames.StateSuffix}";
 }

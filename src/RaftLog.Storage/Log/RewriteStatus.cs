@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>Where a <see cref="LogRewrite"/> stands after a step. All but <see cref="More"/> are final.</summary>
+/// <summary>The state of a <see cref="LogRewrite"/> after a step. All values except <see cref="More"/> are final.</summary>
 public enum RewriteStatus : byte
 {
     /// <summary>Another step is due.</summary>
@@ -9,9 +9,9 @@ public enum RewriteStatus : byte
     /// <summary>The whole range is rewritten, durably.</summary>
     Done,
 
-    /// <summary>The segments at hand were trimmed, or the log was reset or has ended.</summary>
+    /// <summary>The source segments were trimmed, or the log was reset or closed.</summary>
     Overtaken,
 
-    /// <summary>The disk has no room for another segment beside its reserve, or the process no file descriptor.</summary>
+    /// <summary>Another segment would not fit without using the disk reserve, or file descriptors are exhausted.</summary>
     NoRoom,
 }

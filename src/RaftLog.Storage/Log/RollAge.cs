@@ -7,8 +7,8 @@ namespace RaftLog.Storage.Log;
 internal static class RollAge
 {
     /// <summary>
-    /// A segment spans so much of its records' own time, as in Kafka: what is imported is kept apart by its age. Where records have no time, the
-    /// wall clock counts, also when it has been put back by as much since.
+    /// True if the segment is old enough to roll. As in Kafka, age is measured in record timestamps, so imported data is split by its original time.
+    /// Without timestamps the wall clock is used, and a backward jump also counts.
     /// </summary>
     public static bool IsReached(Segment active, RaftGroupId group, LogOptions options, long? timestampMs, long nowMs)
     {
@@ -18,7 +18,7 @@ internal static class RollAge
         return timestampMs is { } newestMs && (newestMs >= 0 ? newestMs : nowMs) - firstMs > ageMs;
     }
 
-    /// <summary>Another part of the jitter for each segment, and the same on every replica whose segments begin alike.</summary>
+    /// <summary>Returns a pseudo-random jitter per segment, which is the same on all replicas whose segment has the same first index.</summary>
     private static double JitterMs(Segment segment, RaftGroupId group, LogOptions options)
     {
         var maxMs = (ulong)Math.Min(options.SegmentJitter.TotalMilliseconds, options.SegmentAge.TotalMilliseconds);

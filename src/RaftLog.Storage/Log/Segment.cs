@@ -3,8 +3,7 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// One segment of a log. What changes is guarded by the log's lock, except what is marked as the writer's own: only the flusher that
-/// writes the segment touches that.
+/// One segment of a log. Mutable members are guarded by the log's lock, except those marked "writer only", which only the flushing thread accesses.
 /// </summary>
 internal sealed class Segment
 {
@@ -18,19 +17,19 @@ internal sealed class Segment
 
     public required long CreatedTimeMs { get; set; }
 
-    /// <summary>True when the file's header does not read back: then only the index file, or the first entry, says what the entries are chained to.</summary>
+    /// <summary>True if the segment header is corrupt. Only the index file or the first entry can then supply the chain seed.</summary>
     public bool HasLostHeader { get; init; }
 
-    /// <summary>True if compaction or a repair has written it in the place of others.</summary>
+    /// <summary>True if compaction or a repair wrote this segment to replace others.</summary>
     public bool IsRewritten { get; init; }
 
-    /// <summary>True once its file is durable, and so all of the segment before it.</summary>
+    /// <summary>True once the segment's file is durable, which implies that the whole previous segment is durable.</summary>
     public bool IsOnDisk => WrittenBytes > 0;
 
     /// <summary>False for the first segment of a log, for one that was begun without a snapshot, and for one whose snapshot file was lost.</summary>
     public bool HasSnapshot { get; set; }
 
-    /// <summary>Size with what is pending; exact but after a truncation, until the writer has found the place.</summary>
+    /// <summary>The size including pending writes. Inexact after a truncation, until the writer has applied it.</summary>
     public long LogicalBytes { get; set; } = SegmentHeader.Length;
 
     public long MaxTimestampMs { get; set; } = -1;
@@ -40,32 +39,32 @@ internal sealed class Segment
     /// <summary>The largest record timestamp of its first batch, -1 when its records have none; null while there is no batch.</summary>
     public long? FirstTimestampMs { get; set; }
 
-    /// <summary>The append time of its last batch whose records have no timestamps; -1 when there is none, or none is known of.</summary>
+    /// <summary>The append time of the last batch whose records have no timestamps; -1 if there is none or it is unknown.</summary>
     public long LastUntimedMs { get; set; } = -1;
 
-    /// <summary>The sparse index while the segment is written; null when it has to be looked up in the file.</summary>
+    /// <summary>The in-memory sparse index of the active segment; null if lookups must use the index file.</summary>
     public SparseIndex? Index { get; set; }
 
-    /// <summary>Of a rewritten segment, some rows of its index that stay in memory: with gaps, its average says little about any part of it.</summary>
+    /// <summary>Sampled index rows of a rewritten segment, kept in memory for size estimates. Gaps make the average entry size unreliable.</summary>
     public SparseRow[] Landmarks { get; set; } = [];
 
     /// <summary>The seed of the first entry's chain; known once the file exists.</summary>
     public uint ChainSeed { get; set; }
 
-    /// <summary>Bytes handed to the file system. Readers on other threads may trust everything below it.</summary>
+    /// <summary>Bytes written to the file system. Other threads may safely read below this position.</summary>
     public long WrittenBytes
     {
         get => Volatile.Read(ref _writtenBytes);
         set => Volatile.Write(ref _writtenBytes, value);
     }
 
-    /// <summary>How long the file may be: behind the entries lies room for the next ones, in zeros (the writer's own).</summary>
+    /// <summary>An upper bound on the file length, including the preallocated zeros after the entries (writer only).</summary>
     public long FileBytes { get; set; }
 
-    /// <summary>True when an index file of the segment exists, which a truncation must remove first (the writer's own).</summary>
+    /// <summary>True if the segment has an index file, which a truncation must delete first (writer only).</summary>
     public bool HasIndexFile { get; set; }
 
-    /// <summary>Counts an entry that follows what is in the segment.</summary>
+    /// <summary>Updates the size and the timestamps for an appended entry.</summary>
     public void Note(in LogEntry entry)
     {
         LogicalBytes += EntryHeader.Length + entry.PayloadLength;
@@ -77,16 +76,17 @@ internal sealed class Segment
         if (timestampMs < 0) LastUntimedMs = entry.AppendTimeMs;
     }
 
-    /// <summary>Takes over the times of what it is found to hold.</summary>
+    /// <summary>Copies the timestamps from the segment's scanned content.</summary>
     public void TakeTimes(SegmentContent content) =>
         (MaxTimestampMs, LastAppendTimeMs, LastUntimedMs) = (content.MaxTimestampMs, content.LastAppendTimeMs, content.LastUntimedMs);
 
     /// <summary>
-    /// What the segment's age is counted from: its newest record, where one without a timestamp is as old as its being written; -1 when that is
-    /// not known. Segments of releases that did not note when such records came have the time of the last entry, or at worst of the next segment.
+    /// Returns the time from which retention measures the segment's age: its newest record timestamp, or -1 if unknown. A record without a timestamp
+    /// uses its append time. Segments from older releases lack that time, and use the last entry's append time or else the next segment's creation
+    /// time.
     /// </summary>
     /// <param name="nextCreatedMs">
-    /// When a later segment was begun, so that this one had been written, whatever a clock said that ran ahead; <see cref="long.MaxValue"/> for the last.
+    /// A later segment's creation time, which caps append times from a clock that ran ahead; <see cref="long.MaxValue"/> for the last segment.
     /// </param>
     public long NewestTimeMs(long nextCreatedMs)
     {
@@ -96,6 +96,6 @@ internal sealed class Segment
         return writtenMs == long.MaxValue ? MaxTimestampMs : Math.Max(MaxTimestampMs, writtenMs);
     }
 
-    /// <summary>Where reading from the beginning starts.</summary>
+    /// <summary>The position of the first entry.</summary>
     public SparseRow Start => new(FirstIndex, BaseOffset, SegmentHeader.Length, ChainSeed);
 }

@@ -3,9 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// What the written part of one segment holds, as a scan of it finds: kept while the segment is written, rebuilt by reading it.
-/// Belongs to
-/// the writer; what readers see of it (<see cref="Index"/>) changes under the log's lock.
+/// A summary of a segment's written entries, maintained during writes or rebuilt by a scan. Owned by the writer. Readers see only
+/// <see cref="Index"/>, which changes under the log's lock.
 /// </summary>
 internal sealed class SegmentContent
 {
@@ -49,16 +48,16 @@ internal sealed class SegmentContent
 
     public uint Chain { get; set; }
 
-    /// <summary>Length of the sound part, with the segment header.</summary>
+    /// <summary>The length of the summarised part, including the segment header.</summary>
     public long Bytes { get; set; } = SegmentHeader.Length;
 
-    /// <summary>True when entries may have been left out that do not read back: an index file does not say.</summary>
+    /// <summary>True if corrupt entries may have been skipped. Always true when loaded from an index file, which does not record that.</summary>
     public bool MayHaveHole { get; private set; }
 
-    /// <summary>The place after the last entry.</summary>
+    /// <summary>The position after the last entry.</summary>
     public SparseRow End => new(LastIndex + 1, EndOffset, Bytes, Chain);
 
-    /// <summary>Notes the entry that follows.</summary>
+    /// <summary>Adds the next entry to the summary.</summary>
     /// <param name="header">Its header.</param>
     /// <param name="maxTimestampMs">A batch's largest timestamp; -1 for other kinds.</param>
     /// <param name="indexIntervalBytes">Bytes between two rows of the index.</param>
@@ -74,7 +73,7 @@ internal sealed class SegmentContent
         Bytes += header.EntryLength;
     }
 
-    /// <summary>Notes the term of an entry, which begins there unless the one before has the same.</summary>
+    /// <summary>Records the start of a new term, if the entry's term is higher than the previous entry's.</summary>
     public void NoteTerm(Term term, LogIndex index, Offset offset)
     {
         if (term <= LastTerm) return;
@@ -82,9 +81,11 @@ internal sealed class SegmentContent
         LastTerm = term;
     }
 
-    /// <summary>Leaves out what does not read back, and goes on at <paramref name="place"/>. Its terms have been noted (<see cref="SkippedTerms"/>).</summary>
-    /// <param name="place">The place behind it.</param>
-    /// <param name="isFound">True when an entry was found there by a search: it gets a row, so that nobody has to search again.</param>
+    /// <summary>
+    /// Skips a corrupt range and continues at <paramref name="place"/>. <see cref="SkippedTerms"/> must already have recorded the range's terms.
+    /// </summary>
+    /// <param name="place">The position after the range.</param>
+    /// <param name="isFound">True if a search found an entry there. The entry then gets an index row, so the search is not repeated.</param>
     public void SkipTo(in SparseRow place, bool isFound)
     {
         MayHaveHole = true;
@@ -92,7 +93,7 @@ internal sealed class SegmentContent
         (LastIndex, EndOffset, Chain, Bytes) = (place.Index - 1, place.Offset, place.Chain, place.Position);
     }
 
-    /// <summary>A copy of the part before <paramref name="row"/>, which is one of the index or the segment's start.</summary>
+    /// <summary>Copies the summary of the part before <paramref name="row"/>, which must be an index row or the segment's start.</summary>
     public SegmentContent UpTo(in SparseRow row, Segment segment)
     {
         var part = new SegmentContent(segment) { MayHaveHole = MayHaveHole };
@@ -118,7 +119,7 @@ internal sealed class SegmentContent
         (part.LastIndex, part.EndOffset, part.Chain, part.Bytes) = (row.Index - 1, row.Offset, row.Chain, row.Position);
         part.MaxTimestampMs = Index.MaxTimestampBefore(row.Index);
 
-        // Perhaps of a batch that goes: then the segment is taken for a little younger than it is.
+        // This time may come from a truncated batch, which makes the segment look slightly newer than it is.
         part.LastUntimedMs = LastUntimedMs;
         return part;
     }

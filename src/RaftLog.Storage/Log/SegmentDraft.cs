@@ -4,14 +4,12 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>
-/// A segment that is written under a temporary name, to take the place of others. Entries that are left out become gaps. Not thread-safe.
-/// </summary>
+/// <summary>A replacement segment that is being written under a temporary name. Omitted entries become gaps. Not thread-safe.</summary>
 internal sealed class SegmentDraft : IDisposable
 {
     private const int BufferBytes = 256 << 10;
 
-    /// <summary>Synced in pieces: one sync of a gigabyte would hold up those that producers wait for.</summary>
+    /// <summary>The draft is synced incrementally, because one gigabyte-sized fsync would delay the fsyncs that producers wait for.</summary>
     private const int UnsyncedBytesMax = 8 << 20;
 
     private readonly SegmentFiles _files;
@@ -50,12 +48,12 @@ internal sealed class SegmentDraft : IDisposable
 
     public SegmentContent Content { get; }
 
-    /// <summary>The time of its oldest batch, as retention counts it; null while it has none.</summary>
+    /// <summary>The retention timestamp of the oldest batch; null while the draft has no batch.</summary>
     public long? OldestTimeMs { get; private set; }
 
     private string Path => _files.PathOf(Segment.FirstIndex, SegmentNames.DraftSuffix);
 
-    /// <summary>Made with the first write: a small draft that turns out to change nothing never reaches the disk.</summary>
+    /// <summary>Created on the first write, so that a small draft without changes never touches the disk.</summary>
     private IDiskFile File => _file ??= _files.Disk.Open(Path, DiskOpenMode.OpenOrCreate);
 
     public void Add(in LogEntry entry, ReadOnlySpan<byte> payload)
@@ -64,7 +62,7 @@ internal sealed class SegmentDraft : IDisposable
         Encode(entry, payload);
     }
 
-    /// <summary>A gap lies within one term, so that the term of each index stays known (Raft §5.3).</summary>
+    /// <summary>Adds an omitted entry to a gap. A gap never spans terms, so that the term of each index stays known (Raft §5.3).</summary>
     public void LeaveOut(in LogEntry entry)
     {
         if (_gap is { } gap && gap.Term == entry.Term && (long)gap.IndexSpan + entry.IndexSpan <= int.MaxValue)
@@ -82,7 +80,7 @@ internal sealed class SegmentDraft : IDisposable
         _gap = entry with { Kind = EntryKind.Gap };
     }
 
-    /// <summary>Makes the file whole and durable, still under its temporary name.</summary>
+    /// <summary>Completes and syncs the file, still under its temporary name.</summary>
     public void Seal()
     {
         EndGap();
@@ -100,7 +98,7 @@ internal sealed class SegmentDraft : IDisposable
         Segment.TakeTimes(Content);
     }
 
-    /// <summary>The file is the log's from here on.</summary>
+    /// <summary>Transfers ownership of the file to the log.</summary>
     public SharedFile HandOver()
     {
         var shared = new SharedFile(Segment, File);
@@ -120,7 +118,7 @@ internal sealed class SegmentDraft : IDisposable
         }
         catch (DiskException)
         {
-            // The next start deletes it.
+            // The next startup deletes the file.
         }
     }
 
@@ -132,7 +130,7 @@ internal sealed class SegmentDraft : IDisposable
 
     private void Encode(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
-        // Nobody reads the file before all of it is synced.
+        // The header may claim that all earlier entries are synced, because the file is fully synced before it is read.
         Span<byte> bytes = stackalloc byte[EntryHeader.Length];
         EntryHeader.Write(bytes, entry, payload, syncedIndex: entry.Index - 1, Content.Chain, Segment.ChainSeed);
         var timestampMs = entry.Kind == EntryKind.Data ? BatchFields.MaxTimestamp(payload) : -1;

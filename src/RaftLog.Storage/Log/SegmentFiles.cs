@@ -4,9 +4,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The log's folder and its open files: the active segment's and, of the sealed ones, the one read last. So a log holds two
-/// descriptors at
-/// most, besides those of reads under way. Thread-safe; no lock is held across I/O.
+/// The log's folder and its open files: the active segment and the most recently read sealed segment. A log therefore holds at most two descriptors,
+/// apart from reads and swaps in progress. Thread-safe; no lock is held across I/O.
 /// </summary>
 internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? folders = null) : IDisposable
 {
@@ -20,7 +19,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? fo
 
     public string Directory => directory;
 
-    /// <summary>True while a rewritten segment is in use that does not have its lasting name yet.</summary>
+    /// <summary>True while a rewritten segment is in use but has not been renamed to its final name.</summary>
     public bool IsSwapping
     {
         get { lock (_gate) return _swapping is not null; }
@@ -33,7 +32,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? fo
     /// <summary>Makes the log's folder, durably.</summary>
     public void CreateDirectory() => _folders.Create(directory);
 
-    /// <summary>A segment's file for reading; the caller disposes its share.</summary>
+    /// <summary>Returns a reference to a segment's file, for reading. The caller disposes the reference.</summary>
     public SharedFile Acquire(Segment segment)
     {
         lock (_gate)
@@ -55,7 +54,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? fo
         return opened;
     }
 
-    /// <summary>Hands over the file of the segment being written; null when there is none.</summary>
+    /// <summary>Takes ownership of the active segment's file; null clears it.</summary>
     public void SetActive(SharedFile? file)
     {
         SharedFile? replaced;
@@ -63,7 +62,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? fo
         replaced?.Dispose();
     }
 
-    /// <summary>Hands over the file of a rewritten segment, which readers cannot open by its name yet; null once they can.</summary>
+    /// <summary>Takes ownership of a rewritten segment's file, which readers cannot yet open by name. Pass null after the rename.</summary>
     public void SetSwapping(SharedFile? file)
     {
         SharedFile? replaced;
@@ -71,7 +70,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? fo
         replaced?.Dispose();
     }
 
-    /// <summary>Closes the cached file of a segment that is deleted, or its space would not come back.</summary>
+    /// <summary>Closes the cached file of a deleted segment, so that its disk space is freed.</summary>
     public void Forget(Segment segment)
     {
         SharedFile? forgotten = null;

@@ -17,7 +17,7 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     /// <summary>The number of idle files that are searched for one that can be closed without an fsync.</summary>
     private const int CandidatesMax = 16;
 
-    /// <summary>After EMFILE the cache grows back by one file for this many evictions.</summary>
+    /// <summary>After EMFILE, the capacity grows back by one file per this many evictions.</summary>
     private const int EvictionsPerRegainedFile = 64;
 
     // Never held across I/O, and never while taking a file's lock.

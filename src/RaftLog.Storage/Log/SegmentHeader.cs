@@ -5,7 +5,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>The first 128 bytes of a segment file (docs/internals/log-format.md, Segment files), little-endian but for the uuid:</summary>
+/// <summary>The first 128 bytes of a segment file (docs/internals/log-format.md, Segment files), little-endian except for the uuid:</summary>
 /// <remarks>
 /// <code>
 ///    0  magic "RLSEGMNT"           8  crc-32c of 12..127     12  version (u16)      14  header length (u16)
@@ -15,8 +15,8 @@ namespace RaftLog.Storage.Log;
 ///   96  previous last untimed ms  104  1: begun without a snapshot (u8)            105  1: follows a lost end (u8)
 ///  106  zeros; in version 2:      108  times rewritten      112  next index        120  length of this file
 /// </code>
-/// What it says of its predecessor is written after that one was synced, so a sealed segment's length, last chain value and
-/// timestamps are known, and proven, without reading it.
+/// The fields about the previous segment are written after that segment was synced. They prove a sealed segment's length, last chained CRC and
+/// timestamps without reading it.
 /// </remarks>
 internal sealed record SegmentHeader
 {
@@ -34,34 +34,34 @@ internal sealed record SegmentHeader
 
     public required Term PreviousTerm { get; init; }
 
-    /// <summary>The chain value after the last entry of the segment before; 0 when there is none.</summary>
+    /// <summary>The chained CRC after the previous segment's last entry; 0 if there is none.</summary>
     public required uint PreviousChain { get; init; }
 
     public required long CreatedTimeMs { get; init; }
 
-    /// <summary>Length of the segment before in bytes; 0 when there is none.</summary>
+    /// <summary>The previous segment's length in bytes; 0 if there is none.</summary>
     public long PreviousBytes { get; init; }
 
     public long PreviousMaxTimestampMs { get; init; } = -1;
 
     public long PreviousLastAppendMs { get; init; } = -1;
 
-    /// <summary>When the last batch without timestamps was appended to it; -1 for none, and in files of releases that did not say.</summary>
+    /// <summary>The append time of the previous segment's last batch without timestamps; -1 if none, or if the file predates this field.</summary>
     public long PreviousLastUntimedMs { get; init; } = -1;
 
-    /// <summary>True when the segment was begun without a snapshot, so that no log is meant to start there.</summary>
+    /// <summary>True if the segment was created without a snapshot, so a log must not start at it.</summary>
     public bool IsWithoutSnapshot { get; init; }
 
-    /// <summary>True when the segment was begun because the end of the one before was lost: it stays, also without entries.</summary>
+    /// <summary>True if the segment was created because the previous segment lost its tail. Recovery keeps it even if it is empty.</summary>
     public bool FollowsLostEnd { get; init; }
 
-    /// <summary>True when the file's own header does not read back: then this one says nothing of the segment before.</summary>
+    /// <summary>True if this header was reconstructed because the stored header is corrupt. It then does not describe the previous segment.</summary>
     public bool IsMadeUp { get; init; }
 
     /// <summary>Null unless compaction or a repair has written the segment.</summary>
     public RewriteMark? Rewrite { get; init; }
 
-    /// <summary>What the first entry's CRC is seeded with: binds it to the group, the place and the history.</summary>
+    /// <summary>The seed of the first entry's CRC. It binds the entries to the group, the first index and the previous segment's chain.</summary>
     public uint ChainSeed
     {
         get
@@ -107,14 +107,14 @@ internal sealed record SegmentHeader
         BinaryPrimitives.WriteUInt32LittleEndian(to[8..], Crc32C.Compute(to[12..Length]));
     }
 
-    /// <summary>The group that a file's header names; null when it has none that is sound.</summary>
+    /// <summary>Reads the group from a file's header. Returns null if the header is invalid.</summary>
     public static RaftGroupId? TryReadGroup(IDiskFile file)
     {
         Span<byte> bytes = stackalloc byte[Length];
         return BlockwiseRead.Read(file, bytes, 0, out _) == Length ? TryRead(bytes, GroupOf(bytes), out _, out _)?.Group : null;
     }
 
-    /// <summary>Reads the header of a file; null with the reason when it has none of <paramref name="group"/>'s.</summary>
+    /// <summary>Reads a file's header. Returns null and the reason if it is invalid or does not belong to <paramref name="group"/>.</summary>
     public static SegmentHeader? TryRead(IDiskFile file, RaftGroupId group, out DamageKind kind, out string problem)
     {
         Span<byte> bytes = stackalloc byte[Length];
@@ -123,7 +123,7 @@ internal sealed record SegmentHeader
         return header;
     }
 
-    /// <summary>Reads a header; null with the reason when it is not one of <paramref name="group"/>'s.</summary>
+    /// <summary>Parses a header. Returns null and the reason if it is invalid or does not belong to <paramref name="group"/>.</summary>
     public static SegmentHeader? TryRead(ReadOnlySpan<byte> from, RaftGroupId group, out DamageKind kind, out string problem)
     {
         (kind, problem) = (DamageKind.BadSegmentHeader, "");

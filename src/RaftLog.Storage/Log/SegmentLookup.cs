@@ -4,19 +4,18 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Where to start reading in a segment: from the index in memory while it is written, from its index files once it is sealed. A
-/// missing
-/// or wrong file costs a scan of that segment, once.
+/// Finds the position at which to start reading a segment. Uses the in-memory index for the active segment, and the index files for sealed segments.
+/// A missing or invalid index file is rebuilt with one scan of the segment.
 /// </summary>
 internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOptions options, PayloadPool pool)
 {
-    /// <summary>The last known place not after <paramref name="index"/>.</summary>
+    /// <summary>Returns the last indexed position at or before <paramref name="index"/>.</summary>
     public SparseRow Floor(Segment segment, LogIndex index) => Floor(segment, index.Value, byOffset: false);
 
-    /// <summary>The last known place whose entry begins at or before <paramref name="offset"/>.</summary>
+    /// <summary>Returns the last indexed position whose entry begins at or before <paramref name="offset"/>.</summary>
     public SparseRow Floor(Segment segment, Offset offset) => Floor(segment, offset.Value, byOffset: true);
 
-    /// <summary>A place before which no record has a timestamp of <paramref name="timestampMs"/> or later.</summary>
+    /// <summary>Returns a position before which all records are older than <paramref name="timestampMs"/>.</summary>
     public SparseRow FloorTime(Segment segment, long timestampMs)
     {
         TimeRow? row;
@@ -41,7 +40,7 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
         return position < 0 ? segment.Start : Floor(segment, rows[position].Index);
     }
 
-    /// <summary>The first known place after <paramref name="index"/>; null when the segment's index has none.</summary>
+    /// <summary>Returns the first indexed position after <paramref name="index"/>; null if there is none.</summary>
     public SparseRow? Ceiling(Segment segment, LogIndex index)
     {
         lock (state.Gate)
@@ -53,7 +52,10 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
         return IndexFile.TryLoad(files.Disk, path, segment.FirstIndex, segment.ChainSeed) is { } file ? SparseIndex.FirstAfter(file.Rows, index) : null;
     }
 
-    /// <summary>Builds the index of a sealed segment again whose file led to no entry; false when it is in memory, and so the entry is bad.</summary>
+    /// <summary>
+    /// Rebuilds a sealed segment's index after a row pointed to an invalid entry. Returns false if the index is already in memory, which means that
+    /// the entry itself is corrupt.
+    /// </summary>
     public bool RebuildUnlessInMemory(Segment segment, IDiskFile file)
     {
         lock (state.Gate)
@@ -66,10 +68,10 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
     }
 
     /// <summary>
-    /// Scans a sealed segment whose index files are of no use. The rows serve from memory until the flusher has written them: only the
-    /// flusher may, since an index file also proves what was synced.
+    /// Rebuilds a sealed segment's index by scanning. The rows stay in memory until the flusher writes them. Only the flusher may write an index
+    /// file, because the file also proves that the data was synced.
     /// </summary>
-    /// <remarks>What does not read back has no row, so that reading may begin behind it.</remarks>
+    /// <remarks>Corrupt entries get no row, so a read can start after them.</remarks>
     public SparseIndex Rebuild(Segment segment, IDiskFile file)
     {
         long rewrites;
@@ -77,7 +79,7 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
         EpochTable terms;
         lock (state.Gate) (rewrites, end, terms) = (state.Rewrites, state.EndOf(segment), state.Epochs);
 
-        // The segment has gone, and the file may be the one that took its place. The reader begins again.
+        // The segment was removed, and the file may belong to its replacement. The reader restarts.
         if (end is null) return new SparseIndex();
         var content = SegmentScan.LoadWhole(files, pool, options.Current, segment, file, end, terms);
         lock (state.Gate)
@@ -100,8 +102,8 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
         var path = files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix);
         if (IndexFile.TryFindFloor(files.Disk, path, segment.FirstIndex, segment.ChainSeed, value, byOffset, out var floor))
         {
-            // A wrong row is found out by the entry at its place. Where no entry can be, above all at the very end, which would pass
-            // for having read everything, the place itself has to be refused.
+            // A wrong row is normally detected by validating the entry at its position. An out-of-range position has no entry and must be rejected
+            // here. In particular, the end of the file would look like a completed read.
             if (floor is not { } row) return segment.Start;
             if (row.Position >= SegmentHeader.Length && row.Position < segment.WrittenBytes) return row;
         }

@@ -3,15 +3,17 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Reads closed segments, one neighbour after the other, and writes what stays of them into one draft. Not thread-safe.</summary>
+/// <summary>Reads consecutive closed segments and writes their retained entries into one draft. Not thread-safe.</summary>
 internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOptions options, PayloadPool pool) : ISegmentReplacement, IDisposable
 {
-    /// <summary>The log is not written while their files are deleted.</summary>
+    /// <summary>Limits the sources per merge, because writes to the log are blocked while their files are deleted.</summary>
     private const int SourcesMax = 128;
 
     private const int ReadBytes = 256 << 10;
 
-    /// <summary>From this size on a source stays open until the swap is over: its blocks are freed when it is closed, and then nobody waits for that.</summary>
+    /// <summary>
+    /// A source of at least this size stays open until after the swap, so that freeing its disk blocks on close does not block writes.
+    /// </summary>
     private const int LargeFileBytes = 8 << 20;
 
     private readonly List<Segment> _sources = [];
@@ -33,15 +35,15 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
     private SegmentReader Reader => _reader!; // likewise
 
     /// <summary>
-    /// True when the next segment belongs into the same draft. How much stays of it is not known yet, so a small draft takes it in any case: otherwise
-    /// each full segment would leave a file of its own, however little is in it.
+    /// True if the next segment should be merged into this draft. Its compacted size is not known yet, so a small draft accepts a segment of any
+    /// size. Otherwise every full segment would leave a separate file, however small.
     /// </summary>
-    /// <param name="spanMs">How much time the records of a draft may span: retention deletes them when the newest is too old.</param>
+    /// <param name="spanMs">The maximum timestamp span of a draft. Retention deletes a segment only when its newest record has expired.</param>
     public bool HasRoomForNext(long spanMs) => _sources.Count < SourcesMax
         && (Draft.Content.Bytes <= options.SegmentBytes / 4 || Draft.Content.Bytes + Next.WrittenBytes <= options.SegmentBytes)
         && (Draft.OldestTimeMs is not { } oldestMs || Next.NewestTimeMs(long.MaxValue) - oldestMs <= spanMs);
 
-    /// <summary>Goes on with <paramref name="source"/>, which is followed by <paramref name="next"/>.</summary>
+    /// <summary>Starts reading <paramref name="source"/>, whose successor is <paramref name="next"/>.</summary>
     public void Open(Segment source, Segment next)
     {
         CloseSource();
@@ -59,9 +61,9 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
         _draft = new SegmentDraft(files, source, header, options.IndexIntervalBytes);
     }
 
-    /// <summary>Takes the next entry of the open source.</summary>
-    /// <returns>Its length in bytes; 0 at the source's end.</returns>
-    /// <exception cref="LogCorruptException">It does not read back. A gap in its place would hide the loss.</exception>
+    /// <summary>Filters the open source's next entry into the draft.</summary>
+    /// <returns>The entry's length in bytes; 0 at the end of the source.</returns>
+    /// <exception cref="LogCorruptException">The entry is corrupt. Replacing it with a gap would hide the data loss.</exception>
     public long Take(EntryFilter filter)
     {
         var reader = Reader;
@@ -75,7 +77,7 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
         return reader.Header.EntryLength;
     }
 
-    /// <summary>Lets go of the source that was read last.</summary>
+    /// <summary>Stops reading the current source.</summary>
     public void CloseSource()
     {
         _reader?.Dispose();

@@ -13,10 +13,10 @@ internal static class SegmentNames
     public const string TimeIndexSuffix = ".timeindex";
     public const string SnapshotSuffix = ".snapshot";
 
-    /// <summary>A snapshot whose installation has been decided and is to be finished, whatever else is in the folder.</summary>
+    /// <summary>A snapshot whose installation is committed. Recovery completes it, regardless of the other files in the folder.</summary>
     public const string ResetSuffix = ".reset";
 
-    /// <summary>A state saved between two rolls; void unless the log holds its last entry.</summary>
+    /// <summary>A state saved between segment rolls; valid only if the log holds the state's last entry.</summary>
     public const string StateSuffix = ".state";
 
     /// <summary>A file being written; meaningless until renamed.</summary>
@@ -25,7 +25,7 @@ internal static class SegmentNames
     /// <summary>A rewritten segment that is being written.</summary>
     public const string DraftSuffix = SwapSuffix + TemporarySuffix;
 
-    /// <summary>A rewritten segment that is to take the place of those whose indexes it covers.</summary>
+    /// <summary>A complete rewritten segment that will replace the segments whose indexes it covers.</summary>
     public const string SwapSuffix = ".swap";
 
     private const int Digits = 20;
@@ -33,7 +33,7 @@ internal static class SegmentNames
     public static string Of(LogIndex firstIndex, string suffix) =>
         firstIndex.Value.ToString("D20", CultureInfo.InvariantCulture) + suffix;
 
-    /// <summary>Reads a name back; false when it is not one of ours with that suffix.</summary>
+    /// <summary>Parses a file name. Returns false if it is not a segment file name with that suffix.</summary>
     public static bool TryParse(string name, string suffix, out LogIndex firstIndex)
     {
         firstIndex = LogIndex.Zero;

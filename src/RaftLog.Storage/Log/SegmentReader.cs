@@ -3,7 +3,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>What <see cref="SegmentReader.Next"/> found.</summary>
+/// <summary>The result of <see cref="SegmentReader.Next"/>.</summary>
 internal enum ReadStep : byte
 {
     Entry,
@@ -12,8 +12,8 @@ internal enum ReadStep : byte
 }
 
 /// <summary>
-/// Walks the entries of one segment in order, in large reads, and believes nothing: chain, neighbours and (when asked) payload. The
-/// buffers are pooled and reference-counted, so a caller may keep slices of them.
+/// Reads a segment's entries in order, with large reads. Validates the CRC chain, the continuity of indexes, offsets and terms, and optionally the
+/// payload. The buffers are pooled and reference-counted, so a caller may keep slices of them.
 /// </summary>
 internal sealed class SegmentReader : IDisposable
 {
@@ -31,11 +31,11 @@ internal sealed class SegmentReader : IDisposable
     private bool _isWhole = true;
 
     /// <param name="file">The segment file.</param>
-    /// <param name="pool">Where the buffers come from.</param>
-    /// <param name="bufferBytes">How much to read at a time; grows for a larger entry.</param>
+    /// <param name="pool">The buffer pool.</param>
+    /// <param name="bufferBytes">The read size, which grows for a larger entry.</param>
     /// <param name="start">The entry to begin with.</param>
-    /// <param name="lastTerm">No entry may have a term below this one.</param>
-    /// <param name="end">Where to stop, in bytes from the start of the file.</param>
+    /// <param name="lastTerm">The lowest term that an entry may have.</param>
+    /// <param name="end">The file position at which to stop.</param>
     public SegmentReader(IDiskFile file, PayloadPool pool, int bufferBytes, in SparseRow start, Term lastTerm, long end)
     {
         (_file, _pool, _bufferBytes, _end) = (file, pool, bufferBytes, end);
@@ -47,14 +47,14 @@ internal sealed class SegmentReader : IDisposable
     public EntryHeader Header { get; private set; }
 
     /// <summary>
-    /// Where the current entry begins; after <see cref="ReadStep.Bad"/> or <see cref="ReadStep.End"/>, where reading stopped.
+    /// The current entry's file position. After <see cref="ReadStep.Bad"/> or <see cref="ReadStep.End"/>, the position at which reading stopped.
     /// </summary>
     public long Position { get; private set; }
 
-    /// <summary>The chain value before the current entry.</summary>
+    /// <summary>The chained CRC before the current entry.</summary>
     public uint ChainBefore { get; private set; }
 
-    /// <summary>The chain value after it: the seed of the next.</summary>
+    /// <summary>The chained CRC after the current entry, which seeds the next entry's CRC.</summary>
     public uint Chain { get; private set; }
 
     public LogIndex NextIndex => _nextIndex;
@@ -63,23 +63,23 @@ internal sealed class SegmentReader : IDisposable
 
     public Term LastTerm => _lastTerm;
 
-    /// <summary>What was wrong, after <see cref="ReadStep.Bad"/>.</summary>
+    /// <summary>The error description after <see cref="ReadStep.Bad"/>.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <summary>True while <see cref="Header"/> is that of the entry at <see cref="Position"/>.</summary>
+    /// <summary>True if <see cref="Header"/> belongs to the entry at <see cref="Position"/>.</summary>
     public bool HasEntry { get; private set; }
 
-    /// <summary>True when the disk did not give back all that was read last.</summary>
+    /// <summary>True if part of the current buffer could not be read because of an I/O error.</summary>
     public bool HasUnreadable => !_isWhole;
 
-    /// <summary>True when the entry is sound but of a format or kind this version does not know.</summary>
+    /// <summary>True if the entry's CRC is valid but its format or kind is unknown to this version.</summary>
     public bool IsUnsupported { get; private set; }
 
-    /// <summary>The current entry as a place to start from.</summary>
+    /// <summary>The current entry's position as an index row.</summary>
     public SparseRow Row => new(Header.Index, Header.BaseOffset, Position, ChainBefore);
 
     /// <summary>
-    /// The place behind the current entry. After <see cref="ReadStep.Bad"/> and <see cref="ReadStep.End"/> that of the entry that should have been there.
+    /// The position after the current entry. After <see cref="ReadStep.Bad"/> or <see cref="ReadStep.End"/>, the position of the expected entry.
     /// </summary>
     public SparseRow Following => new(_nextIndex, _nextOffset, _nextPosition, Chain);
 
@@ -116,10 +116,10 @@ internal sealed class SegmentReader : IDisposable
         return false;
     }
 
-    /// <summary>The payload, once loaded; valid until the next move.</summary>
+    /// <summary>The payload, once loaded; valid until the next call to <c>Next</c>.</summary>
     public ReadOnlySpan<byte> PayloadSpan => Slice(EntryHeader.Length, Header.PayloadLength);
 
-    /// <summary>The payload as part of <see cref="Buffer"/>: whoever keeps it takes a reference to that.</summary>
+    /// <summary>The payload as a slice of <see cref="Buffer"/>. A caller that retains it must add a reference to the buffer.</summary>
     public ReadOnlyMemory<byte> PayloadMemory =>
         Buffer.Memory.Slice((int)(Position - _bufferStart) + EntryHeader.Length, Header.PayloadLength);
 
@@ -133,7 +133,7 @@ internal sealed class SegmentReader : IDisposable
 
     private string? HeaderProblem(in EntryHeader header)
     {
-        // The chained CRC has matched, so from here on a strange value was written on purpose: by another version, or by a bug.
+        // The chained CRC matched, so an unexpected value is not bit rot: another version or a bug wrote it.
         if (header.Version != EntryHeader.CurrentVersion || header.Kind is < EntryKind.Data or > EntryKind.Gap)
         {
             IsUnsupported = true;
@@ -156,7 +156,7 @@ internal sealed class SegmentReader : IDisposable
 
     private Span<byte> Slice(int offset, int length) => _buffer!.Span.Slice((int)(Position - _bufferStart) + offset, length);
 
-    /// <summary>Makes the <paramref name="count"/> bytes from <see cref="Position"/> on available.</summary>
+    /// <summary>Buffers <paramref name="count"/> bytes, starting at <see cref="Position"/>.</summary>
     private bool TryFill(int count)
     {
         var offset = Position - _bufferStart;

@@ -20,7 +20,7 @@ public sealed class SegmentRepair : ISegmentReplacement
     /// <param name="source">The corrupt segment.</param>
     /// <param name="next">The following segment. Only the last segment of a closed log has none.</param>
     /// <param name="end">The index and offset at which the segment ends.</param>
-    /// <param name="draft">Empty; owned from here on.</param>
+    /// <param name="draft">An empty draft, of which the repair takes ownership.</param>
     internal SegmentRepair(LogRepairer log, Segment source, Segment? next, SparseRow end, SegmentDraft draft) =>
         (_log, _source, _next, _end, _draft) = (log, source, next, end, draft);
 
@@ -29,7 +29,7 @@ public sealed class SegmentRepair : ISegmentReplacement
 
     IReadOnlyList<Segment> ISegmentReplacement.Sources => [_source];
 
-    Segment ISegmentReplacement.Next => _next!; // only an open log asks
+    Segment ISegmentReplacement.Next => _next!; // read only for an open log
 
     SegmentDraft ISegmentReplacement.Draft => Draft;
 
@@ -60,7 +60,7 @@ public sealed class SegmentRepair : ISegmentReplacement
         return Advance();
     });
 
-    /// <summary>Replaces <see cref="Missing"/>, as far as <paramref name="range"/> reaches, by one gap for each term.</summary>
+    /// <summary>Replaces <see cref="Missing"/>, up to the end of <paramref name="range"/>, with one gap entry per term.</summary>
     /// <inheritdoc cref="Step" path="/exception"/>
     public RewriteStatus Discard(LogDamage range, EpochTable epochs) => Run(() =>
     {
@@ -74,7 +74,7 @@ public sealed class SegmentRepair : ISegmentReplacement
         return Advance();
     });
 
-    /// <summary>Puts the sealed draft in the place of the segment, atomically. Ends the repair.</summary>
+    /// <summary>Atomically replaces the segment with the sealed draft, and ends the repair.</summary>
     /// <exception cref="StorageFailedException">An I/O error. Recovery finds either the old or the new segment.</exception>
     public RewriteStatus Commit()
     {

@@ -3,19 +3,17 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Finding out what a segment holds by reading it.</summary>
+/// <summary>Builds a segment's summary from its entries or its index files.</summary>
 internal static class SegmentScan
 {
-    /// <summary>Sequential reads of this size keep the scan at the speed of the CRC.</summary>
+    /// <summary>Sequential reads of this size let the scan run as fast as the CRC computation.</summary>
     public const int ScanBytes = 1 << 20;
 
-    /// <summary>Entries before the first batch of a segment: one for each term that began there, a configuration, a trim.</summary>
+    /// <summary>The number of entries to search for a segment's first batch. No-ops, configurations and trims may precede it.</summary>
     private const int EntriesBeforeBatchMax = 64;
 
-    /// <summary>
-    /// Reads on from the end of <paramref name="content"/>, noting each sound entry, until the end or the first bad one.
-    /// </summary>
-    /// <returns>Whether it reached <paramref name="end"/>, and the reader standing where it stopped; the caller disposes it.</returns>
+    /// <summary>Adds the following entries to <paramref name="content"/>, up to the end or the first bad entry.</summary>
+    /// <returns>Whether the scan reached <paramref name="end"/>, and the reader at the stop position. The caller disposes the reader.</returns>
     public static (ReadStep Outcome, SegmentReader Reader) Extend(
         SegmentContent content, IDiskFile file, PayloadPool pool, long end, LogOptions options)
     {
@@ -29,7 +27,7 @@ internal static class SegmentScan
         }
     }
 
-    /// <summary>What the index files of a segment say, when both are sound; null when the segment has to be scanned.</summary>
+    /// <summary>Loads a segment's summary from its two index files. Returns null if either is missing or invalid.</summary>
     public static SegmentContent? LoadHints(SegmentFiles files, Segment segment)
     {
         var path = files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix);
@@ -41,11 +39,10 @@ internal static class SegmentScan
     }
 
     /// <summary>
-    /// What a whole segment holds: from its index files where they are sound (unless <paramref name="useHints"/> is false), and
-    /// from the
-    /// entries behind.
+    /// Summarises a whole segment. Starts from valid index files if <paramref name="useHints"/> is true, and scans the entries that they do not
+    /// cover.
     /// </summary>
-    /// <exception cref="LogCorruptException">An entry of the written part is bad.</exception>
+    /// <exception cref="LogCorruptException">A written entry is corrupt.</exception>
     public static SegmentContent LoadContent(
         SegmentFiles files, PayloadPool pool, LogOptions options, Segment segment, IDiskFile file, bool useHints)
     {
@@ -61,16 +58,16 @@ internal static class SegmentScan
         }
     }
 
-    /// <summary>What a whole segment holds, by its entries alone. What does not read back is passed over.</summary>
+    /// <summary>Summarises a whole segment from its entries alone, skipping corrupt ranges.</summary>
     /// <param name="files">The log's files.</param>
-    /// <param name="pool">Where buffers come from.</param>
+    /// <param name="pool">The buffer pool.</param>
     /// <param name="options">The log's settings.</param>
     /// <param name="segment">The segment.</param>
     /// <param name="file">Its file.</param>
-    /// <param name="end">What the next segment begins with; null when that is not known.</param>
-    /// <param name="terms">Which terms begin where, as far as that is known: for entries that do not read back.</param>
-    /// <param name="passedOver">Gets what was passed over; null when nobody wants to know.</param>
-    /// <exception cref="LogCorruptException">An entry is of a later format.</exception>
+    /// <param name="end">The next segment's first index and offset; null if unknown.</param>
+    /// <param name="terms">The known term starts, which supply the terms of corrupt entries.</param>
+    /// <param name="passedOver">Receives the skipped ranges; may be null.</param>
+    /// <exception cref="LogCorruptException">An entry has a newer format.</exception>
     public static SegmentContent LoadWhole(
         SegmentFiles files, PayloadPool pool, LogOptions options, Segment segment, IDiskFile file, SparseRow? end, EpochTable terms, List<LogDamage>? passedOver = null)
     {

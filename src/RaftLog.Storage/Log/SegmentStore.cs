@@ -7,15 +7,15 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The log's files as the flusher changes them. Each change is ordered so that a crash at any point leaves either the old or the new
-/// log, or one recovery can tell from both (docs/internals/log-format.md, Order of changes). The writer's own; what readers see is
-/// published under the gate.
+/// Performs the flusher's changes to the log's files. The steps of each change are ordered so that a crash leaves the old log, the new log, or an
+/// intermediate state that recovery recognises (docs/internals/log-format.md, Order of changes). Owned by the writer; state for readers is published
+/// under the gate.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "SegmentFiles owns the active file; this only writes to it.")]
 internal sealed class SegmentStore(
     LogState state, SegmentFiles files, RaftGroupId group, LiveOptions options, LogServices services, Segment initial)
 {
-    /// <summary>A file grows by at least a page, and once it is large enough by multiples of this.</summary>
+    /// <summary>The largest preallocation step. Small files grow in smaller steps, of at least one page.</summary>
     private const int GrowthBytesMax = EntryEncoder.RoomBytesMax;
     private const int GrowthBytesMin = 4 << 10;
 
@@ -24,13 +24,13 @@ internal sealed class SegmentStore(
     private SegmentContent? _content;
     private SharedFile? _file;
 
-    /// <summary>What began behind the active segment before it was deleted.</summary>
+    /// <summary>The start of the deleted segment that followed the active segment.</summary>
     private SparseRow _behindActive;
 
-    /// <summary>The segment whose creation a roll has begun.</summary>
+    /// <summary>The new segment of an unfinished roll.</summary>
     private Segment? _unfinished;
 
-    /// <summary>The rewritten segment that readers have turned to, while the folder may still hold the old ones.</summary>
+    /// <summary>The rewritten segment of an unfinished swap. Readers already use it, but the old files may still exist.</summary>
     private (Segment Segment, SegmentContent Content)? _swapped;
 
     /// <summary>The last index handed to the file system; changes under the gate.</summary>
@@ -44,7 +44,7 @@ internal sealed class SegmentStore(
     /// <summary>True when the next write has to reopen the active segment, which a pump must not wait for.</summary>
     public bool IsActiveEvicted => _file?.File is CachedSegmentFile { IsEvicted: true };
 
-    /// <summary>Appends and their syncs go through it.</summary>
+    /// <summary>Schedules this log's writes and fsyncs fairly with other logs.</summary>
     public DiskShare Share => field ??= new(services.Scheduler.Turns, options, () => SyncFile(File.File, files.LogPath(Active)));
 
     private IDisk Disk => files.Disk;
@@ -100,8 +100,8 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// After a write that ended early: removes what it left behind the last whole write. Of a roll too: it may never be tried again, because its
-    /// place was truncated, and the segment before it goes on.
+    /// Removes the leftovers of a failed write or roll. A roll must be cleaned up because a truncation may cancel it, and appends then continue in
+    /// the previous segment.
     /// </summary>
     public void CutUnfinishedWrite()
     {
@@ -116,11 +116,11 @@ internal sealed class SegmentStore(
         if (_file is null || _file.File.Length <= Content.Bytes) return;
         CutRoom();
 
-        // The next segment may state this length, and no other sync need come before that.
+        // Sync now: the next segment's header may record this length, and no other fsync is guaranteed before then.
         SyncFile(_file.File, files.LogPath(Active));
     }
 
-    /// <summary>Gives back the room behind the last entry. Until the next sync a power cut brings it back.</summary>
+    /// <summary>Truncates the preallocated space after the last entry. The new length is not durable until the next fsync.</summary>
     public void CutRoom()
     {
         File.File.SetLength(Content.Bytes);
@@ -128,7 +128,7 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>Makes everything written durable.</summary>
-    /// <exception cref="StorageFailedException">The sync failed; that is final, whatever the reason was.</exception>
+    /// <exception cref="StorageFailedException">The fsync failed, which is always permanent.</exception>
     public void Sync()
     {
         Share.Sync();
@@ -136,12 +136,12 @@ internal sealed class SegmentStore(
         NoteSynced();
     }
 
-    /// <summary>What a sync covers that begins now and runs beside appends.</summary>
+    /// <summary>Captures the state that a background fsync starting now will cover.</summary>
     public SyncPoint TakeSyncPoint(long unsyncedBytes, bool writesIndex) =>
         new(File, Active, CheckpointHere(), unsyncedBytes, writesIndex ? Encode(Active, Content) : null);
 
-    /// <summary>Carries it out. Nothing but appends changes the files meanwhile.</summary>
-    /// <exception cref="StorageFailedException">The sync failed; that is final, whatever the reason was.</exception>
+    /// <summary>Runs a background fsync. Only appends may change the files meanwhile.</summary>
+    /// <exception cref="StorageFailedException">The fsync failed, which is always permanent.</exception>
     public void Sync(SyncPoint point)
     {
         SyncFile(point.File.File, files.LogPath(point.Segment));
@@ -155,9 +155,11 @@ internal sealed class SegmentStore(
         lock (state.Gate) state.Synced = checkpoint;
     }
 
-    /// <summary>Seals the active segment and starts the next; the active one has been synced without room behind it.</summary>
-    /// <remarks>The snapshot's name and the new segment's become durable together; a segment without entries and without its
-    /// snapshot is a roll that did not finish, or might as well not have, and recovery undoes it.</remarks>
+    /// <summary>Seals the active segment and starts the next. The caller has truncated the preallocated space and synced the segment.</summary>
+    /// <remarks>
+    /// One directory fsync covers both the snapshot and the new segment. Recovery treats an empty last segment without a snapshot as an unfinished
+    /// roll and deletes it, which is harmless even if the roll had finished.
+    /// </remarks>
     public void Roll(RollOperation roll)
     {
         var sealing = Active;
@@ -191,7 +193,7 @@ internal sealed class SegmentStore(
         NoteSynced();
     }
 
-    /// <summary>Removes the entries from an index on, durably, before anything is written in their place.</summary>
+    /// <summary>Durably removes the entries at and after an index, before any replacement entries are written.</summary>
     public void Truncate(TruncateOperation truncate)
     {
         Forget(truncate.From - 1);
@@ -208,7 +210,7 @@ internal sealed class SegmentStore(
 
         var firstTimestampMs = SegmentScan.FirstTimestamp(File.File, active, content.Bytes);
 
-        // Readers turn to what is kept before the rest goes: a file that gets shorter under them looks damaged.
+        // Publish the new length before truncating. A reader would otherwise mistake the shorter file for corruption.
         lock (state.Gate)
         {
             (active.Index, active.WrittenBytes) = (content.Index, content.Bytes);
@@ -232,7 +234,7 @@ internal sealed class SegmentStore(
         NoteSynced();
     }
 
-    /// <summary>Discards every segment and starts again behind a snapshot.</summary>
+    /// <summary>Discards every segment and restarts the log after a snapshot.</summary>
     public void Reset(ResetOperation reset)
     {
         Forget(LogIndex.Zero);
@@ -258,9 +260,10 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// Turns the log to a sealed draft, before any old file goes: a reader that misses one then knows why. <see cref="FinishSwap"/> comes next.
+    /// Switches readers to a sealed draft. This precedes any deletion, so a reader that finds a file missing also sees that the log changed. Call
+    /// <see cref="FinishSwap"/> next.
     /// </summary>
-    /// <returns>False when the log no longer holds what the draft was made of.</returns>
+    /// <returns>False if the source segments are no longer in the log.</returns>
     public bool TryBeginSwap(ISegmentReplacement merge)
     {
         var (segment, sources) = (merge.Draft.Segment, merge.Sources);
@@ -283,7 +286,7 @@ internal sealed class SegmentStore(
         return true;
     }
 
-    /// <summary>Brings the folder in line with a swap that was begun, if there is one. Comes before every other change of names.</summary>
+    /// <summary>Completes a pending swap on disk, if there is one. Must precede any other create, rename or delete in the folder.</summary>
     public void FinishSwap()
     {
         if (_swapped is not var (segment, content)) return;
@@ -295,20 +298,18 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// Deletes the segments the log no longer starts with, oldest first and each durably before the next: what a crash leaves is
-    /// always a
-    /// suffix without a gap. The snapshot the log now starts from has been durable since the roll. Where the suffix begins with segments that never
-    /// had one, recovery deletes these as well.
+    /// Deletes trimmed segments, oldest first and each durably before the next, so that a crash always leaves a contiguous suffix. The snapshot at
+    /// the new log start has been durable since its roll. If that suffix begins with segments that have no snapshot, recovery deletes them too.
     /// </summary>
-    /// <param name="segmentsMax">How many at most: to delete a large file takes a while, and others wait for this log.</param>
-    /// <returns>How many went.</returns>
+    /// <param name="segmentsMax">The maximum number of segments to delete. Deleting a large file is slow and delays this log's writes.</param>
+    /// <returns>The number of segments deleted.</returns>
     public int Trim(int segmentsMax = int.MaxValue)
     {
         FinishSwap();
         Segment? target;
         lock (state.Gate) target = state.TrimTarget;
 
-        // The segment itself and not its first index: one of the same index may still wait to be truncated.
+        // Compare the segment object, not its first index: an older segment with the same index may still await truncation.
         if (target is null || !_created.Contains(target)) return 0;
         var deleted = 0;
         while (_created[0] != target)
@@ -334,8 +335,8 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// Writes the active segment's index: recovery starts its scan where that ends. Everything written has been synced. Without room
-    /// nothing happens: then the next start scans more.
+    /// Writes the active segment's index, so that recovery scans only later entries. All written data must be synced. On a full disk this does
+    /// nothing, and the next recovery scans more.
     /// </summary>
     public void WriteActiveIndex()
     {
@@ -343,7 +344,7 @@ internal sealed class SegmentStore(
         TryWriteIndex(Active, Encode(Active, Content), durably: true);
     }
 
-    /// <summary>Writes the indexes that readers had to build again.</summary>
+    /// <summary>Writes the indexes that readers have rebuilt.</summary>
     public void WriteRebuiltIndexes()
     {
         List<(Segment Segment, SegmentContent Content)> rebuilt;
@@ -362,11 +363,10 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// A write that makes the file longer brings zeros along up to a round length, and the next ones go over them: their sync has neither a new
-    /// length nor new blocks to record, and the page cache holds the file in few large pieces instead of many small ones, which halves what
-    /// reading it back costs.
+    /// Writes entries that extend the file, padded with zeros to a round length. Later writes overwrite the zeros, so their fsyncs need not record a
+    /// new length or new blocks. The page cache also holds the file in fewer, larger units, which halves the cost of reading it.
     /// </summary>
-    /// <returns>False when the file is long enough, or there is no room for zeros: then there may be some for the entries.</returns>
+    /// <returns>False if the file is already long enough or the disk is full. The caller then writes the entries without padding.</returns>
     private bool TryWriteWithRoom(EntryEncoder encoder, long position)
     {
         var end = position + encoder.Bytes;
@@ -401,7 +401,7 @@ internal sealed class SegmentStore(
         }
     }
 
-    /// <summary>Everything written is durable.</summary>
+    /// <summary>Records that all written data is durable.</summary>
     private void NoteSynced() => NoteSynced(CheckpointHere());
 
     private LogCheckpoint CheckpointHere()
@@ -410,7 +410,7 @@ internal sealed class SegmentStore(
         return new LogCheckpoint(content.LastIndex, Active.FirstIndex, content.Bytes, content.Chain, content.EndOffset, content.LastTerm);
     }
 
-    /// <summary>The node's checkpoint must not vouch, after a crash, for entries that are about to go.</summary>
+    /// <summary>Invalidates the node's checkpoint, so that recovery after a crash does not expect the entries that are about to be dropped.</summary>
     private void Forget(LogIndex newLastIndex)
     {
         lock (state.Gate) state.Synced = null;
@@ -448,7 +448,7 @@ internal sealed class SegmentStore(
         header.Write(bytes);
         using (var file = Disk.Open(path, DiskOpenMode.OpenOrCreate))
         {
-            // An earlier attempt may have left the file: a full disk stops anywhere.
+            // An earlier attempt that hit a full disk may have left a partial file.
             file.SetLength(0);
             file.Write(bytes, 0);
             SyncFile(file, path);
@@ -485,9 +485,7 @@ internal sealed class SegmentStore(
             : SegmentScan.LoadWhole(files, _pool, options.Current, segment, _file.File, _behindActive with { Position = segment.WrittenBytes }, terms);
     }
 
-    /// <summary>
-    /// The names go durably before the segment before it is touched, so that a crash leaves a prefix of the segments.
-    /// </summary>
+    /// <summary>Deletes the last segment durably before the previous segment is modified, so that a crash leaves a prefix of the segments.</summary>
     private void DeleteLastSegment()
     {
         RewriteNote.Progress.Delete(files);
@@ -503,7 +501,7 @@ internal sealed class SegmentStore(
         _created.RemoveAt(_created.Count - 1);
     }
 
-    /// <summary>An index proves that what it covers was synced, so it goes durably before the file gets shorter.</summary>
+    /// <summary>Durably deletes the index files before a truncation, because they claim that the covered bytes were synced.</summary>
     private void DeleteHints(Segment segment)
     {
         if (!segment.HasIndexFile) return;
@@ -519,8 +517,8 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// What is kept does not read back everywhere, and the entries are about to go that show that it had been synced. Without another proof the next start
-    /// would take it for a torn write, and cut off what this replica has acknowledged. So an index of what is kept takes the place of the old one.
+    /// Writes an index of the retained part, which may have corrupt ranges. The truncation removes the later entries that prove those ranges were
+    /// synced. Without the index as proof, recovery would mistake them for a torn tail and truncate acknowledged entries.
     /// </summary>
     private void VouchForHole(Segment segment, SegmentContent content)
     {
@@ -529,7 +527,7 @@ internal sealed class SegmentStore(
         WriteIndex(segment, Encode(segment, content), durably: true);
     }
 
-    /// <summary>Adds what is appended but not written to what the segment is found to hold (with the gate held).</summary>
+    /// <summary>Recomputes the segment's size and timestamps from its written content plus the pending entries. Requires the gate.</summary>
     private void AddPending(Segment segment, SegmentContent content)
     {
         segment.LogicalBytes = content.Bytes;

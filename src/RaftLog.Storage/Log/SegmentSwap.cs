@@ -4,8 +4,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Gives a rewritten segment the place of those it was made of. The durable name <c>N.swap</c> is the decision: from then on the old segments are void, and
-/// a crash only means that recovery does the rest.
+/// Replaces source segments with their rewritten segment. The durable file <c>N.swap</c> is the commit point. Once it exists, the old segments are
+/// obsolete, and recovery completes the swap after a crash.
 /// </summary>
 internal static class SegmentSwap
 {
@@ -14,7 +14,7 @@ internal static class SegmentSwap
         SegmentNames.LogSuffix, SegmentNames.IndexSuffix, SegmentNames.TimeIndexSuffix, SegmentNames.SnapshotSuffix, SegmentNames.SwapSuffix,
     ];
 
-    /// <summary>Takes a sealed draft all the way. After a failure it may be called again.</summary>
+    /// <summary>Commits and completes the swap of a sealed draft. May be retried after a failure.</summary>
     public static void CarryOut(SegmentFiles files, LogIndex first, LogIndex next)
     {
         var (draft, swap) = (files.PathOf(first, SegmentNames.DraftSuffix), files.PathOf(first, SegmentNames.SwapSuffix));
@@ -22,8 +22,8 @@ internal static class SegmentSwap
         Finish(files, first, next);
     }
 
-    /// <summary>Finishes what was decided before a crash.</summary>
-    /// <returns>Why that cannot be done; null when nothing is left to do.</returns>
+    /// <summary>Completes any swap that was committed before a crash.</summary>
+    /// <returns>The corruption that prevents this; null on success.</returns>
     public static LogDamage? Recover(SegmentFiles files, RaftGroupId group)
     {
         foreach (var name in files.Disk.ListFiles(files.Directory))
@@ -52,7 +52,7 @@ internal static class SegmentSwap
     {
         var (disk, swap) = (files.Disk, files.PathOf(first, SegmentNames.SwapSuffix));
 
-        // The decision is durable before anything is deleted for it.
+        // The .swap file must be durable before any old file is deleted.
         disk.SyncDirectory(files.Directory);
         if (!disk.FileExists(swap)) return;
         disk.DeleteFile(files.PathOf(first, SegmentNames.IndexSuffix));
@@ -63,7 +63,7 @@ internal static class SegmentSwap
                 disk.DeleteFile($"{files.Directory}/{name}");
         }
 
-        // No old segment is left once the decision has lost its name.
+        // Sync before the rename, so that no old segment can outlive the .swap file.
         disk.SyncDirectory(files.Directory);
         disk.Rename(swap, files.PathOf(first, SegmentNames.LogSuffix));
         disk.SyncDirectory(files.Directory);

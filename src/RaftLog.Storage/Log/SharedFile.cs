@@ -3,7 +3,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>An open file that readers and the writer share; closed when the last lets go. Thread-safe.</summary>
+/// <summary>A reference-counted open file that readers and the writer share. Closed when the last reference is released. Thread-safe.</summary>
 internal sealed class SharedFile(Segment segment, IDiskFile file) : IDisposable
 {
     private int _references = 1;
@@ -12,14 +12,14 @@ internal sealed class SharedFile(Segment segment, IDiskFile file) : IDisposable
 
     public IDiskFile File { get; } = file;
 
-    /// <summary>Takes a reference; only while one is held, or under the lock of whoever holds one.</summary>
+    /// <summary>Adds a reference. The caller must already hold a reference, or hold the lock that protects one.</summary>
     public SharedFile Share()
     {
         Invariant.Check(Interlocked.Increment(ref _references) > 1);
         return this;
     }
 
-    /// <summary>Gives a reference back.</summary>
+    /// <summary>Releases a reference.</summary>
     public void Dispose()
     {
         if (Interlocked.Decrement(ref _references) == 0) File.Dispose();

@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>How many entries on disk make so many bytes, without reading any. Between two places that are known, all indexes count alike.</summary>
+/// <summary>Estimates how many on-disk entries fit in a byte limit, without I/O. Interpolates linearly between known positions.</summary>
 internal static class SizeEstimate
 {
     private const int LandmarkIntervalBytes = 256 << 10;
@@ -26,7 +26,7 @@ internal static class SizeEstimate
         return LogIndex.Min(last, LogIndex.Max(from, next - 1));
     }
 
-    /// <summary>The first known place behind an index, and the average since the one before.</summary>
+    /// <summary>Returns the first known position after an index, and the average bytes per index since the previous known position.</summary>
     private static (LogIndex End, double BytesPerIndex) StretchAt(LogState state, LogIndex index)
     {
         var at = LogState.FindSegment(state.Segments, index);

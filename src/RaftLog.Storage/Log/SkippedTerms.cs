@@ -5,20 +5,20 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Finds out which terms begin among entries that do not read back. Raft compares logs by the term of each entry, and votes by that of the last one: a
-/// replica that is mistaken in them truncates what it has acknowledged, or votes for somebody who lacks it.
+/// Determines the terms that begin within a corrupt range. Raft compares logs by each entry's term, and grants votes by the last term. A replica with
+/// wrong terms could truncate acknowledged entries, or vote for a candidate that lacks them.
 /// </summary>
 internal static class SkippedTerms
 {
-    /// <summary>A damaged header is compared with its CRC under each term that it may have; more elections than this are not gone through.</summary>
+    /// <summary>The maximum number of candidate terms to test against a corrupt header's CRC.</summary>
     private const int TermsTriedMax = 10_000;
 
-    /// <summary>Notes the terms of the entries from the end of <paramref name="content"/> up to <paramref name="behind"/>, which are left out next.</summary>
-    /// <param name="content">What was read before them.</param>
-    /// <param name="reader">Stands where reading stopped.</param>
+    /// <summary>Records the terms of the corrupt entries between the end of <paramref name="content"/> and <paramref name="behind"/>.</summary>
+    /// <param name="content">The summary of the entries before the corrupt range.</param>
+    /// <param name="reader">Positioned at the start of the corrupt range.</param>
     /// <param name="file">The segment.</param>
-    /// <param name="behind">Where the next entry is that reads back, or where the segment ends.</param>
-    /// <param name="known">What is known from elsewhere, above all from the segment's index file; may end anywhere.</param>
+    /// <param name="behind">The position of the next intact entry, or the end of the segment.</param>
+    /// <param name="known">Term starts from other sources, mainly the segment's index file; may be incomplete.</param>
     public static void Note(SegmentContent content, SegmentReader reader, IDiskFile file, in SparseRow behind, EpochTable known)
     {
         if (reader.HasEntry)
@@ -38,7 +38,7 @@ internal static class SkippedTerms
         if (next > content.LastTerm && TermOf(file, bad, content.LastTerm, next.Value) is { } term) content.NoteTerm(term, bad.Index, bad.Offset);
     }
 
-    /// <summary>The term of the entry at a place; null when there is none.</summary>
+    /// <summary>Reads the term of the entry at a position; null if there is no valid entry.</summary>
     private static Term? TermBehind(IDiskFile file, in SparseRow place)
     {
         Span<byte> header = stackalloc byte[EntryHeader.Length];
@@ -47,8 +47,8 @@ internal static class SkippedTerms
     }
 
     /// <summary>
-    /// What a damaged header says of its term, which lies between those of its neighbours. Where the term itself is damaged, the header's CRC tells the
-    /// right one; null when nothing does.
+    /// Recovers the term of a corrupt header, which must lie between its neighbours' terms. If only the term field is corrupt, the header's CRC
+    /// identifies the correct value. Returns null if the term cannot be determined.
     /// </summary>
     private static Term? TermOf(IDiskFile file, in SparseRow bad, Term min, Term max)
     {

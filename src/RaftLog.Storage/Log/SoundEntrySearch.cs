@@ -3,21 +3,21 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Finds where a segment goes on behind an entry whose header does not read back, and does not say where it ends.</summary>
+/// <summary>Finds the next intact entry after a corrupt header, whose length field cannot be trusted.</summary>
 /// <remarks>
-/// A client chooses what is in a record, also bytes that look like entries. So where a later place of the segment is known, an entry is only believed
-/// when the chain that begins with it leads there.
+/// Clients control record contents, which may look like entries. So if a later position in the segment is known, a candidate entry is accepted only
+/// if its CRC chain leads to that position.
 /// </remarks>
 internal static class SoundEntrySearch
 {
-    /// <summary>The first place behind <paramref name="bad"/> from which entries read back; null when there is none.</summary>
+    /// <summary>Returns the position of the first intact entry after <paramref name="bad"/>; null if there is none.</summary>
     /// <param name="file">The segment.</param>
-    /// <param name="pool">Where buffers come from.</param>
-    /// <param name="bad">Where the bad entry begins, and the coordinates it should have.</param>
+    /// <param name="pool">The buffer pool.</param>
+    /// <param name="bad">The corrupt entry's position, and its expected index and offset.</param>
     /// <param name="segmentSeed">The segment's seed.</param>
-    /// <param name="end">Where the entries end, in bytes from the start of the file.</param>
+    /// <param name="end">The file position at which the entries end.</param>
     /// <param name="known">
-    /// A later place: a row of the index, or the end of the segment with the coordinates that the next one begins with; null when none is known.
+    /// A later position: an index row, or the segment's end with the next segment's first index and offset; null if unknown.
     /// </param>
     public static SparseRow? Find(IDiskFile file, PayloadPool pool, in SparseRow bad, uint segmentSeed, long end, SparseRow? known)
     {
@@ -32,8 +32,8 @@ internal static class SoundEntrySearch
     }
 
     /// <summary>
-    /// Mostly a bit or a few have changed, and the length is not among them, or the CRC is not. Then the entry behind proves both, since it is
-    /// seeded with that CRC.
+    /// The fast path for a few flipped bits, which usually leave the length intact. The length is confirmed if the header at that distance is chained
+    /// to the corrupt header's stored or recomputed CRC.
     /// </summary>
     private static SparseRow? FindByLength(IDiskFile file, in SparseRow bad, long end)
     {
@@ -61,7 +61,7 @@ internal static class SoundEntrySearch
             while (step == ReadStep.Entry) step = reader.Next();
             if (step == ReadStep.End) return reader.NextIndex == place.Index && reader.NextOffset == place.Offset;
 
-            // Another bad one on the way.
+            // Skip a further corrupt entry before the known position.
             if (FindByLength(file, reader.Following, place.Position) is not { } next) return false;
             from = next;
         }

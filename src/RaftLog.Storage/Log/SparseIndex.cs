@@ -3,16 +3,16 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Where entries of one segment are, about one row for each interval of bytes, and how its largest timestamp grew. A hint: it is built
-/// from the entries and can be built again. Guarded by the log's lock once the segment is in use.
+/// A segment's sparse index of entry positions, with about one row per byte interval, and its time index. Both can be rebuilt from the entries.
+/// Guarded by the log's lock once the segment is in use.
 /// </summary>
 /// <remarks>
-/// The index of the segment being written is in memory, of each of perhaps a thousand logs, so it is bounded: when it is full every other
-/// row goes and the interval doubles. A lookup then reads at most about twice the segment's length divided by <see cref="RowsMax"/> in vain.
+/// Every log keeps its active segment's index in memory, so the size is bounded: a full index drops every other row and doubles its interval. A
+/// lookup then scans at most about 2 × segment length / <see cref="RowsMax"/> extra bytes.
 /// </remarks>
 internal sealed class SparseIndex
 {
-    /// <summary>How many rows an index that is being built has at most.</summary>
+    /// <summary>The maximum number of rows in an index that is being built.</summary>
     public const int RowsMax = 1024;
 
     private readonly List<SparseRow> _rows = [];
@@ -35,7 +35,7 @@ internal sealed class SparseIndex
 
     public void Add(in TimeRow row) => _timeRows.Add(row);
 
-    /// <summary>Notes an entry as it is written or scanned, with the largest timestamp before it.</summary>
+    /// <summary>Adds a row for a written or scanned entry, if the interval has elapsed.</summary>
     public void Observe(in SparseRow row, long maxTimestampBeforeMs, int intervalBytes)
     {
         if (row.Position - _lastRowPosition < (long)intervalBytes << _doublings) return;
@@ -59,10 +59,10 @@ internal sealed class SparseIndex
         return low == 0 ? start : _rows[low - 1];
     }
 
-    /// <summary>The first row behind <paramref name="index"/>; null when there is none.</summary>
+    /// <summary>The first row after <paramref name="index"/>; null when there is none.</summary>
     public SparseRow? Ceiling(LogIndex index) => FirstAfter(_rows, index);
 
-    /// <summary>The first of these rows behind <paramref name="index"/>; null when there is none.</summary>
+    /// <summary>The first of these rows after <paramref name="index"/>; null when there is none.</summary>
     public static SparseRow? FirstAfter(IReadOnlyList<SparseRow> rows, LogIndex index)
     {
         foreach (var row in rows)
@@ -89,9 +89,7 @@ internal sealed class SparseIndex
         return low == 0 ? start : _rows[low - 1];
     }
 
-    /// <summary>
-    /// Where a scan for the first record at or after <paramref name="timestampMs"/> starts; null for the segment's start.
-    /// </summary>
+    /// <summary>The row at which a search for <paramref name="timestampMs"/> starts; null for the segment's start.</summary>
     public TimeRow? FloorTime(long timestampMs)
     {
         int low = 0, high = _timeRows.Count;
@@ -105,7 +103,7 @@ internal sealed class SparseIndex
         return low == 0 ? null : _timeRows[low - 1];
     }
 
-    /// <summary>The largest timestamp known to lie before <paramref name="index"/>; -1 when none is.</summary>
+    /// <summary>The largest indexed timestamp before <paramref name="index"/>; -1 if none.</summary>
     public long MaxTimestampBefore(LogIndex index)
     {
         var max = -1L;
@@ -118,9 +116,7 @@ internal sealed class SparseIndex
         return max;
     }
 
-    /// <summary>
-    /// Drops every other row. Each that stays keeps the largest timestamp before it, which a truncation to that row relies on.
-    /// </summary>
+    /// <summary>Drops every other row. Each remaining row keeps the largest timestamp before it, which a truncation to that row relies on.</summary>
     private void Thin()
     {
         var (kept, step, keptSteps) = (0, -1, 0);

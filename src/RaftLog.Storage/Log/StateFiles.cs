@@ -4,12 +4,12 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// What a group's state came to at some entry of the log's last segment, in the form of a snapshot. Two files take turns, so that a truncation
-/// rarely leaves none.
+/// Snapshots of a group's state at an entry within the active segment. Two files are written alternately, so that a truncation rarely invalidates
+/// both.
 /// </summary>
 /// <remarks>
-/// They are hints: never synced, and void unless the log holds the entry of that index and term. Where it does, everything before is the same too
-/// (log matching, Raft §5.3), whatever was truncated, lost or installed since. One writer at a time.
+/// The files are hints: never synced, and valid only if the log holds an entry with the same index and term. All earlier entries then match too (log
+/// matching, Raft §5.3), despite any truncation, data loss or snapshot installation since. One writer at a time.
 /// </remarks>
 internal sealed class StateFiles(SegmentFiles files, RaftGroupId group)
 {
@@ -18,7 +18,7 @@ internal sealed class StateFiles(SegmentFiles files, RaftGroupId group)
     private readonly Lock _writing = new();
     private int _next;
 
-    /// <summary>Writes the state over the older of the two. What the disk refuses costs the next start some reading.</summary>
+    /// <summary>Overwrites the older of the two files. An I/O error only lengthens the next replay.</summary>
     public void Write(LogSnapshot snapshot)
     {
         lock (_writing)
@@ -30,7 +30,7 @@ internal sealed class StateFiles(SegmentFiles files, RaftGroupId group)
             }
             catch (DiskException)
             {
-                // A hint, as said.
+                // The file is only a hint.
             }
         }
     }

@@ -4,7 +4,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Records that a log's state lacks corrupt entries, and replaces the stored states after the repair.</summary>
+/// <summary>Records the corrupt entries that a replay has skipped, and replaces the stored states after those entries are repaired.</summary>
 public sealed class StateRepair
 {
     private readonly PartitionLog _log;

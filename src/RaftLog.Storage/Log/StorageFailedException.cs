@@ -1,9 +1,8 @@
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The disk refused an operation, so nothing this log takes may be acknowledged again (a failed sync is never retried as if nothing
-/// happened). Blast radius: the replica fails; opening it anew verifies what is on the disk, and writes once more what
-/// the kernel may have lost.
+/// A disk operation failed, so this log may acknowledge nothing more. A failed fsync is never retried. Blast radius: the replica fails. Reopening the
+/// log verifies its files and rewrites data that the kernel may have dropped.
 /// </summary>
 public sealed class StorageFailedException(string path, string message, Exception? inner = null)
     : Exception($"{path}: {message}", inner)

@@ -1,13 +1,11 @@
 namespace RaftLog.Storage.Log;
 
-/// <summary>What has to have happened before an entry counts as acknowledgeable.</summary>
+/// <summary>The condition under which an entry may be acknowledged.</summary>
 public enum SyncMode : byte
 {
-    /// <summary>fdatasync covered it: it survives a power cut.</summary>
+    /// <summary>After fdatasync. The entry survives a power failure.</summary>
     Durable,
 
-    /// <summary>
-    /// It was handed to the page cache: it survives the death of the process. Synced in the background by bytes and by time.
-    /// </summary>
+    /// <summary>After the write to the page cache. The entry survives a process crash. Size and time thresholds trigger background fsyncs.</summary>
     Memory,
 }

@@ -3,14 +3,14 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The newest entries of one log, with a reference to each payload: a ring, contiguous up to the log's end. Guarded by the log's lock.
+/// A ring buffer of a log's newest entries, contiguous up to the log end. Holds a reference to each payload. Guarded by the log's lock.
 /// </summary>
 internal sealed class TailCache
 {
-    /// <summary>What an entry is charged beyond its payload: its slot in the ring and its share of bookkeeping.</summary>
+    /// <summary>The memory charged per entry in addition to its payload, for its ring slot and bookkeeping.</summary>
     private const int EntryOverheadBytes = 128;
 
-    /// <summary>Up to this many slots stay, some 14 KB.</summary>
+    /// <summary>A ring with at most this many slots (about 14 KB) is not shrunk.</summary>
     private const int RingLengthKept = 256;
 
     private LogEntry[] _ring = new LogEntry[16];
@@ -22,7 +22,7 @@ internal sealed class TailCache
 
     public ref readonly LogEntry this[int position] => ref _ring[(_start + position) & (_ring.Length - 1)];
 
-    /// <summary>The memory an entry takes, which is what the bound is about.</summary>
+    /// <summary>The memory that an entry counts against the tail cache budget.</summary>
     public static long ChargeOf(in LogEntry entry) => (entry.Payload?.CapacityBytes ?? 0) + EntryOverheadBytes;
 
     public void Add(in LogEntry entry)
@@ -34,7 +34,7 @@ internal sealed class TailCache
         Bytes += ChargeOf(entry);
     }
 
-    /// <summary>Drops the oldest entries that lie wholly below <paramref name="end"/>; returns the bytes let go.</summary>
+    /// <summary>Evicts the entries that lie wholly below <paramref name="end"/>. Returns the bytes freed.</summary>
     public long EvictBelow(LogIndex end)
     {
         var before = Bytes;
@@ -44,12 +44,12 @@ internal sealed class TailCache
             _start = (_start + 1) & (_ring.Length - 1);
         }
 
-        // One burst of small entries must not cost every log a large ring for good.
+        // Shrink, so that one burst of small entries does not leave every log with a large ring permanently.
         if (_ring.Length > RingLengthKept && Count < _ring.Length / 8) Resize(_ring.Length / 4);
         return before - Bytes;
     }
 
-    /// <summary>Drops the entries from <paramref name="index"/> on; returns the bytes let go.</summary>
+    /// <summary>Drops the entries at and after <paramref name="index"/>. Returns the bytes freed.</summary>
     public long TruncateFrom(LogIndex index)
     {
         var before = Bytes;
@@ -58,7 +58,7 @@ internal sealed class TailCache
     }
 
     /// <summary>
-    /// The position of the entry that occupies <paramref name="index"/>; -1 when it lies before, <see cref="Count"/> when after.
+    /// The position of the entry that occupies <paramref name="index"/>; -1 if the index precedes the cache, <see cref="Count"/> if it follows.
     /// </summary>
     public int FindIndex(LogIndex index)
     {

@@ -4,13 +4,13 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The bound on bytes that all logs of a node keep in memory for tail reads. The oldest go first, whichever log they are of;
-/// entries not yet written stay, so what is pending may exceed the bound (the groups bound that). Thread-safe.
+/// Limits the total size of a node's tail caches by evicting the oldest entries of any log. Unwritten entries cannot be evicted, so they may exceed
+/// the limit; the Raft groups bound them separately. Thread-safe.
 /// </summary>
 /// <param name="bytesMax">The bound in bytes.</param>
 public sealed class TailCacheBudget(long bytesMax)
 {
-    /// <summary>How many appends are remembered by age; beyond, the oldest are evicted even if the bytes would fit.</summary>
+    /// <summary>The maximum number of tracked appends. Above it, the oldest are evicted even if the byte limit is not reached.</summary>
     private const int TicketsMax = 1 << 18;
 
     private readonly ConcurrentQueue<(Owner Owner, LogIndex End)> _byAge = new();
@@ -30,7 +30,7 @@ public sealed class TailCacheBudget(long bytesMax)
         EvictOldest();
     }
 
-    /// <summary>Evicts while over the bound; also called once entries have been written and may go. No lock may be held.</summary>
+    /// <summary>Evicts until the limit is met. Also called after a flush, which makes entries evictable. No lock may be held.</summary>
     internal void EvictOldest() => EvictDownTo(bytesMax);
 
     /// <summary>Evicts the oldest written entries until at most <paramref name="bytes"/> remain. No lock may be held.</summary>
@@ -41,7 +41,7 @@ public sealed class TailCacheBudget(long bytesMax)
             Interlocked.Decrement(ref _tickets);
             if (oldest.Owner.Log?.EvictTailBelow(oldest.End) ?? true) continue;
 
-            // Not written yet, so it cannot be evicted. Skip it for good: pending entries are bounded elsewhere.
+            // Not written yet, so it cannot be evicted. Requeue it and stop: pending entries are bounded elsewhere.
             Enqueue(oldest.Owner, oldest.End);
             break;
         }
@@ -55,7 +55,7 @@ public sealed class TailCacheBudget(long bytesMax)
         Interlocked.Increment(ref _tickets);
     }
 
-    /// <summary>The log that the entries belong to. A weak reference, because this list may outlive the log and must not keep it in memory.</summary>
+    /// <summary>A reference to a log that is cleared on close, so that the eviction queue does not keep a closed log in memory.</summary>
     internal sealed class Owner(PartitionLog log)
     {
         private volatile PartitionLog? _log = log;

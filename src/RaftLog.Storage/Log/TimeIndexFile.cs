@@ -42,7 +42,7 @@ internal static class TimeIndexFile
         return bytes;
     }
 
-    /// <summary>The rows, oldest first; null when the file is missing, wrong, or of another segment.</summary>
+    /// <summary>Reads the rows, oldest first. Returns null if the file is missing, invalid or from another segment.</summary>
     public static TimeRow[]? TryLoad(IDisk disk, string path, LogIndex firstIndex, uint chainSeed)
     {
         if (WholeFile.TryRead(disk, path) is not { } bytes || bytes.Length < HeaderLength) return null;

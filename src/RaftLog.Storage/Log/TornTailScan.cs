@@ -4,9 +4,9 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Decides what a bad entry at the end of the last segment means. Pages that were never synced reach the disk in any order, so bad bytes with
-/// sound entries behind them are legal after a power cut. They are corruption only when one of those entries states that the bad one had been
-/// synced before it was written (docs/internals/log-format.md, Torn tail or corruption).
+/// Distinguishes a torn tail from corruption in the last segment. Unsynced pages reach the disk in any order, so after a power failure intact entries
+/// may follow a bad entry. That is corruption only if a later entry's header records that the bad entry had already been synced
+/// (docs/internals/log-format.md, Torn tail or corruption).
 /// </summary>
 internal static class TornTailScan
 {
@@ -26,10 +26,10 @@ internal static class TornTailScan
         return true;
     }
 
-    /// <summary>The position of an entry that proves the bad one was synced; null when there is none.</summary>
+    /// <summary>Returns the position of a later entry that proves that the bad entry was synced; null if there is none.</summary>
     /// <param name="file">The segment.</param>
-    /// <param name="bad">Where the bad entry begins, and the coordinates it should have.</param>
-    /// <param name="lastTerm">The term before it.</param>
+    /// <param name="bad">The bad entry's position, and its expected index and offset.</param>
+    /// <param name="lastTerm">The term of the previous entry.</param>
     /// <param name="segmentSeed">The segment's seed.</param>
     /// <param name="end">The file's length.</param>
     public static long? FindProof(IDiskFile file, in SparseRow bad, Term lastTerm, uint segmentSeed, long end)
@@ -44,8 +44,8 @@ internal static class TornTailScan
     }
 
     /// <summary>
-    /// Where the bad entry ends, as far as that is known. Its payload comes from a client and may look like anything. Its length can be trusted as
-    /// long as its header is sound.
+    /// Returns the position at which the search starts. If the bad entry's header is valid, its payload is skipped, because client data may look like
+    /// entry headers.
     /// </summary>
     private static long Behind(IDiskFile file, in SparseRow bad)
     {

@@ -5,7 +5,7 @@ namespace RaftLog.Storage.Log;
 /// <summary>Small files that are read and replaced whole.</summary>
 internal static class WholeFile
 {
-    /// <summary>All bytes; null when the file does not exist, is too large to be one of ours, or is where the disk cannot be read.</summary>
+    /// <summary>Reads the whole file. Returns null if it is missing, too large for an array, or has unreadable blocks.</summary>
     public static byte[]? TryRead(IDisk disk, string path)
     {
         if (!disk.FileExists(path)) return null;
@@ -16,9 +16,8 @@ internal static class WholeFile
     }
 
     /// <summary>
-    /// Writes under a temporary name and renames, so that the name holds the old bytes or the new. The caller syncs the folder
-    /// when it has
-    /// to last; <paramref name="sync"/> is false for a hint that may come out of a crash broken.
+    /// Replaces a file atomically, by writing a temporary file and renaming it. For durability, the caller must sync the folder. Pass false for
+    /// <paramref name="sync"/> only if the file is a hint that may be corrupt after a crash.
     /// </summary>
     public static void Replace(IDisk disk, string path, ReadOnlySpan<byte> bytes, bool sync)
     {

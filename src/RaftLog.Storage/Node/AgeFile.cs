@@ -8,8 +8,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// The content of <c>age.json</c>: a line with the members below, and a line with the CRC-32C, in hex, of the first. Members that a later release has
-/// added are skipped.
+/// The content of <c>age.json</c>: one line of JSON, then that line's CRC-32C in hex. Unknown members from later releases are ignored.
 /// </summary>
 internal sealed record AgeFile
 {
@@ -18,10 +17,12 @@ internal sealed record AgeFile
     [JsonRequired]
     public required long Age { get; init; }
 
-    /// <summary>True from a rollback until every replica that the cluster counts on is on record again.</summary>
+    /// <summary>True from a rollback until the state journal again has every replica that the cluster expects on this broker.</summary>
     public bool IsForgetful { get; init; }
 
-    /// <summary>Together with <see cref="BornAt"/> the identity of the file that this was written to; null where it has none.</summary>
+    /// <summary>
+    /// With <see cref="BornAt"/>, the identity of the file that this content was written to; null if the file system provides none.
+    /// </summary>
     public required ulong? Inode { get; init; }
 
     public required long? BornAt { get; init; }
@@ -38,7 +39,7 @@ internal sealed record AgeFile
         return [.. line, LineEnd, .. Encoding.ASCII.GetBytes(ChecksumOf(line)), LineEnd];
     }
 
-    /// <summary>Reads the file; null, and why, when it does not hold what was written.</summary>
+    /// <summary>Decodes the file. Returns null and the reason if it is corrupt.</summary>
     public static AgeFile? TryDecode(ReadOnlySpan<byte> content, out string problem)
     {
         problem = "its checksum does not match its content";
@@ -58,20 +59,20 @@ internal sealed record AgeFile
     private static string ChecksumOf(ReadOnlySpan<byte> line) => Crc32C.Compute(line).ToString("x8", CultureInfo.InvariantCulture);
 }
 
-/// <summary>What is remembered of a peer's data directory.</summary>
+/// <summary>The recorded generation of a peer's data directory.</summary>
 internal sealed record PeerAge
 {
     [JsonRequired]
     public required Guid NodeUuid { get; init; }
 
-    /// <summary>The start of the peer in which <see cref="Age"/> was heard.</summary>
+    /// <summary>The peer's incarnation that reported <see cref="Age"/>.</summary>
     [JsonRequired]
     public required Guid Incarnation { get; init; }
 
     [JsonRequired]
     public required long Age { get; init; }
 
-    /// <summary>The highest age that was heard in earlier starts; 0 for none.</summary>
+    /// <summary>The highest generation reported by earlier incarnations; 0 if none.</summary>
     [JsonRequired]
     public required long Before { get; init; }
 }

@@ -2,10 +2,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Node;
 
-/// <summary>
-/// Replaces small files as a whole: after a power cut the old or the new content is there, never a mixture. Also the place that
-/// knows the order of the four steps.
-/// </summary>
+/// <summary>Replaces small files atomically and durably. After a power failure, a file has either its old or its new content.</summary>
 internal static class AtomicFile
 {
     public const string TemporarySuffix = ".tmp";
@@ -13,7 +10,7 @@ internal static class AtomicFile
     /// <summary>Writes, syncs, renames, syncs the folder: durable on return.</summary>
     public static void Write(IDisk disk, string path, ReadOnlySpan<byte> content) => Write(disk, path, content, static (content, _) => content);
 
-    /// <summary>As the other, for content that names the file it is in, which is a new one each time and keeps its identity when it is renamed.</summary>
+    /// <summary>Writes content that includes its own file's identity. Each write creates a new file, whose identity survives the rename.</summary>
     public static void Write<TState>(IDisk disk, string path, TState state, Func<TState, FileIdentity?, ReadOnlySpan<byte>> contentOf)
         where TState : allows ref struct
     {
@@ -29,7 +26,7 @@ internal static class AtomicFile
         disk.SyncDirectory(DiskPath.DirectoryOf(path));
     }
 
-    /// <summary>Deletes a file for good: durable on return, also when an earlier attempt had taken the name away but not synced.</summary>
+    /// <summary>Deletes a file durably, even if an earlier attempt unlinked it without syncing the folder.</summary>
     public static void Delete(IDisk disk, string path)
     {
         disk.DeleteFile(path);
@@ -37,12 +34,12 @@ internal static class AtomicFile
     }
 
     /// <summary>
-    /// Puts a new file in its place where a kill has kept it from that after the old one was gone (<see cref="IDisk.ReplacesInTwoSteps"/>).
-    /// Elsewhere a file that is missing stays so. Durable on return.
+    /// Completes a two-step replace that crashed after removing the old file (<see cref="IDisk.ReplacesInTwoSteps"/>). Does nothing on disks with an
+    /// atomic rename. Durable on return.
     /// </summary>
     /// <param name="disk">The disk.</param>
-    /// <param name="path">The file that should be there.</param>
-    /// <param name="isWhole">Whether the file of this name is one that was ready to take the place.</param>
+    /// <param name="path">The target file.</param>
+    /// <param name="isWhole">Returns true if the temporary file at the given path is complete.</param>
     public static void FinishReplacing(IDisk disk, string path, Func<string, bool> isWhole)
     {
         var temporary = path + TemporarySuffix;
@@ -51,11 +48,11 @@ internal static class AtomicFile
         disk.SyncDirectory(DiskPath.DirectoryOf(path));
     }
 
-    /// <summary>True for a file that had to make way for another, or for its own deletion, and could not be deleted then.</summary>
+    /// <summary>True for a file that was moved aside during a replace or delete, and could not be deleted then.</summary>
     public static bool IsLeftover(IDisk disk, string name) => disk.ReplacesInTwoSteps && WindowsFiles.IsAside(name);
 
     /// <summary>The whole content; null when the file does not exist.</summary>
-    /// <exception cref="DiskException">Unreadable; with <see cref="DiskFailure.Resources"/> also when longer than the bound.</exception>
+    /// <exception cref="DiskException">The file is unreadable, or exceeds the size limit (<see cref="DiskFailure.Resources"/>).</exception>
     public static byte[]? TryRead(IDisk disk, string path, int bytesMax)
     {
         if (!disk.FileExists(path)) return null;

@@ -6,8 +6,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// A node's data directory: its identity, the lock that keeps others out, the mark of a clean stop, and the trash. Opening it
-/// never makes up what is missing: data without an identity is refused, not adopted.
+/// A node's data directory: its identity, exclusive lock, clean-shutdown marker and trash. Missing metadata is never recreated: a directory that has
+/// data but no identity file is rejected.
 /// </summary>
 /// <remarks>Not thread-safe, except <see cref="MoveToTrash"/>, <see cref="Quarantine"/> and <see cref="PurgeTrash"/>.</remarks>
 public sealed class DataDirectory : IDisposable
@@ -18,13 +18,13 @@ public sealed class DataDirectory : IDisposable
     /// <summary>The folder that deleted replicas are renamed into.</summary>
     public const string TrashDirectory = "trash";
 
-    /// <summary>The folder that damaged replicas are renamed into before they are filled again from their leaders.</summary>
+    /// <summary>The folder that corrupt replicas are renamed into before they are refilled from their leaders.</summary>
     public const string QuarantineDirectory = "quarantine";
 
-    /// <summary>Exists from a clean stop to the next start that is not refused.</summary>
+    /// <summary>The clean-shutdown marker, which exists from a clean shutdown until the next successful startup.</summary>
     public const string CleanStopPath = "clean-stop";
 
-    /// <summary>The file that carries the lock.</summary>
+    /// <summary>The lock file.</summary>
     public const string LockPath = ".lock";
 
     private readonly IDisposable _lock;
@@ -44,44 +44,46 @@ public sealed class DataDirectory : IDisposable
         (_location, _bootId, _lock, _meta) = (options.Location, options.BootId, heldLock, meta);
     }
 
-    /// <summary>The disk it lies on.</summary>
+    /// <summary>The underlying disk.</summary>
     public IDisk Disk { get; }
 
-    /// <summary>Makes the folders of replicas; any thread.</summary>
+    /// <summary>Creates replica folders. Thread-safe.</summary>
     public FolderNames Folders { get; }
 
-    /// <summary>The space that is held back for freeing a full disk.</summary>
+    /// <summary>The space reserved for the writes that free up a full disk.</summary>
     public DiskReserve Reserve { get; }
 
-    /// <summary>True when this call of <see cref="Open"/> made it.</summary>
+    /// <summary>True if this call to <see cref="Open"/> created the directory.</summary>
     public bool IsNew { get; private init; }
 
-    /// <summary>The node it belongs to.</summary>
+    /// <summary>The node that owns the directory.</summary>
     public NodeId NodeId => new(_meta.NodeId);
 
-    /// <summary>The identity of this copy of the node; a wiped node gets another.</summary>
+    /// <summary>The directory's unique id. A wiped node gets a new id.</summary>
     public Guid NodeUuid => _meta.NodeUuid;
 
-    /// <summary>The cluster it belongs to; null until it has joined one.</summary>
+    /// <summary>The cluster id; null until the node has joined a cluster.</summary>
     public string? ClusterId => _meta.ClusterId;
 
-    /// <summary>How the cluster was formed, as far as this node keeps it; null before, and for a directory that was bound without it.</summary>
+    /// <summary>The cluster's bootstrap record; null before bootstrap, or if the directory was bound to a cluster without such a record.</summary>
     public Formation? Formation => _meta.Formation?.ToFormation();
 
     /// <summary>True when the previous run ended with <see cref="MarkCleanStop"/>.</summary>
     public bool WasStoppedCleanly { get; private init; }
 
     /// <summary>
-    /// True when the machine has gone down since the last run and that run had not stopped cleanly: what was acknowledged from memory may
-    /// be lost. Stays true over restarts until <see cref="RecordBoot"/>.
+    /// True if the last run did not shut down cleanly and the machine has rebooted since. Writes acknowledged from memory may then be lost. Stays
+    /// true across restarts until <see cref="RecordBoot"/>.
     /// </summary>
     public bool MayHaveLostUnsynced => !WasStoppedCleanly && _meta.BootId != _bootId;
 
     /// <summary>
-    /// Opens the directory, or makes it when it is empty. One that existed is not changed before <see cref="RecordBoot"/>, so a start that
-    /// is refused leaves it as it was; only a <c>meta.json</c> that a kill kept from its place gets there.
+    /// Opens the directory, or initialises it if it is empty. An existing directory is not modified before <see cref="RecordBoot"/>, so a failed
+    /// startup leaves it unchanged. The only exception is completing an interrupted replace of <c>meta.json</c>.
     /// </summary>
-    /// <exception cref="DataDirectoryException">It is in use, not ours, damaged, or cannot be written.</exception>
+    /// <exception cref="DataDirectoryException">
+    /// The directory is in use, belongs to another node or cluster, is corrupt, or is not writable.
+    /// </exception>
     public static DataDirectory Open(IDisk disk, DataDirectoryOptions options)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -117,20 +119,19 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Begins a run: says that replicas are sound as of this boot, and uses up the mark of the last clean stop. Called once nothing can refuse
-    /// the directory any more and those replicas that <see cref="MayHaveLostUnsynced"/> casts doubt on are marked suspect, durably, and before
-    /// any log is written. Durable on return.
+    /// Starts a run: records the current boot id and deletes the clean-shutdown marker. Call this after all startup checks have passed and the
+    /// replicas affected by <see cref="MayHaveLostUnsynced"/> are durably marked suspect, but before any log is written. Durable on return.
     /// </summary>
     public void RecordBoot()
     {
-        // In this order a crash in between costs nothing: the mark, or the boot it vouched for, is on record.
+        // In this order, a crash between the steps is harmless: either the marker or the current boot id is on disk.
         if (_meta.BootId != _bootId) Rewrite(_meta with { BootId = _bootId });
         if (WasStoppedCleanly) AtomicFile.Delete(Disk, CleanStopPath);
         DeleteLeftovers();
     }
 
-    /// <summary>Binds the directory to a cluster for good; durable on return.</summary>
-    /// <exception cref="DataDirectoryException">It belongs to another cluster already.</exception>
+    /// <summary>Permanently binds the directory to a cluster; durable on return.</summary>
+    /// <exception cref="DataDirectoryException">The directory already belongs to another cluster.</exception>
     public void BindToCluster(string clusterId)
     {
         ArgumentException.ThrowIfNullOrEmpty(clusterId);
@@ -140,10 +141,10 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Keeps how the cluster was, or is being, formed; durable on return. A complete one binds the directory to its cluster for good; an
-    /// incomplete one can only be completed.
+    /// Stores the cluster's bootstrap record; durable on return. A complete record permanently binds the directory to its cluster. An incomplete
+    /// record can only be replaced by its completed version.
     /// </summary>
-    /// <exception cref="DataDirectoryException">It belongs to another cluster, or takes part in forming another one.</exception>
+    /// <exception cref="DataDirectoryException">The directory belongs to another cluster, or takes part in bootstrapping another cluster.</exception>
     public void KeepFormation(Formation formation)
     {
         ArgumentNullException.ThrowIfNull(formation);
@@ -165,8 +166,8 @@ public sealed class DataDirectory : IDisposable
         });
     }
 
-    /// <summary>Keeps a small file that this program does not read itself; durable on return, and not written when it is there already.</summary>
-    /// <exception cref="DiskException">The disk refuses.</exception>
+    /// <summary>Durably writes a small file for external tools, unless it already has this content.</summary>
+    /// <exception cref="DiskException">An I/O error.</exception>
     public void KeepForTools(string name, ReadOnlySpan<byte> content)
     {
         if (Disk.FileExists(name))
@@ -180,8 +181,8 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// The last act of a clean stop: the caller has stopped all writers, and everything written is durable. A memory-mode replica is
-    /// trusted on the strength of this mark.
+    /// Writes the clean-shutdown marker, as the last step of a shutdown. All writers must have stopped and all data must be durable, because
+    /// memory-mode replicas are trusted on the basis of this marker.
     /// </summary>
     public void MarkCleanStop()
     {
@@ -190,8 +191,8 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Takes replicas' folders out of the way: they are renamed into the trash, durably, and their bytes go with <see cref="PurgeTrash"/>.
-    /// Those that do not exist are passed over. Many at once cost as many syncs as one.
+    /// Durably renames replica folders into the trash, where <see cref="PurgeTrash"/> deletes them later. Missing folders are ignored. The number of
+    /// fsyncs does not grow with the number of folders.
     /// </summary>
     public void MoveToTrash(params IReadOnlyCollection<string> directories)
     {
@@ -201,8 +202,8 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// True when a sync of the log in <paramref name="directory"/> failed and nobody has opened it since: what was written before may be lost, however it
-    /// reads.
+    /// True if an fsync of the log in <paramref name="directory"/> failed and the log has not been reopened since. Earlier writes may be lost, even
+    /// if they can still be read from the page cache.
     /// </summary>
     public bool HasFailedSync(string directory)
     {
@@ -211,8 +212,8 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Takes a damaged replica's folder out of the way and keeps it for inspection: it is renamed, durably, and stays until somebody deletes
-    /// it, however many there are of one replica: each may be the last copy of something. Nothing happens when it does not exist.
+    /// Durably renames a corrupt replica's folder into quarantine, if the folder exists. Quarantined folders stay until the operator deletes them,
+    /// because each may hold the last copy of some records.
     /// </summary>
     public void Quarantine(string directory)
     {
@@ -220,7 +221,7 @@ public sealed class DataDirectory : IDisposable
         lock (_trashGate) MoveInto(QuarantineDirectory, [directory]);
     }
 
-    /// <summary>The folders that <see cref="Quarantine"/> has made of a replica's folder; none after an I/O error. Any thread.</summary>
+    /// <summary>Lists the folders that <see cref="Quarantine"/> has created for a replica; empty after an I/O error. Thread-safe.</summary>
     public IReadOnlyList<string> ListQuarantined(string directory)
     {
         try
@@ -235,10 +236,10 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Deletes what is in the trash; blocks for as long as that takes, so it is a job for the I/O workers. While one of them is at it, others
-    /// return at once and leave theirs to it; <see cref="MoveToTrash"/> waits for none of it.
+    /// Deletes the contents of the trash. Blocks, so run it on an I/O worker. A concurrent call returns immediately and leaves its work to the
+    /// running purge. <see cref="MoveToTrash"/> never waits for a purge.
     /// </summary>
-    /// <returns>How many folders were deleted.</returns>
+    /// <returns>The number of folders deleted.</returns>
     public int PurgeTrash()
     {
         if (Interlocked.Increment(ref _purges) > 1) return 0;
@@ -270,10 +271,10 @@ public sealed class DataDirectory : IDisposable
         return deleted;
     }
 
-    /// <summary>Has a purge under way end with the folder it is at; the next run takes up the rest. A stop must not wait for it.</summary>
+    /// <summary>Stops a running purge after its current folder, so that shutdown is not delayed. The next run deletes the rest.</summary>
     public void EndPurge() => _isPurgeOver = true;
 
-    /// <summary>Lets others in. Does not mark a clean stop.</summary>
+    /// <summary>Releases the directory lock. Does not write the clean-shutdown marker.</summary>
     public void Dispose() => _lock.Dispose();
 
     private void MoveInto(string folder, IReadOnlyCollection<string> directories)
@@ -286,7 +287,7 @@ public sealed class DataDirectory : IDisposable
         // An earlier call may have renamed these folders, and then failed to sync.
         if (moved.Count == 0 && !_unsyncedFolders.Contains(folder)) return;
         Disk.CreateDirectory(folder);
-        Disk.SyncDirectory(""); // or a power cut could take the folder with what is moved into it
+        Disk.SyncDirectory(""); // otherwise a power failure could lose the folder and its contents
         var taken = Disk.ListDirectories(folder).ToHashSet(StringComparer.Ordinal);
         _unsyncedFolders.Add(folder);
         foreach (var directory in moved)
@@ -298,7 +299,7 @@ public sealed class DataDirectory : IDisposable
             Disk.Rename(directory, DiskPath.Combine(folder, target));
         }
 
-        // The target first: should the file system take a rename apart, the folder has two names for a while, never none.
+        // Sync the target first: if the rename is not crash-atomic, the folder may end up with two names, but never with none.
         Disk.SyncDirectory(folder);
         foreach (var parent in parents) Disk.SyncDirectory(parent);
         _unsyncedFolders.Remove(folder);
@@ -306,7 +307,7 @@ public sealed class DataDirectory : IDisposable
 
     private static DataDirectory OpenLocked(IDisk disk, DataDirectoryOptions options, IDisposable heldLock)
     {
-        // What a killed process left in the page cache is visible and perhaps not durable, and from here on it is relied upon.
+        // Directory changes by a crashed process may be visible but not yet durable. Sync before relying on them.
         disk.SyncDirectory("");
         var content = ReadMeta(disk, options.Location);
         var isNew = content is null;
@@ -315,7 +316,7 @@ public sealed class DataDirectory : IDisposable
         if (isNew) AtomicFile.Write(disk, MetaPath, meta.Encode());
         if (!meta.IsComplete)
         {
-            // From the second write on, a missing journal is damage and never "new and empty".
+            // Once IsComplete is written, a missing journal means corruption rather than a new directory.
             StateJournal.Create(disk, meta.NodeUuid);
             meta = meta with { IsComplete = true };
             AtomicFile.Write(disk, MetaPath, meta.Encode());
@@ -341,7 +342,7 @@ public sealed class DataDirectory : IDisposable
     {
         try
         {
-            // One that is incomplete is the first, and replaced nothing.
+            // An incomplete meta.json is the first version ever written, so it did not replace anything.
             AtomicFile.FinishReplacing(disk, MetaPath, temporary =>
                 AtomicFile.TryRead(disk, temporary, NodeMeta.BytesMax) is { } next && NodeMeta.TryDecode(next, out _) is { IsComplete: true });
             return AtomicFile.TryRead(disk, MetaPath, NodeMeta.BytesMax);
@@ -370,8 +371,8 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Without <c>meta.json</c> only an empty folder is new. The lock, the reserve, an unfinished <c>meta.json</c> and what a fresh file system
-    /// brings along do not count.
+    /// Rejects a non-empty directory without <c>meta.json</c>. Ignores the lock file, the reserve, an unfinished <c>meta.json</c> and
+    /// <c>lost+found</c>.
     /// </summary>
     private static void RefuseDataWithoutIdentity(IDisk disk, string location)
     {
@@ -390,7 +391,7 @@ public sealed class DataDirectory : IDisposable
             }
             catch (DiskException)
             {
-                // It is in nobody's way, and the next start tries again.
+                // The leftover file is harmless, and the next startup retries.
             }
         }
     }

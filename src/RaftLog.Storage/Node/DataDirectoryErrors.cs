@@ -3,7 +3,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Node;
 
-/// <summary>The texts of <see cref="DataDirectoryException"/>: what is wrong, where, and what to do about it.</summary>
+/// <summary>Builds <see cref="DataDirectoryException"/> messages, which name the problem, the location and the fix.</summary>
 internal static class DataDirectoryErrors
 {
     public static DataDirectoryException InUse(string location) => new(

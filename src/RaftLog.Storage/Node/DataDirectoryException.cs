@@ -1,34 +1,34 @@
 namespace RaftLog.Storage.Node;
 
-/// <summary>Why a data directory cannot be used.</summary>
+/// <summary>The reason that a data directory cannot be used.</summary>
 public enum DataDirectoryProblem
 {
-    /// <summary>Another process, or another broker in this one, has it open.</summary>
+    /// <summary>Another process, or another broker in this process, has the directory open.</summary>
     InUse,
 
-    /// <summary>It cannot be created, read or written.</summary>
+    /// <summary>The directory cannot be created, read or written.</summary>
     NotWritable,
 
-    /// <summary>It was made by another node.</summary>
+    /// <summary>The directory belongs to another node.</summary>
     WrongNode,
 
-    /// <summary>It belongs to another cluster.</summary>
+    /// <summary>The directory belongs to another cluster.</summary>
     ForeignCluster,
 
-    /// <summary>A newer RaftLog has written it.</summary>
+    /// <summary>The directory has a newer format than this version supports.</summary>
     NewerFormat,
 
-    /// <summary><c>meta.json</c> or a file it vouches for does not hold what was written.</summary>
+    /// <summary><c>meta.json</c>, or a file that it requires, is corrupt.</summary>
     Damaged,
 
-    /// <summary>There is data, but <c>meta.json</c> that says whose is gone.</summary>
+    /// <summary>The directory has data but no <c>meta.json</c> to identify its owner.</summary>
     IdentityMissing,
 }
 
-/// <summary>The data directory is refused. The message says what is wrong, where, and what to do; the broker does not start.</summary>
+/// <summary>The data directory is unusable, so the broker does not start. The message names the problem, the location and the fix.</summary>
 public sealed class DataDirectoryException(DataDirectoryProblem problem, string message, Exception? inner = null)
     : Exception(message, inner)
 {
-    /// <summary>The kind of trouble.</summary>
+    /// <summary>The kind of problem.</summary>
     public DataDirectoryProblem Problem { get; } = problem;
 }

@@ -2,24 +2,24 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Node;
 
-/// <summary>What the caller of <see cref="DataDirectory.Open"/> knows.</summary>
+/// <summary>Options for <see cref="DataDirectory.Open"/>.</summary>
 public sealed record DataDirectoryOptions
 {
-    /// <summary>Where the disk's root is, as the user knows it; used in messages only.</summary>
+    /// <summary>The directory's path as the user knows it; used only in messages.</summary>
     public required string Location { get; init; }
 
-    /// <summary>The configured node id; a directory of another node is refused.</summary>
+    /// <summary>The configured node id. A directory that belongs to another node is rejected.</summary>
     public required NodeId NodeId { get; init; }
 
-    /// <summary>The configured cluster id, or null when none is configured: then the directory's own counts.</summary>
+    /// <summary>The configured cluster id; null to accept the id stored in the directory.</summary>
     public string? ClusterId { get; init; }
 
     /// <summary>Identifies the machine's current boot (<see cref="MachineBoot.ReadId"/>).</summary>
     public required string BootId { get; init; }
 
-    /// <summary>Name and version of the program, kept in <c>meta.json</c> for people.</summary>
+    /// <summary>The program's name and version, stored in <c>meta.json</c> for information only.</summary>
     public required string CreatedBy { get; init; }
 
-    /// <summary>Makes the identity of a new node.</summary>
+    /// <summary>Generates the uuid of a new directory.</summary>
     public Func<Guid> NewNodeUuid { get; init; } = KafkaUuid.NewTypeable;
 }

@@ -3,17 +3,17 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// <c>age.json</c>: tells a data directory that went back in time, and with it forgot votes and acknowledged records. Its age is a number that
-/// grows with every start, and each broker remembers the highest one it has heard of every other. The file also says which file it is: in a copy
-/// that is not true.
+/// Maintains <c>age.json</c>, which detects a data directory that was rolled back and has lost votes and acknowledged records. The directory's
+/// generation ("age") increases with every startup, and each broker records the highest generation seen from every peer. The file also stores its own
+/// inode and birth time, which do not match in a copy.
 /// </summary>
-/// <remarks>Thread-safe. Writes block; while one is under way, others wait until theirs is durable too.</remarks>
+/// <remarks>Thread-safe. Writes are serialised, and each blocks until it is durable.</remarks>
 public sealed class DirectoryAge
 {
     /// <summary>The file's name in the data directory.</summary>
     public const string Path = "age.json";
 
-    /// <summary>Directories that no broker has any more are remembered too; beyond this, those that were heard longest ago are forgotten.</summary>
+    /// <summary>Limits the recorded peer directories, including those no longer in use. The least recently updated record is dropped first.</summary>
     private const int PeersMax = 1000;
 
     private readonly Lock _gate = new();
@@ -23,22 +23,22 @@ public sealed class DirectoryAge
 
     private DirectoryAge(IDisk disk) => _disk = disk;
 
-    /// <summary>This directory's age; 0 before its first <see cref="Grow"/>.</summary>
+    /// <summary>This directory's generation; 0 before the first <see cref="Grow"/>.</summary>
     public long Current => Interlocked.Read(ref _current);
 
-    /// <summary>Why this directory may be an older state of itself, as far as it can tell alone; null when nothing says so.</summary>
+    /// <summary>Local evidence that this directory may have been rolled back; null if there is none.</summary>
     public string? Doubt { get; private set; }
 
     /// <summary>
-    /// True when this directory went back in time, and may have forgotten replicas altogether: one that is not on record need not be new. Until
-    /// <see cref="Settle"/>.
+    /// True from a rollback until <see cref="Settle"/>. Whole replicas may have been lost, so a replica that is missing from the state journal is not
+    /// necessarily new.
     /// </summary>
     public bool IsForgetful { get; private set; }
 
-    /// <summary>False when this file system does not say when a file was made, so that a copy looks like the original.</summary>
+    /// <summary>False if the file system does not report birth times, so a copy cannot be detected.</summary>
     public bool CanTellCopies { get; private set; } = true;
 
-    /// <summary>Reads the file. One that was never written, as in the directory of an earlier release, casts no doubt.</summary>
+    /// <summary>Reads the file. A missing file, as in a directory from an earlier release, does not indicate a rollback.</summary>
     public static DirectoryAge Load(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -58,14 +58,16 @@ public sealed class DirectoryAge
     }
 
     /// <summary>
-    /// One more start, or more time that has passed; durable on return, except on a disk that is full. There is no doubt afterwards: what follows from it
-    /// has to be on record before.
+    /// Increments the generation, at startup or periodically. Durable on return, unless the disk is full. Clears <c>Doubt</c>, so the caller must
+    /// first persist the consequences of a suspected rollback.
     /// </summary>
-    /// <param name="above">At least one more than this, which is what somebody remembers.</param>
-    /// <param name="wentBack">True when that is how the directory was found to have gone back in time.</param>
-    /// <param name="mayWait">True when a full disk leaves the age as it was: nobody must hear of one that the next start does not find.</param>
-    /// <returns>The age from here on.</returns>
-    /// <exception cref="DiskException">The disk refuses to write.</exception>
+    /// <param name="above">A generation that a peer has recorded, which the new generation must exceed.</param>
+    /// <param name="wentBack">True if the peer's record revealed a rollback.</param>
+    /// <param name="mayWait">
+    /// True to keep the old generation on a full disk. Peers must not see a generation that the next startup will not find.
+    /// </param>
+    /// <returns>The resulting generation.</returns>
+    /// <exception cref="DiskException">An I/O error.</exception>
     public long Grow(long above = 0, bool wentBack = false, bool mayWait = false)
     {
         lock (_gate)
@@ -78,7 +80,8 @@ public sealed class DirectoryAge
             }
             catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
             {
-                // A broker starts on a full disk. At worst a peer remembers more than this file says: then replicas are checked in vain.
+                // A broker must start even on a full disk. At worst a peer records a higher generation than this file, and replicas are checked
+                // needlessly.
                 if (mayWait) next = _current;
             }
 
@@ -89,8 +92,10 @@ public sealed class DirectoryAge
         }
     }
 
-    /// <summary>Every replica that this broker had is on record again: what comes from here on is new.</summary>
-    /// <exception cref="DiskException">The disk refuses to write; the next start has to settle it.</exception>
+    /// <summary>
+    /// Clears <c>IsForgetful</c> once all of this broker's former replicas are in the state journal again. Later replicas count as new.
+    /// </summary>
+    /// <exception cref="DiskException">An I/O error. The next startup must repeat this call.</exception>
     public void Settle()
     {
         lock (_gate)
@@ -101,9 +106,9 @@ public sealed class DirectoryAge
         }
     }
 
-    /// <summary>The highest age that was heard from a directory in another start of its broker than this one; 0 for none.</summary>
-    /// <param name="nodeUuid">The directory.</param>
-    /// <param name="incarnation">The start.</param>
+    /// <summary>Returns the highest generation reported by a peer's incarnations other than the given one; 0 if none.</summary>
+    /// <param name="nodeUuid">The uuid of the peer's directory.</param>
+    /// <param name="incarnation">The peer's current incarnation.</param>
     public long HighestBefore(Guid nodeUuid, Guid incarnation)
     {
         lock (_gate)
@@ -113,8 +118,8 @@ public sealed class DirectoryAge
     }
 
     /// <summary>
-    /// Remembers the age of a peer's directory; durable on return, unless the disk refuses to write: then until this process ends. A lower one than
-    /// before changes nothing.
+    /// Records the generation of a peer's directory, if it is higher than the recorded value. Durable on return. After an I/O error, the value is
+    /// kept only in memory.
     /// </summary>
     public void Remember(Guid nodeUuid, Guid incarnation, long age)
     {
@@ -137,7 +142,7 @@ public sealed class DirectoryAge
             }
             catch (DiskException)
             {
-                // No reason to cut the peer off; what else this disk refuses is told by those who need it.
+                // Not a reason to reject the peer. Other components report a failing disk.
             }
         }
     }

@@ -11,7 +11,7 @@ public sealed class DiskReserve
     /// <summary>The file's name in the data directory.</summary>
     public const string Path = "disk.reserve";
 
-    /// <summary>Released beyond the bytes of a write, for partial blocks, a new segment's files and directory entries.</summary>
+    /// <summary>Extra space released with each write, for partial blocks, a new segment's files and directory entries.</summary>
     private const int OverheadBytes = 32 << 10;
 
     private readonly Lock _gate = new();
@@ -37,7 +37,7 @@ public sealed class DiskReserve
     /// <summary>True from a release until the reserve is refilled. Produces are rejected meanwhile. Does not block.</summary>
     public bool IsInUse => _isInUse && Bytes < TargetBytes;
 
-    /// <summary>True when the reserve can cover a write of this size. Does not block.</summary>
+    /// <summary>True if the reserve can cover a write of this size. Does not block.</summary>
     public bool CanRelease(long bytes, ReservePriority priority) => priority switch
     {
         ReservePriority.Records => Bytes - bytes - OverheadBytes >= Math.Max(TargetBytes, Volatile.Read(ref _largestBytes)) / 2,
@@ -57,7 +57,7 @@ public sealed class DiskReserve
         }
     }
 
-    /// <summary>Runs a write that is safe to repeat, and frees space for as long as the disk is too full for it. Blocks.</summary>
+    /// <summary>Runs an idempotent write. While it fails because the disk is full, releases reserved space and retries. Blocks.</summary>
     public void Cover(Action write)
     {
         ArgumentNullException.ThrowIfNull(write);

@@ -3,12 +3,12 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Decides whether produces are still taken while a disk fills up. Pure: the caller polls the disk and tells it. Not thread-safe,
-/// but <see cref="AcceptsProduces"/> may be read from anywhere.
+/// Decides whether produce requests are accepted while a disk fills up. Does no I/O: the caller polls the free space. Not thread-safe, except for
+/// reading <see cref="AcceptsProduces"/>.
 /// </summary>
 /// <param name="minFreeBytes">
-/// Below this much room produces are refused. At most a twentieth of the file system, so that a small one is of use. What is left
-/// is the reserve for votes, configuration, deletes and what coordinators write.
+/// The free space below which produce requests are rejected, capped at 5% of the file system so that small disks stay usable. The remaining space is
+/// for votes, configuration changes, deletions and coordinator writes.
 /// </param>
 public sealed class DiskSpaceMonitor(long minFreeBytes)
 {
@@ -17,11 +17,11 @@ public sealed class DiskSpaceMonitor(long minFreeBytes)
     /// <summary>True while there is room for produces.</summary>
     public bool AcceptsProduces => _accepts;
 
-    /// <summary>Below this much room produces are refused, for a file system of <paramref name="totalBytes"/>.</summary>
+    /// <summary>Returns the free space below which produce requests are rejected, on a file system of <paramref name="totalBytes"/>.</summary>
     public long RefuseBelow(long totalBytes) => Math.Min(minFreeBytes, totalBytes / 20);
 
     /// <summary>
-    /// From this much room on they are taken again: a quarter more, so that a disk at the edge does not flap with every segment.
+    /// Returns the free space at which produce requests are accepted again: 25% above the rejection threshold, to prevent flapping.
     /// </summary>
     public long ResumeFrom(long totalBytes)
     {
@@ -29,12 +29,14 @@ public sealed class DiskSpaceMonitor(long minFreeBytes)
         return refuseBelow + (refuseBelow / 4);
     }
 
-    /// <summary>Takes in how much room there is.</summary>
+    /// <summary>Updates the state from the current free space.</summary>
     /// <returns>True when <see cref="AcceptsProduces"/> changed.</returns>
     public bool Observe(DiskSpace space) =>
         Become(_accepts ? space.Free >= RefuseBelow(space.Total) : space.Free >= ResumeFrom(space.Total));
 
-    /// <summary>A write was refused as <see cref="DiskFailure.Full"/>, whatever the free space says (a quota, for one).</summary>
+    /// <summary>
+    /// Records a write that failed with <see cref="DiskFailure.Full"/>. This can happen despite free space, for example with a quota.
+    /// </summary>
     /// <returns>True when <see cref="AcceptsProduces"/> changed.</returns>
     public bool ObserveFullWrite() => Become(false);
 

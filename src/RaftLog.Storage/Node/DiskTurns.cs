@@ -1,13 +1,13 @@
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Shares a disk between logs that write little and logs that write all they can (ADR 0023). A sync waits for whatever the device was given before it,
-/// whoever that belongs to. So while modest logs are written, a backlog goes to the disk in slices, each with a sync of its own, and modest logs
-/// go between the slices. Any thread.
+/// Schedules fsyncs fairly between low-volume ("modest") logs and logs with a backlog (ADR 0023). An fsync waits for all I/O already queued on the
+/// device, from any file. So while low-volume logs are active, a backlog is written and synced in slices, and the low-volume logs sync between the
+/// slices. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A slice is as large as the disk can sync in a turn, and a turn lasts a few of the disk's quickest syncs. So slices grow on a disk whose syncs are slow
-/// by themselves, and most of a turn is spent on bytes.
+/// A slice is sized to sync within one turn, which is a small multiple of the fastest recent fsync. On a disk with high fsync latency, slices
+/// therefore grow until most of a turn is spent transferring data.
 /// </remarks>
 /// <param name="time">Measures durations.</param>
 public sealed class DiskTurns(TimeProvider time)
@@ -15,13 +15,13 @@ public sealed class DiskTurns(TimeProvider time)
     internal const int SliceBytesMin = 256 << 10;
     internal const int SliceBytesMax = 8 << 20;
 
-    /// <summary>For so long after a modest log was written, another is expected. One that is written seldom costs the others little.</summary>
+    /// <summary>Slicing stays on for this long after a low-volume log's fsync, so a rarely written log costs other logs little.</summary>
     internal static readonly TimeSpan Expectation = TimeSpan.FromMilliseconds(250);
 
     private const int SyncsPerTurn = 3;
     private static readonly TimeSpan TurnMin = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>A disk that has become slower is believed after this.</summary>
+    /// <summary>The fastest fsync measurement expires after this time, to adapt to a disk that has become slower.</summary>
     private static readonly TimeSpan QuickestAgeMax = TimeSpan.FromSeconds(5);
 
     private readonly object _gate = new();
@@ -32,18 +32,18 @@ public sealed class DiskTurns(TimeProvider time)
     private (TimeSpan Took, TimeSpan At)? _quickest;
     private volatile int _sliceBytes = SliceBytesMin;
 
-    /// <summary>The most that one sync should cover now.</summary>
+    /// <summary>The maximum number of bytes that one fsync should currently cover.</summary>
     internal long SliceBytes => Now.Ticks < Volatile.Read(ref _sharedUntilTicks) ? _sliceBytes : long.MaxValue;
 
-    /// <summary>The time since any moment.</summary>
+    /// <summary>Monotonic time since an arbitrary origin.</summary>
     internal TimeSpan Now => time.GetElapsedTime(_origin);
 
     private TimeSpan Turn => _quickest?.Took * SyncsPerTurn is { } turn && turn > TurnMin ? turn : TurnMin;
 
-    /// <summary>A modest log begins to sync.</summary>
+    /// <summary>Called when a low-volume log starts an fsync.</summary>
     internal void BeginModest() => Interlocked.Increment(ref _modestBegun);
 
-    /// <summary>It is done.</summary>
+    /// <summary>Called when a low-volume log finishes an fsync.</summary>
     internal void EndModest(TimeSpan began)
     {
         var now = Now;
@@ -56,7 +56,10 @@ public sealed class DiskTurns(TimeProvider time)
         }
     }
 
-    /// <summary>Before a slice is synced: waits for the modest logs that are at the disk now, a turn at most for each. Those that come later wait for the slice.</summary>
+    /// <summary>
+    /// Called before syncing a slice. Waits for the low-volume fsyncs already in progress, at most one turn for each. Later fsyncs queue behind the
+    /// slice.
+    /// </summary>
     internal void GiveWay()
     {
         var begun = Interlocked.Read(ref _modestBegun);
@@ -66,7 +69,7 @@ public sealed class DiskTurns(TimeProvider time)
         }
     }
 
-    /// <summary>A whole slice was synced: the next one is a little larger or smaller.</summary>
+    /// <summary>Adjusts the slice size according to the duration of a full slice's fsync.</summary>
     internal void SliceTook(TimeSpan duration)
     {
         lock (_gate) _sliceBytes = Math.Clamp(_sliceBytes + (duration < Turn ? _sliceBytes / 16 : -_sliceBytes / 8), SliceBytesMin, SliceBytesMax);

@@ -4,16 +4,16 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Remembers beside a file that a sync of it failed. The kernel may have marked what was lost as clean: as long as the page cache lives, the
-/// file reads back whole, and another sync succeeds without writing anything (trap 22). So whoever opens it again writes it anew
-/// from what it reads. The mark is never synced: it has to last as long as the page cache does, and goes with it.
+/// Records a failed fsync in a marker file. The kernel may have marked the unwritten pages clean, so reads from the page cache and later fsyncs
+/// succeed although the data is not on disk (trap 22). The next open therefore rewrites the file from the cache. The marker is never synced, because
+/// it only needs to last as long as the page cache.
 /// </summary>
 internal static class FailedSync
 {
-    /// <summary>What the mark's name ends with, after the file's.</summary>
+    /// <summary>The suffix that is appended to a file's name to form the marker's name.</summary>
     public const string Suffix = ".sync-failed";
 
-    /// <summary>Syncs, and leaves the mark when that fails.</summary>
+    /// <summary>Syncs the file, and creates the marker on failure.</summary>
     public static void Sync(IDisk disk, string path, IDiskFile file)
     {
         try
@@ -27,7 +27,7 @@ internal static class FailedSync
         }
     }
 
-    /// <summary>Leaves the mark. A disk that refuses even that refuses what would follow too.</summary>
+    /// <summary>Creates the marker, best effort. If even this fails, the disk will fail later writes too.</summary>
     public static void Mark(IDisk disk, string path)
     {
         try
@@ -36,17 +36,17 @@ internal static class FailedSync
         }
         catch (DiskException)
         {
-            // Nothing more can be done here, and nothing more is acknowledged here.
+            // Nothing more can be done. No further write to this file is acknowledged.
         }
     }
 
-    /// <summary>True when a sync failed and the machine has not been down since, as far as anybody knows.</summary>
+    /// <summary>True if the file has a failed-fsync marker.</summary>
     public static bool IsMarked(IDisk disk, string path) => disk.FileExists(path + Suffix);
 
-    /// <summary>What was lost is written again, and synced.</summary>
+    /// <summary>Deletes the marker. Call after the file has been rewritten and synced.</summary>
     public static void Clear(IDisk disk, string path) => disk.DeleteFile(path + Suffix);
 
-    /// <summary>Writes a file's first bytes again as they read, so that a sync has something to do.</summary>
+    /// <summary>Reads and rewrites the first <c>length</c> bytes, so that their pages are dirty again and the next fsync writes them.</summary>
     public static void WriteAgain(IDiskFile file, long length)
     {
         var buffer = new byte[Math.Min(length, 1 << 20)];
@@ -58,7 +58,7 @@ internal static class FailedSync
             if (count == 0) break;
             if (!isWhole && step > BlockwiseRead.BlockBytes)
             {
-                // A block that cannot be read stays as it is: the zeros that came for it would take its place for good.
+                // Continue block by block and skip unreadable blocks. Writing back their placeholder zeros would destroy the data permanently.
                 step = BlockwiseRead.BlockBytes;
                 continue;
             }
@@ -67,7 +67,7 @@ internal static class FailedSync
             position += count;
         }
 
-        // A cut that was lost has to be made again too.
+        // Also repeat any truncation that may have been lost.
         file.SetLength(length);
     }
 }

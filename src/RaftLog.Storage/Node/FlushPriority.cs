@@ -1,14 +1,14 @@
 namespace RaftLog.Storage.Node;
 
-/// <summary>Which of several dirty things is flushed first.</summary>
+/// <summary>The priority of a flush.</summary>
 public enum FlushPriority : byte
 {
-    /// <summary>Others wait on it.</summary>
+    /// <summary>Other components wait for this flush.</summary>
     Urgent,
 
-    /// <summary>Its own clients wait for it.</summary>
+    /// <summary>Only the log's own clients wait for this flush.</summary>
     Ordinary,
 
-    /// <summary>Nobody waits for it: it never takes the last threads.</summary>
+    /// <summary>No request waits for this flush, so it may use only a few of the threads.</summary>
     Background,
 }

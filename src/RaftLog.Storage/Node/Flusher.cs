@@ -3,23 +3,22 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Flushes what is dirty on threads of its own: group commit without a timer, because the next writes gather while the previous
-/// ones are being synced. The flush policy lives in this type alone.
+/// Flushes dirty logs and the state journal on dedicated threads. Group commit needs no timer, because new writes accumulate during the previous
+/// fsync. This type holds the entire flush policy.
 /// </summary>
 /// <remarks>
-/// Policy now: parallel fdatasyncs, one flushable per thread, urgent ones first, and few threads for those that nobody waits for. While the disk
-/// is shared out (<see cref="DiskTurns"/>), those with a backlog have one thread, in turn.
-/// Each flushable is in the queue at most once, so the queue is bounded by the number of open replicas. A thread is cheap here and the disk serves
-/// several syncs at once, hence more threads than processors.
-/// Invariant: while a thread idles, nothing is queued, or only what is held to fewer threads, and then a thread at work comes for that. So what is
-/// scheduled then is handed to the thread that idled last, outside the lock: it wakes with its work in hand, and need not ask the one who woke
-/// it for the lock.
+/// Each thread runs one flush at a time. Urgent flushes go first, and background flushes are limited to a few threads. While fair scheduling is
+/// active (<see cref="DiskTurns"/>), logs with a backlog take turns on one thread.
+/// Each flushable is queued at most once, so the number of open replicas bounds the queue. There are more threads than CPUs, because these threads
+/// are cheap and a disk serves several fsyncs in parallel.
+/// Invariant: while a thread is idle, the queues hold only thread-limited work, which a busy thread will pick up. New work is therefore handed
+/// directly to the most recently idle thread, outside the lock, so that the woken thread does not contend for the lock.
 /// </remarks>
 public sealed class Flusher : IFlushScheduler, IDisposable
 {
     private const int BackgroundThreadsMax = 2;
 
-    /// <summary>A flush that lasts longer does something else, such as deleting a large file: the next backlog need not wait for that.</summary>
+    /// <summary>The next backlog waits at most this long for its turn. A longer flush is doing other work, such as deleting a large file.</summary>
     internal static readonly TimeSpan BacklogPatience = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
@@ -38,8 +37,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     private bool _stopping;
 
     /// <summary>Starts the threads.</summary>
-    /// <param name="threads">How many; 0 for min(8, max(2, 4 per processor)).</param>
-    /// <param name="observer">Errors.</param>
+    /// <param name="threads">The number of threads; 0 for min(8, max(2, 4 per processor)).</param>
+    /// <param name="observer">Receives exceptions that escape from a flush.</param>
     public Flusher(int threads = 0, IFlushObserver? observer = null)
         : this(threads, observer, static () => Environment.TickCount64, new DirtyPages())
     {
@@ -66,7 +65,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         RunningAndDirty,
     }
 
-    /// <summary>How many flushables are due and not being flushed yet.</summary>
+    /// <summary>The number of flushables that are waiting for a thread.</summary>
     public int Waiting
     {
         get
@@ -109,8 +108,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     }
 
     /// <summary>
-    /// Flushes all that is due, also what becomes due by that, and ends the threads. The owners have stopped writing; otherwise the
-    /// drain lasts as long as they go on. Called once the threads' callers are gone, and never from a flusher thread.
+    /// Drains the queues, including repeated flushes, and stops the threads. Writers must have stopped, or the drain lasts as long as they keep
+    /// writing. Must not be called on a flusher thread.
     /// </summary>
     public void Dispose()
     {
@@ -132,7 +131,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
             _pace.Ends(number);
             lock (_gate)
             {
-                // No thread is woken for it, because this one takes the next flushable at once.
+                // A requeued flushable needs no wake-up, because this thread takes the next flushable immediately.
                 var dirty = _states[flushable] == FlushState.RunningAndDirty;
                 _states.Remove(flushable);
                 if (flushable.Priority == FlushPriority.Background) _inBackground--;
@@ -150,20 +149,20 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         }
         catch (Exception e)
         {
-            // The seam of this thread: whatever one flushable does, the others go on being flushed.
+            // This thread's exception boundary: one failing flushable must not stop the others.
             _observer?.OnEscapedException(flushable, e);
             return false;
         }
     }
 
-    /// <summary>What to flush next, once there is something; null when the thread is to end.</summary>
+    /// <summary>Waits for the next flushable. Returns null when the thread should exit.</summary>
     private IFlushable? Take(WorkerThread<IFlushable> worker)
     {
         lock (_gate)
         {
             if (BeginNext() is { } flushable)
             {
-                // Seldom: backlogs that took turns need not any more.
+                // Rare: slicing has ended, so queued backlogs may now run in parallel.
                 while (_idle.Count > 0 && BeginNext() is { } other) _idle.Pop().Wake(other);
                 return flushable;
             }
@@ -175,7 +174,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         return worker.Wait();
     }
 
-    /// <summary>One still running may become due again, so a drain ends only when none is.</summary>
+    /// <summary>Stops the idle threads once no flush is queued or running, because a running flush may requeue itself.</summary>
     private void EndIdleWhenDrained()
     {
         if (!_stopping || _states.Count > 0) return;
@@ -194,7 +193,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         queue.Enqueue(flushable);
     }
 
-    /// <summary>Takes what a free thread should flush now; null when nothing may begin.</summary>
+    /// <summary>Dequeues the next flushable and marks it as running. Returns null if none may start.</summary>
     private IFlushable? BeginNext()
     {
         if (!_urgent.TryDequeue(out var next) && (next = NextOrdinary()) is null)

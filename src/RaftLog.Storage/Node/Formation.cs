@@ -3,24 +3,24 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Node;
 
-/// <summary>A voter that a cluster began with.</summary>
-/// <param name="Node">Its number.</param>
-/// <param name="NodeUuid">The identity of its data directory at the time; a wiped node has another and is not this voter.</param>
+/// <summary>One of a cluster's initial voters.</summary>
+/// <param name="Node">The voter's node id.</param>
+/// <param name="NodeUuid">The uuid of the voter's data directory at bootstrap. A wiped node has a new uuid and is no longer this voter.</param>
 public readonly record struct FormationVoter(NodeId Node, Guid NodeUuid);
 
-/// <summary>How a cluster was formed: its id and the first voters of its metadata group (ADR 0008). Immutable; equal by content.</summary>
+/// <summary>A cluster's bootstrap record: its id and the initial voters of its metadata group (ADR 0008). Immutable, with value equality.</summary>
 /// <param name="ClusterId">The id, 22 characters.</param>
-/// <param name="Voters">The voters by number; each once, at least one.</param>
+/// <param name="Voters">At least one voter, sorted by node id, without duplicates.</param>
 /// <param name="IsComplete">
-/// True once every voter is known to keep this on its disk. Until then nobody acts on it, and it already keeps any other cluster from
-/// being formed with this node.
+/// True once every voter is known to have persisted this record. Until then, its only effect is to prevent this node from bootstrapping a different
+/// cluster.
 /// </param>
 public sealed record Formation(string ClusterId, ImmutableArray<FormationVoter> Voters, bool IsComplete)
 {
-    /// <summary>True when this very copy of the node is among the voters.</summary>
+    /// <summary>True if both the node id and the directory uuid match a voter.</summary>
     public bool IsVoter(NodeId node, Guid nodeUuid) => Voters.Contains(new FormationVoter(node, nodeUuid));
 
-    /// <summary>True when both speak of the same cluster with the same voters, complete or not.</summary>
+    /// <summary>True if both records have the same cluster id and voters, whether complete or not.</summary>
     public bool IsSameAs(Formation other)
     {
         ArgumentNullException.ThrowIfNull(other);

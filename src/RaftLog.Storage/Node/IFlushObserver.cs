@@ -1,8 +1,10 @@
 namespace RaftLog.Storage.Node;
 
-/// <summary>Learns what goes wrong in the <see cref="Flusher"/>. Called on flusher threads; must not block or throw.</summary>
+/// <summary>Receives errors from the <see cref="Flusher"/>. Called on flusher threads; must not block or throw.</summary>
 public interface IFlushObserver
 {
-    /// <summary>A flush threw, which it must not; the thread lives on and the flushable is not flushed again unless scheduled.</summary>
+    /// <summary>
+    /// Called when a flush throws, which is a bug. The thread continues, and the flush is not retried unless it is scheduled again.
+    /// </summary>
     void OnEscapedException(IFlushable flushable, Exception exception);
 }

@@ -1,24 +1,24 @@
 namespace RaftLog.Storage.Node;
 
-/// <summary>Decides when dirty things are flushed. Production uses <see cref="Flusher"/>, the simulator its own.</summary>
+/// <summary>Schedules flushes. Production uses <see cref="Flusher"/>; the simulator has a separate implementation.</summary>
 public interface IFlushScheduler
 {
     /// <summary>
-    /// Asks for a flush that begins after this call. Does nothing when one is already due. Called from pumps: it neither blocks nor, once
-    /// warm, allocates.
+    /// Requests a flush that begins after this call, unless one is already queued. Called from pumps, so it never blocks, and does not allocate after
+    /// warm-up.
     /// </summary>
     void Schedule(IFlushable flushable);
 
-    /// <summary>How logs share the disk; null when each takes what it can.</summary>
+    /// <summary>The fair fsync scheduler; null if fair scheduling is off.</summary>
     DiskTurns? Turns => null;
 
     /// <summary>
-    /// True when the page cache is likely to take a small write at once, so that a pump may make it itself. Otherwise it would sleep, and with it the
-    /// connections or the ticks that its thread serves. Never waits.
+    /// True if a small write to the page cache is unlikely to block, so a pump may write inline. A blocked pump would stall the connections or ticks
+    /// that its thread serves. Never blocks.
     /// </summary>
     bool TakesSmallWritesAtOnce => true;
 
-    /// <summary>A pump has written by itself, which took this long.</summary>
+    /// <summary>Reports the duration of a pump's inline write.</summary>
     void SmallWriteTook(TimeSpan time)
     {
     }

@@ -1,17 +1,17 @@
 namespace RaftLog.Storage.Node;
 
-/// <summary>Something that gathers writes and makes them durable when told to.</summary>
+/// <summary>A component that buffers writes and makes them durable on request.</summary>
 public interface IFlushable
 {
-    /// <summary>What it goes before. Constant.</summary>
+    /// <summary>The flush priority. Must not change.</summary>
     FlushPriority Priority => FlushPriority.Ordinary;
 
-    /// <summary>About how many bytes wait to be written and synced. Asked under the scheduler's lock, so it takes none.</summary>
+    /// <summary>The approximate bytes waiting to be written and synced. Read under the scheduler's lock, so it must not take a lock.</summary>
     long BacklogBytes => 0;
 
     /// <summary>
-    /// Writes what is pending and makes it durable; runs on a flusher thread, never two at a time for one flushable. It does not throw:
-    /// failures are reported to its owner.
+    /// Writes and syncs pending data. Runs on a flusher thread, never concurrently for the same flushable. Must not throw: failures are reported to
+    /// the flushable's owner.
     /// </summary>
     /// <returns>True when more became pending meanwhile, so that it must be flushed again.</returns>
     bool Flush();

@@ -3,15 +3,15 @@ namespace RaftLog.Storage.Node;
 /// <summary>Work that may block on the disk: a cold read, a roll, a delete.</summary>
 public interface IIoJob
 {
-    /// <summary>Does the work on an I/O thread and posts the outcome to whoever waits for it. Does not throw.</summary>
+    /// <summary>Does the work on an I/O thread and posts the result to the requester. Must not throw.</summary>
     void Run();
 }
 
-/// <summary>Runs work that may block somewhere else than on the caller's thread.</summary>
+/// <summary>Runs blocking work off the caller's thread.</summary>
 public interface IIoScheduler
 {
-    /// <summary>Queues <paramref name="job"/>; neither blocks nor, once warm, allocates.</summary>
-    /// <returns>False when the queue is full or the scheduler stopped: the caller refuses its own client with a retriable error.</returns>
+    /// <summary>Queues <paramref name="job"/>. Never blocks, and does not allocate after warm-up.</summary>
+    /// <returns>False if the queue is full or the scheduler has stopped. The caller then returns a retriable error to its client.</returns>
     bool TryRun(IIoJob job);
 }
 
@@ -27,33 +27,33 @@ public sealed class InlineIoScheduler : IIoScheduler
     }
 }
 
-/// <summary>A job out of a delegate, for work that is rare.</summary>
+/// <summary>Wraps a delegate as a job, for infrequent work.</summary>
 public sealed class DelegateIoJob(Action action) : IIoJob
 {
     /// <inheritdoc/>
     public void Run() => action();
 }
 
-/// <summary>A few threads that do blocking reads and deletes, apart from the flushers so that neither waits for the other.</summary>
+/// <summary>A small thread pool for blocking reads and deletes. It is separate from the flusher threads, so that neither delays the other.</summary>
 public sealed class IoWorkers : IIoScheduler, IDisposable
 {
-    /// <summary>How many there are in a broker.</summary>
+    /// <summary>The default number of threads.</summary>
     public const int UsualThreads = 4;
 
     private readonly Lock _gate = new();
     private readonly Queue<IIoJob> _queue = new();
     private readonly WorkerThread<IIoJob>[] _workers;
 
-    /// <summary>While one idles, nothing is queued. The last to idle comes first: what it needs is still in a processor's cache.</summary>
+    /// <summary>Idle threads, woken in LIFO order for warm CPU caches. The queue is empty while any thread is idle.</summary>
     private readonly Stack<WorkerThread<IIoJob>> _idle = new();
     private readonly int _queueMax;
     private readonly Action<IIoJob, Exception>? _onEscapedException;
     private bool _stopping;
 
     /// <summary>Starts the threads.</summary>
-    /// <param name="threads">How many, at least 1.</param>
-    /// <param name="queueMax">How many jobs may wait; more are refused.</param>
-    /// <param name="onEscapedException">Told about a job that threw, on the worker's thread; must not throw.</param>
+    /// <param name="threads">The number of threads; at least 1.</param>
+    /// <param name="queueMax">The maximum number of queued jobs. Further jobs are rejected.</param>
+    /// <param name="onEscapedException">Called on the worker thread when a job throws; must not throw.</param>
     public IoWorkers(int threads = UsualThreads, int queueMax = 4096, Action<IIoJob, Exception>? onEscapedException = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(threads, 1);
@@ -67,7 +67,7 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
         }
     }
 
-    /// <summary>How many jobs wait for a thread.</summary>
+    /// <summary>The number of jobs that are waiting for a thread.</summary>
     public int Waiting
     {
         get
@@ -96,7 +96,7 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
         return true;
     }
 
-    /// <summary>Runs what is queued and ends the threads; jobs that come later are refused. Never called from a worker's thread.</summary>
+    /// <summary>Runs the queued jobs and stops the threads. Later jobs are rejected. Must not be called on a worker thread.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -118,13 +118,13 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
             }
             catch (Exception e)
             {
-                // The seam of this thread: a job that breaks its promise must not take the thread from the others.
+                // This thread's exception boundary: a job that throws must not kill the worker.
                 _onEscapedException?.Invoke(job, e);
             }
         }
     }
 
-    /// <summary>What to run next, once there is something; null when the thread is to end.</summary>
+    /// <summary>Waits for the next job. Returns null when the thread should exit.</summary>
     private IIoJob? Take(WorkerThread<IIoJob> worker)
     {
         lock (_gate)

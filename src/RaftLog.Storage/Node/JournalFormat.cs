@@ -4,7 +4,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Storage.Node;
 
-/// <summary>What a record of the journal says.</summary>
+/// <summary>The type of a journal record.</summary>
 internal enum JournalRecordKind : byte
 {
     /// <summary>The replica exists and this is its hard state.</summary>
@@ -14,13 +14,13 @@ internal enum JournalRecordKind : byte
     Deleted = 2,
 }
 
-/// <summary>One record of the journal, without what ties it to its place.</summary>
+/// <summary>The content of a journal record, without its position fields.</summary>
 internal readonly record struct JournalRecord(RaftGroupId Group, JournalRecordKind Kind, JournaledReplica State);
 
-/// <summary>What ties a record to its place.</summary>
-/// <param name="Slot">Its number; the first record has slot 1.</param>
+/// <summary>The fields that bind a record to its position in the journal.</summary>
+/// <param name="Slot">The slot number; the first record has slot 1.</param>
 /// <param name="PreviousCrc">The CRC of the record before it, or of the header.</param>
-/// <param name="SyncedSlots">Records up to and including this slot were durable when it was written.</param>
+/// <param name="SyncedSlots">The last slot that was durable when this record was written.</param>
 internal readonly record struct JournalPlace(uint Slot, uint PreviousCrc, uint SyncedSlots);
 
 /// <summary>
@@ -40,10 +40,10 @@ internal readonly record struct JournalPlace(uint Slot, uint PreviousCrc, uint S
 /// 60  4 CRC-32C of bytes 0-59                40  4 synced slots
 ///                                            44 16 replica uuid
 ///                                            60  1 kind: 1 state, 2 deleted
-///                                            61  1 flags: 1 memory durability, 2 suspect, 4 has a log, 8 is refilled
+///                                            61  1 flags: 1 memory durability, 2 suspect, 4 has a log, 8 refilling
 ///                                            62  2 end mark 5A A5
 /// </code>
-/// A record that was not written to its end lacks four bits of the mark at least, so it never looks like a whole one with a decayed bit.
+/// A torn record lacks at least four bits of the end mark, so it cannot be mistaken for a complete record with one flipped bit.
 /// </remarks>
 internal static class JournalFormat
 {
@@ -54,10 +54,12 @@ internal static class JournalFormat
     private const int HeaderCrcAt = 60;
     private const ushort EndMark = 0xA55A;
 
-    /// <param name="slot">Where to.</param>
-    /// <param name="nodeUuid">Whose journal it is.</param>
-    /// <param name="generation">Which rewrite.</param>
-    /// <param name="records">Records that were durable before this file took the old one's place: fewer found later is damage.</param>
+    /// <param name="slot">The destination.</param>
+    /// <param name="nodeUuid">The uuid of the node that owns the journal.</param>
+    /// <param name="generation">The file's generation, which increases with each rewrite.</param>
+    /// <param name="records">
+    /// The number of records that are durable before this file replaces the old file. Finding fewer later means corruption.
+    /// </param>
     /// <returns>The header's CRC.</returns>
     public static uint WriteHeader(Span<byte> slot, Guid nodeUuid, long generation, uint records = 0)
     {
@@ -72,12 +74,12 @@ internal static class JournalFormat
         return crc;
     }
 
-    /// <summary>What another version wrote is no damage, and must not be treated like it.</summary>
+    /// <summary>Creates the error for a journal from a newer version, whose message must not suggest corruption.</summary>
     public static StateJournalCorruptException Newer(string problem) => new(
         $"{StateJournal.Path} {problem}. Start the broker with the version that wrote it, or a later one. Nothing was changed.");
 
-    /// <summary>Reads the header; says what is wrong with it otherwise.</summary>
-    /// <exception cref="StateJournalCorruptException">It is sound, and of another version.</exception>
+    /// <summary>Reads the header. Returns false and the reason if it is invalid.</summary>
+    /// <exception cref="StateJournalCorruptException">The header is intact but has an unsupported version.</exception>
     public static bool TryReadHeader(
         ReadOnlySpan<byte> slot, out Guid nodeUuid, out long generation, out uint crc, out string problem)
     {
@@ -96,7 +98,7 @@ internal static class JournalFormat
         return true;
     }
 
-    /// <summary>Writes a record and returns its CRC, which the next one carries.</summary>
+    /// <summary>Writes a record and returns its CRC, which the next record stores.</summary>
     public static uint WriteRecord(Span<byte> slot, in JournalRecord record, in JournalPlace place, uint headerCrc)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(slot[4..], place.PreviousCrc);
@@ -115,7 +117,7 @@ internal static class JournalFormat
         return crc;
     }
 
-    /// <summary>How many records the file was written with (see <see cref="WriteHeader"/>).</summary>
+    /// <summary>The number of records that the file was created with (see <see cref="WriteHeader"/>).</summary>
     public static uint RecordsWrittenWith(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadUInt32LittleEndian(header[32..]);
 
     /// <summary>True when the slot holds a record that was written there, in this generation of the file.</summary>
@@ -129,7 +131,7 @@ internal static class JournalFormat
         BinaryPrimitives.ReadUInt32LittleEndian(slot[4..]),
         BinaryPrimitives.ReadUInt32LittleEndian(slot[40..]));
 
-    /// <summary>Reads an intact slot; false when it says something this version does not know.</summary>
+    /// <summary>Reads an intact slot. Returns false if its kind or flags are unknown to this version.</summary>
     public static bool TryReadRecord(ReadOnlySpan<byte> slot, out JournalRecord record)
     {
         const ReplicaFlags known = ReplicaFlags.MemoryDurability | ReplicaFlags.Suspect | ReplicaFlags.HasLog | ReplicaFlags.Refilling;

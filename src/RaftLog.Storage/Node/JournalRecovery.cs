@@ -3,7 +3,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Node;
 
-/// <summary>What a journal file was found to hold.</summary>
+/// <summary>The recovered content of a journal file.</summary>
 internal sealed class JournalContent
 {
     public required long Generation { get; init; }
@@ -12,25 +12,22 @@ internal sealed class JournalContent
 
     public required Dictionary<RaftGroupId, JournaledReplica> States { get; init; }
 
-    /// <summary>How many records count; the next goes to the slot after them.</summary>
+    /// <summary>The number of valid records. The next record goes into the following slot.</summary>
     public required uint Slots { get; init; }
 
     public required uint LastCrc { get; init; }
 
-    /// <summary>True when something lies beyond the last record that counts, so that it must be cleared before the next is written.</summary>
+    /// <summary>True if non-zero bytes follow the last valid record. They must be cleared before the next write.</summary>
     public required bool HasRemains { get; init; }
 }
 
-/// <summary>
-/// Reads a journal and tells the torn tail of a power cut, which is cut off, from corruption, which is refused.
-/// </summary>
+/// <summary>Reads a journal, and distinguishes a torn tail, which is truncated, from corruption, which fails the startup.</summary>
 /// <remarks>
-/// The first slot that is not the continuation of the one before ends the journal, and everything after it was never acknowledged,
-/// unless it is proved otherwise:
-/// 1. a later intact record says that the slot had been synced when it was written;
-/// 2. the slot differs in one bit from an intact record that continues the chain. A decayed bit does; a record that was not written to its end
-///    lacks more of its end mark. This catches the last record, which nothing later vouches for.
-/// Intact records after a hole are no proof by themselves: sectors of one unsynced batch reach the disk in any order.
+/// The journal ends at the first slot that breaks the CRC chain. The rest is an unacknowledged torn tail, unless one of these proves corruption:
+/// 1. A later intact record shows that the slot had been synced.
+/// 2. The slot differs by one bit from an intact record that continues the chain. That indicates bit rot, because a torn record lacks
+///    several bits of its end mark. This rule protects the last record, which no later record covers.
+/// Intact records after a hole prove nothing by themselves: the sectors of an unsynced batch reach the disk in any order.
 /// </remarks>
 internal sealed class JournalRecovery
 {
@@ -53,8 +50,10 @@ internal sealed class JournalRecovery
         return new JournalRecovery(path, content, headerCrc).Scan(generation);
     }
 
-    /// <summary>True for a journal that nothing is missing from and nothing follows: one that was synced before it was to take the old one's place.</summary>
-    /// <exception cref="StateJournalCorruptException">It is damaged, or of another version. It may hold the only votes there are, so it has to stay.</exception>
+    /// <summary>True if the journal has all its records and no torn tail, like a rewritten file that was synced before its rename.</summary>
+    /// <exception cref="StateJournalCorruptException">
+    /// The file is corrupt or has another version. It must be kept, because it may hold the only copy of the votes.
+    /// </exception>
     public static bool IsWhole(IDisk disk, string path, Guid nodeUuid) => !Run(disk, path, nodeUuid).HasRemains;
 
     public static StateJournalCorruptException Corrupt(string path, string problem, Exception? cause = null) => new(
@@ -143,7 +142,7 @@ internal sealed class JournalRecovery
 
     private bool IsOneBitAway(uint slot, uint previousCrc)
     {
-        // Zeros are room for the next record. Too many set bits to be one of those and a flip, in any intact record.
+        // An all-zero slot is preallocated space. Any intact record has too many set bits to be one bit away from it.
         if (!Slot(slot).ContainsAnyExcept((byte)0)) return false;
         Span<byte> candidate = stackalloc byte[JournalFormat.SlotBytes];
         Slot(slot).CopyTo(candidate);

@@ -2,7 +2,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Node;
 
-/// <summary>One generation of the journal's file: knows where the next record goes and what is synced. One thread at a time.</summary>
+/// <summary>Appends to one generation of the journal file, and tracks the synced position. Not thread-safe.</summary>
 internal sealed class JournalWriter : IDisposable
 {
     private readonly IDiskFile _file;
@@ -19,16 +19,18 @@ internal sealed class JournalWriter : IDisposable
 
     public long Generation { get; }
 
-    /// <summary>How many records are durable; the next goes to the slot after them.</summary>
+    /// <summary>The number of durable records. The next record goes into the following slot.</summary>
     public uint Slots { get; private set; }
 
-    /// <summary>Goes on after what recovery found. Remains of a torn tail are cut off first, or they could vouch for what replaces them.</summary>
+    /// <summary>
+    /// Reopens a recovered journal. First truncates any torn tail, whose stale records could otherwise be misread as evidence about new records.
+    /// </summary>
     public static JournalWriter Continue(IDisk disk, string path, JournalContent content, int extensionRecords)
     {
         var file = disk.Open(path, DiskOpenMode.ReadWrite);
         try
         {
-            // After kill -9 the last records may be in the page cache only. From here on they count, so they must be durable.
+            // After kill -9, the last records may exist only in the page cache. The broker is about to rely on them, so they are synced below.
             if (content.HasRemains) file.SetLength(((long)content.Slots + 1) * JournalFormat.SlotBytes);
             var writer = new JournalWriter(file, content.HeaderCrc, content.Generation, extensionRecords)
             {
@@ -49,7 +51,7 @@ internal sealed class JournalWriter : IDisposable
         }
     }
 
-    /// <summary>Writes a file with these replicas and puts it in the place of the old one; durable on return.</summary>
+    /// <summary>Replaces the journal with a new file that holds these replicas; durable on return.</summary>
     public static JournalWriter Rewrite(
         IDisk disk, string path, Guid nodeUuid, long generation, ReplicaSnapshot snapshot, int extensionRecords)
     {
@@ -76,8 +78,8 @@ internal sealed class JournalWriter : IDisposable
     }
 
     /// <summary>
-    /// Writes the batch and syncs. When the disk is full nothing has changed for this object, and the same batch, or a longer one that
-    /// begins with it, may be tried again.
+    /// Writes and syncs the batch. After a disk-full error the writer's state is unchanged, and the caller may retry the same batch, optionally with
+    /// more records appended.
     /// </summary>
     public void Append(IReadOnlyList<PendingSave> batch)
     {
@@ -100,9 +102,7 @@ internal sealed class JournalWriter : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    /// <summary>
-    /// Whatever a failed sync is called, it is final: neither the file nor, after a rename, which file is the journal is known any more.
-    /// </summary>
+    /// <summary>Makes every fsync error permanent. Afterwards the file's content is unknown, as is whether a preceding rename took effect.</summary>
     private static void Sync(string path, Action sync)
     {
         try
@@ -116,8 +116,8 @@ internal sealed class JournalWriter : IDisposable
     }
 
     /// <summary>
-    /// Writes zeros ahead once less than half an extension is left, while there is room: they are the reserve for votes on a full
-    /// disk. A hole would not do, since filling it needs space and a journal commit.
+    /// Preallocates zeros when less than half an extension remains. This reserves space for votes on a full disk. A sparse extension would not work,
+    /// because filling it needs free space and a file system journal commit.
     /// </summary>
     private void ExtendFor(long end)
     {
@@ -131,7 +131,7 @@ internal sealed class JournalWriter : IDisposable
         }
         catch (DiskException e) when (e.Failure == DiskFailure.Full && _file.Length >= end)
         {
-            // The reserve is for exactly this case. It is filled up again when there is room.
+            // The preallocated space still covers this write. It is replenished when the disk has space again.
         }
     }
 }

@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace RaftLog.Storage.Node;
 
-/// <summary>Tells one boot of the machine from the next: what the page cache held is gone in between.</summary>
+/// <summary>Identifies the machine's current boot. A reboot loses the page cache.</summary>
 public static class MachineBoot
 {
     private const string LinuxBootIdPath = "/proc/sys/kernel/random/boot_id";
 
     /// <summary>
-    /// The kernel's boot id on Linux. Elsewhere the boot's time to the nearest ten seconds, which may differ within one boot when the
-    /// clock is set; that errs towards distrust.
+    /// Returns the kernel's boot id on Linux. Elsewhere, returns the boot time rounded to ten seconds. A clock change may then look like a reboot,
+    /// which errs on the safe side.
     /// </summary>
     public static string ReadId(TimeProvider time)
     {

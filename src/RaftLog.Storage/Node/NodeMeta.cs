@@ -7,8 +7,8 @@ using RaftLog.Records;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// The content of <c>meta.json</c>: whose data this is. <see cref="Checksum"/> is the CRC-32C, in hex, of the other members as
-/// <see cref="Encode"/> writes them, so that a flipped bit never passes for another identity.
+/// The content of <c>meta.json</c>: the data directory's identity. <see cref="Checksum"/> is the hex CRC-32C of the other members as
+/// <see cref="Encode"/> writes them, so that a flipped bit cannot yield a different valid identity.
 /// </summary>
 internal sealed record NodeMeta
 {
@@ -28,18 +28,18 @@ internal sealed record NodeMeta
     [JsonRequired]
     public required string? ClusterId { get; init; }
 
-    /// <summary>The boot in which replicas were last known to be sound.</summary>
+    /// <summary>The id of the last boot in which the replicas were known to be intact.</summary>
     [JsonRequired]
     public required string BootId { get; init; }
 
     [JsonRequired]
     public required string CreatedBy { get; init; }
 
-    /// <summary>False while the directory is being made: until then the state journal may be missing.</summary>
+    /// <summary>False while the directory is being initialised. The state journal may be missing only during that time.</summary>
     [JsonRequired]
     public required bool IsComplete { get; init; }
 
-    /// <summary>How the cluster was formed, as far as this node knows; left out while it knows nothing, so that older files keep their checksum.</summary>
+    /// <summary>The cluster's bootstrap record. Omitted when null, so that the checksums of older files stay valid.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public NodeFormation? Formation { get; init; }
 
@@ -65,7 +65,7 @@ internal sealed record NodeMeta
         }
     }
 
-    /// <summary>Reads the file; null, and why, when it does not hold what was written.</summary>
+    /// <summary>Decodes the file. Returns null and the reason if it is corrupt.</summary>
     public static NodeMeta? TryDecode(byte[] content, out string problem)
     {
         try
@@ -90,7 +90,7 @@ internal sealed record NodeMeta
     }
 }
 
-/// <summary>How <see cref="Formation"/> is written.</summary>
+/// <summary>The JSON form of <see cref="Formation"/>.</summary>
 internal sealed record NodeFormation
 {
     [JsonRequired]
@@ -113,7 +113,7 @@ internal sealed record NodeFormation
         new(ClusterId, [.. Voters.Select(static v => new FormationVoter(new NodeId(v.NodeId), v.NodeUuid))], IsComplete);
 }
 
-/// <summary>How a <see cref="FormationVoter"/> is written.</summary>
+/// <summary>The JSON form of <see cref="FormationVoter"/>.</summary>
 internal sealed record NodeVoter
 {
     [JsonRequired]

@@ -6,8 +6,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// <c>recovery.checkpoint</c>: how far each replica's log was durable, rewritten now and then. It makes recovery short and proves
-/// that entries had been synced. It is a hint: without it recovery reads more and can prove less, nothing else.
+/// <c>recovery.checkpoint</c>: the durable end of each replica's log, rewritten periodically. It shortens recovery and proves that entries had been
+/// synced. It is only a hint: without it, recovery is slower and detects less corruption.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -41,21 +41,21 @@ public sealed class RecoveryCheckpoint
     private Dictionary<RaftGroupId, LogCheckpoint> _onDisk = [];
     private long _writes;
 
-    /// <summary>True when a write or a delete failed half-way, so that the file may say anything.</summary>
+    /// <summary>True if the file's content is unknown, because a read, write or delete failed.</summary>
     private bool _isUncertain;
 
     private RecoveryCheckpoint(IDisk disk) => _disk = disk;
 
-    /// <summary>How often the file was written in this process: as long as logs grow, this does.</summary>
+    /// <summary>The number of times that this process has written the file. Keeps increasing while logs grow.</summary>
     public long Writes => Interlocked.Read(ref _writes);
 
-    /// <summary>True when the file was written at a clean stop, so that nothing lies beyond what it says.</summary>
+    /// <summary>True if the file was written at a clean shutdown, so no log extends beyond its checkpoint.</summary>
     public bool WasClean { get; private set; }
 
-    /// <summary>Why the file that was found could not be used, for the log; null when it was read, or when there was none.</summary>
+    /// <summary>The reason that an existing file was unusable, for logging; null if the file was valid or missing.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>Reads the file; one that is missing or unusable counts as empty.</summary>
+    /// <summary>Reads the file. A missing or unusable file counts as empty.</summary>
     public static RecoveryCheckpoint Load(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -73,7 +73,7 @@ public sealed class RecoveryCheckpoint
         return checkpoint;
     }
 
-    /// <summary>What the file says about a replica; false when it says nothing, and that means nothing.</summary>
+    /// <summary>Gets a replica's checkpoint. A missing entry implies nothing about the log.</summary>
     public bool TryGet(RaftGroupId group, out LogCheckpoint entry)
     {
         lock (_gate) return _onDisk.TryGetValue(group, out entry);
@@ -84,8 +84,8 @@ public sealed class RecoveryCheckpoint
     /// so it should yield what each log reports at that moment.
     /// </summary>
     /// <param name="entries">At most one per replica.</param>
-    /// <param name="clean">True for the last one before a clean stop.</param>
-    /// <exception cref="DiskException">It could not be written; the old one, or none, is there.</exception>
+    /// <param name="clean">True for the final checkpoint of a clean shutdown.</param>
+    /// <exception cref="DiskException">The write failed. The old file may remain, or no file.</exception>
     public void Write(IEnumerable<(RaftGroupId Group, LogCheckpoint Entry)> entries, bool clean)
     {
         lock (_gate)
@@ -99,12 +99,12 @@ public sealed class RecoveryCheckpoint
     }
 
     /// <summary>
-    /// Must be called before a log drops entries that may have been synced: otherwise the checkpoint would prove, after a crash, that they
-    /// ought to be there. The log first stops reporting them to <see cref="Write"/>, then calls this, then truncates.
+    /// Must be called before a log drops entries that may have been synced. Otherwise, recovery after a crash would report them as lost. The log
+    /// first stops reporting the entries to <see cref="Write"/>, then calls this method, then truncates.
     /// </summary>
-    /// <remarks>The whole file goes, because that is one directory sync for all groups that truncate after a change of leaders.</remarks>
+    /// <remarks>Deletes the whole file, so that one directory fsync serves all groups that truncate after a leader change.</remarks>
     /// <param name="group">The replica.</param>
-    /// <param name="newSyncedIndex">The last index it will keep (inclusive).</param>
+    /// <param name="newSyncedIndex">The last index that the log will keep (inclusive).</param>
     /// <exception cref="DiskException">The file could not be deleted durably: do not truncate.</exception>
     public void Forget(RaftGroupId group, LogIndex newSyncedIndex)
     {
@@ -116,8 +116,8 @@ public sealed class RecoveryCheckpoint
     }
 
     /// <summary>
-    /// A run begins, and logs are about to be written. What the file says of them stays true: a start that is cut short must not take away what tells the
-    /// next one that a log has lost its end. Only the mark of the clean stop goes.
+    /// Clears the clean-shutdown flag before logs are written. The entries are kept, so that if this startup is interrupted, the next startup can
+    /// still detect a lost log tail.
     /// </summary>
     public void BeginRun()
     {
@@ -138,7 +138,7 @@ public sealed class RecoveryCheckpoint
         }
     }
 
-    /// <summary>Deletes the file, durably, and forgets what it said.</summary>
+    /// <summary>Durably deletes the file and clears the cached entries.</summary>
     public void Invalidate()
     {
         lock (_gate) Delete();
@@ -184,7 +184,7 @@ public sealed class RecoveryCheckpoint
             new Offset(BinaryPrimitives.ReadInt64LittleEndian(source[48..])),
             new Term(BinaryPrimitives.ReadInt32LittleEndian(source[20..]))));
 
-    /// <summary>Takes the content in; returns why it could not, or null.</summary>
+    /// <summary>Loads the content. Returns the error, or null on success.</summary>
     private string? Decode(ReadOnlySpan<byte> content)
     {
         if (content.Length < HeaderBytes + TrailerBytes) return "it is shorter than its header";

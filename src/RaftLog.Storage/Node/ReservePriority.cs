@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Node;
 
-/// <summary>The claim of a write on the <see cref="DiskReserve"/>. Each priority leaves a part of the reserve to the higher ones.</summary>
+/// <summary>A write's priority for using the <see cref="DiskReserve"/>. Each priority leaves part of the reserve for higher priorities.</summary>
 public enum ReservePriority
 {
     /// <summary>Records that were already appended when the disk became full. A trim can delete only committed records.</summary>

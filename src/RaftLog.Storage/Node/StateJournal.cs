@@ -9,10 +9,10 @@ namespace RaftLog.Storage.Node;
 /// thousand groups costs one fdatasync.
 /// </summary>
 /// <remarks>
-/// <see cref="Save"/>, <see cref="Delete"/> and the queries may be called from any thread and never touch the disk; <see cref="Flush"/>
-/// does, one call at a time. Promises: (1) a save reported as durable survives any crash; (2) within one replica uuid the
-/// term never decreases and a vote never changes within a term, which is checked on save and on load; (3) after a failed
-/// sync nothing is ever reported as durable again. Saves not flushed yet are bounded by what the node's groups have outstanding.
+/// <see cref="Save"/>, <see cref="Delete"/> and the queries are thread-safe and do no I/O. <see cref="Flush"/> does the I/O, one call at a time.
+/// Guarantees: (1) A save reported as durable survives any crash. (2) For one replica uuid, the term never decreases and the vote never changes
+/// within a term; this is checked on save and on load. (3) After a failed fsync, nothing is reported as durable again. The queue is bounded only by
+/// the saves that the node's groups have outstanding.
 /// </remarks>
 public sealed class StateJournal : IFlushable, IDisposable
 {
@@ -27,10 +27,10 @@ public sealed class StateJournal : IFlushable, IDisposable
     private readonly IFlushScheduler _scheduler;
     private readonly Dictionary<RaftGroupId, JournaledReplica> _states;
 
-    /// <summary>What waits for a flush; swapped with <see cref="_batch"/>, guarded by the gate.</summary>
+    /// <summary>Saves that await a flush. Swapped with <see cref="_batch"/>; guarded by the gate.</summary>
     private List<PendingSave> _pending = [];
 
-    /// <summary>Saves that the current flush makes durable, with those that a full disk has held up. Only the flushing thread uses it.</summary>
+    /// <summary>The saves in the current flush, including those delayed by a full disk. Used only by the flushing thread.</summary>
     private List<PendingSave> _batch = [];
 
     private JournalWriter _writer;
@@ -60,16 +60,16 @@ public sealed class StateJournal : IFlushable, IDisposable
         get { lock (_gate) return SyncedTicket == _lastTicket; }
     }
 
-    /// <summary>Why nothing is saved any more; null while all is well.</summary>
+    /// <summary>The error that permanently stopped the journal; null if none.</summary>
     public StateJournalFailedException? Failure => Volatile.Read(ref _failure);
 
-    /// <summary>Completes when <see cref="Failure"/> is there: then the process can only be ended, and started again.</summary>
+    /// <summary>Completes when <see cref="Failure"/> is set. The process must then be restarted.</summary>
     public Task<StateJournalFailedException> Failed => _failed.Task;
 
     /// <summary>True while saves wait for room on a full disk.</summary>
     public bool IsStalledByFullDisk => Volatile.Read(ref _isStalled);
 
-    /// <summary>Makes an empty journal; durable on return. A part of making a data directory, and of nothing else.</summary>
+    /// <summary>Creates an empty journal; durable on return. Only for initialising a data directory.</summary>
     internal static void Create(IDisk disk, Guid nodeUuid)
     {
         var header = new byte[JournalFormat.SlotBytes];
@@ -78,8 +78,8 @@ public sealed class StateJournal : IFlushable, IDisposable
     }
 
     /// <summary>Opens the journal of a data directory and recovers what it holds.</summary>
-    /// <exception cref="StateJournalCorruptException">It is missing, not this node's, or damaged.</exception>
-    /// <exception cref="DiskException">It cannot be opened for writing.</exception>
+    /// <exception cref="StateJournalCorruptException">The journal is missing or corrupt, or belongs to another node.</exception>
+    /// <exception cref="DiskException">The journal cannot be opened for writing.</exception>
     public static StateJournal Open(DataDirectory directory, IFlushScheduler scheduler, StateJournalOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(directory);
@@ -93,8 +93,8 @@ public sealed class StateJournal : IFlushable, IDisposable
         ArgumentNullException.ThrowIfNull(scheduler);
         AtomicFile.FinishReplacing(disk, Path, temporary => JournalRecovery.IsWhole(disk, temporary, nodeUuid));
 
-        // A rewrite that a crash cut short goes. The directory sync also covers the rename of one that was cut short by a kill
-        // just before its own: votes are about to be read from that file.
+        // Delete any unfinished rewrite. The directory fsync also covers a rewrite that crashed just after its rename, which must be durable before
+        // votes are read from that file.
         AtomicFile.Delete(disk, Path + AtomicFile.TemporarySuffix);
         var content = JournalRecovery.Run(disk, Path, nodeUuid);
         return new StateJournal(disk, nodeUuid, options ?? new StateJournalOptions(), scheduler, content);
@@ -113,11 +113,13 @@ public sealed class StateJournal : IFlushable, IDisposable
     }
 
     /// <summary>
-    /// Saves a replica's state; the first save says that the replica was created here. It is durable once <see cref="SyncedTicket"/>
-    /// has reached the ticket, which <paramref name="listener"/> is told. No message may carry the state before.
+    /// Saves a replica's state. The first save records that the replica exists on this node. The state is durable when <see cref="SyncedTicket"/>
+    /// reaches the ticket, and <paramref name="listener"/> is then notified. No message may carry the state before then.
     /// </summary>
-    /// <returns>The ticket: they rise by one with each save.</returns>
-    /// <exception cref="InvariantBrokenException">The state goes back in term, or changes a vote (see <see cref="JournaledReplica.MayFollow"/>).</exception>
+    /// <returns>The ticket, a sequence number that increases by one with each save.</returns>
+    /// <exception cref="InvariantBrokenException">
+    /// The state lowers the term or changes a vote (see <see cref="JournaledReplica.MayFollow"/>).
+    /// </exception>
     /// <exception cref="StateJournalFailedException">The journal has failed before.</exception>
     public long Save(RaftGroupId group, in JournaledReplica state, IStateSaveListener? listener = null)
     {
@@ -136,9 +138,9 @@ public sealed class StateJournal : IFlushable, IDisposable
     }
 
     /// <summary>
-    /// Adds flags to what is on record of a replica, whoever saves it at the same time; durable as for <see cref="Save"/>. One that is not on record stays so.
+    /// Atomically adds flags to a replica's saved state, with the same durability as <see cref="Save"/>. Does nothing for an unknown replica.
     /// </summary>
-    /// <returns>The ticket, as for <see cref="Save"/>; 0 when there is no such replica, and nobody is told.</returns>
+    /// <returns>The ticket, as for <see cref="Save"/>; 0 for an unknown replica, in which case the listener is not called.</returns>
     /// <exception cref="StateJournalFailedException">The journal has failed before.</exception>
     public long AddFlags(RaftGroupId group, ReplicaFlags flags, IStateSaveListener? listener = null)
     {
@@ -156,9 +158,7 @@ public sealed class StateJournal : IFlushable, IDisposable
         return ticket;
     }
 
-    /// <summary>
-    /// Records that a replica was deleted; the record stays until the journal is rewritten. Deleting one that does not exist is recorded too.
-    /// </summary>
+    /// <summary>Writes a deletion record, even for an unknown replica. The record stays until the journal is rewritten.</summary>
     /// <returns>The ticket, as for <see cref="Save"/>.</returns>
     /// <exception cref="StateJournalFailedException">The journal has failed before.</exception>
     public long Delete(RaftGroupId group, IStateSaveListener? listener = null)
@@ -176,10 +176,9 @@ public sealed class StateJournal : IFlushable, IDisposable
     }
 
     /// <summary>
-    /// Returns once every save so far is durable. Blocks: for whoever opens a replica, never for a pump. Those that wait for a save may be told on this
-    /// thread.
+    /// Blocks until all saves so far are durable. For opening a replica; must not run on a pump. Listeners may be called on this thread.
     /// </summary>
-    /// <exception cref="DiskException">The disk is full. The saves wait for room, as always.</exception>
+    /// <exception cref="DiskException">The disk is full. The saves stay queued until there is space.</exception>
     /// <exception cref="StateJournalFailedException">The journal has failed.</exception>
     public void MakeDurable()
     {
@@ -193,7 +192,7 @@ public sealed class StateJournal : IFlushable, IDisposable
         }
     }
 
-    /// <summary>Asks for another flush when a full disk held the last one up; called when the disk's free space is polled.</summary>
+    /// <summary>Retries a flush that a full disk has stalled. Called whenever the free space is polled.</summary>
     public void RetryIfStalled()
     {
         if (IsStalledByFullDisk) _scheduler.Schedule(this);
@@ -222,7 +221,7 @@ public sealed class StateJournal : IFlushable, IDisposable
         }
         catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
-            // Nothing of the batch was synced, so nothing was promised: it stays, and is written again at the same place.
+            // No save in the batch was reported as durable, so keep the batch and retry it at the same position.
             Volatile.Write(ref _isStalled, true);
             return e.Failure == DiskFailure.Full && _reserve?.TryRelease() == true;
         }
@@ -238,7 +237,7 @@ public sealed class StateJournal : IFlushable, IDisposable
         lock (_gate) return _pending.Count > 0;
     }
 
-    /// <summary>Closes the file. Saves that were not flushed are not durable and their listeners never hear of them.</summary>
+    /// <summary>Closes the file. Unflushed saves are lost, and their listeners are never called.</summary>
     public void Dispose() => _writer.Dispose();
 
     private long Append(in JournalRecord record, IStateSaveListener? listener)
@@ -262,8 +261,8 @@ public sealed class StateJournal : IFlushable, IDisposable
     private bool NeedsRewrite() => _writer.Slots + _batch.Count > (2L * _states.Count) + _options.GarbageRecordsMax;
 
     /// <summary>
-    /// Writes the live states to a new file and puts it in the old one's place. It includes the batch, because a save enters the
-    /// states before it becomes pending. False when the disk is too full for a second file, which is no reason not to vote.
+    /// Replaces the journal with a new file of the live states. These include the current batch, because a save updates the states before it is
+    /// queued. Returns false if the disk is too full for a second file; the caller then appends, so that voting continues.
     /// </summary>
     private bool TryRewrite(ReplicaSnapshot snapshot)
     {

@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Node;
 
-/// <summary>A thread that waits for one piece of work after the other, and wakes with it in hand.</summary>
+/// <summary>A worker thread that receives each work item directly when it is woken.</summary>
 internal sealed class WorkerThread<TWork> : IDisposable
     where TWork : class
 {
@@ -8,13 +8,13 @@ internal sealed class WorkerThread<TWork> : IDisposable
     private readonly AutoResetEvent _wake = new(initialState: false);
     private TWork? _next;
 
-    /// <summary>Makes a thread; it has yet to be started.</summary>
+    /// <summary>Creates the thread without starting it.</summary>
     internal WorkerThread(Action<WorkerThread<TWork>> work, string name) =>
         _thread = new Thread(() => work(this)) { IsBackground = true, Name = name };
 
     internal void Start() => _thread.Start();
 
-    /// <summary>Wakes the thread, which waits or is about to. Null: it is to end.</summary>
+    /// <summary>Hands work to the thread, which is waiting or about to wait. Null makes the thread exit.</summary>
     internal void Wake(TWork? work)
     {
         _next = work;

@@ -3,19 +3,21 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Foresees whether a small write to the page cache puts its thread to sleep, so that pumps leave it to a flusher thread then. Linux does that while too
-/// much waits to be written back, and file systems do it when their journal waits for a disk that hangs.
+/// Predicts whether a small write to the page cache would block, in which case pumps leave the write to a flusher thread. Linux throttles writers
+/// when there are too many dirty pages, and a file system blocks writers when its journal waits for a stalled disk.
 /// </summary>
-/// <param name="pages">What waits to be written back.</param>
-/// <param name="clock">Milliseconds since any moment.</param>
-/// <param name="threads">How many threads there are that wait for the disk.</param>
+/// <param name="pages">The kernel's dirty page counters.</param>
+/// <param name="clock">A monotonic clock, in milliseconds.</param>
+/// <param name="threads">The number of flusher threads.</param>
 internal sealed class WritePace(DirtyPages pages, Func<long> clock, int threads)
 {
-    /// <summary>A disk that has not answered for so long may hang. A journal has room for some seconds of changes before it makes writers wait.</summary>
+    /// <summary>
+    /// A flush that lasts this long suggests a stalled disk. A file system journal absorbs a few seconds of changes before it blocks writers.
+    /// </summary>
     private const int HangingAfterMs = 250;
 
     /// <summary>
-    /// A write to the page cache takes microseconds. On busy processors its thread may have to wait for its turn in the middle of one; this is longer.
+    /// A write that lasts this long has blocked. Page cache writes take microseconds, and preemption on busy CPUs adds less than this.
     /// </summary>
     private const int SleptAfterMs = 50;
 
@@ -26,19 +28,19 @@ internal sealed class WritePace(DirtyPages pages, Func<long> clock, int threads)
     private long _cautiousUntil = long.MinValue;
     private long _nextLook = long.MinValue;
 
-    /// <summary>A thread begins to write or sync.</summary>
+    /// <summary>Called when a flusher thread starts a flush.</summary>
     public void Begins(int thread) => Volatile.Write(ref _busySince[thread], clock() + 1);
 
-    /// <summary>It is back.</summary>
+    /// <summary>Called when a flusher thread finishes a flush.</summary>
     public void Ends(int thread) => Volatile.Write(ref _busySince[thread], 0);
 
-    /// <summary>A pump has written by itself.</summary>
+    /// <summary>Records the duration of a pump's inline write.</summary>
     public void Took(TimeSpan time)
     {
         if (time.TotalMilliseconds >= SleptAfterMs) BeCautious(clock());
     }
 
-    /// <summary>True when a small write is taken at once, as far as one can tell. Any thread; never waits.</summary>
+    /// <summary>True if a small write is unlikely to block. Thread-safe; never blocks.</summary>
     public bool IsFast()
     {
         var now = clock();
