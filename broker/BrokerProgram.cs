@@ -30,7 +30,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
     private readonly DateTime _processStart = Process.GetCurrentProcess().StartTime.ToUniversalTime();
 
     /// <summary>The stream that receives the logs, or null if unknown. A warning is logged after this stream has dropped lines.</summary>
-    internal UnfailingStream? LogOutput { get; init; }
+    internal BestEffortStream? LogOutput { get; init; }
 
     /// <summary>Notifies the service manager that started the process.</summary>
     internal ISystemdNotifier Notifier { get; init; } = new SystemdNotifier();

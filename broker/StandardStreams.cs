@@ -36,10 +36,10 @@ internal static class StandardStreams
 
     /// <summary>Makes <see cref="Console"/> ignore failed writes.</summary>
     /// <returns>The wrapper around stderr, which reports dropped lines.</returns>
-    internal static UnfailingStream Protect()
+    internal static BestEffortStream Protect()
     {
-        Console.SetOut(WriterOf(new UnfailingStream(Console.OpenStandardOutput()), Console.Out.Encoding));
-        var errors = new UnfailingStream(Console.OpenStandardError());
+        Console.SetOut(WriterOf(new BestEffortStream(Console.OpenStandardOutput()), Console.Out.Encoding));
+        var errors = new BestEffortStream(Console.OpenStandardError());
         Console.SetError(WriterOf(errors, Console.Error.Encoding));
         return errors;
     }

@@ -19,7 +19,7 @@ public class PermissionBenchmarks
     private static readonly string[] Topics = [Topic, "europe.orders.confirmed-8", "europe.orders.confirmed-9", "europe.orders.confirmed-10"];
     private AclAuthorizer _authorizer = new(static () => [], []);
     private RequestContext? _context;
-    private ImmutableSortedSet<AccessRule> _rules = [];
+    private ImmutableSortedSet<StandardAcl> _rules = [];
 
     /// <summary>Rules in the cluster: half of them for the client, half of those for prefixes.</summary>
     [Params(10, 10_000)]
@@ -28,19 +28,19 @@ public class PermissionBenchmarks
     [GlobalSetup]
     public void Fill()
     {
-        var rules = Enumerable.Range(0, Rules).Select(static i => new AccessRule(
+        var rules = Enumerable.Range(0, Rules).Select(static i => new StandardAcl(
             $"User:client-{(i % 2 == 0 ? 0 : i)}",
             AclResource.Topic,
             i % 4 == 0 ? AclPattern.Prefixed : AclPattern.Literal,
             $"europe.orders.confirmed-{i}",
-            AccessRule.AnyHost,
+            StandardAcl.AnyHost,
             AclOperation.Read,
             AclPermission.Allow));
-        _rules = rules.Append(new("User:client-0", AclResource.Topic, AclPattern.Prefixed, "europe.", AccessRule.AnyHost, AclOperation.Read, AclPermission.Allow))
-            .ToImmutableSortedSet(AccessRule.Order);
+        _rules = rules.Append(new("User:client-0", AclResource.Topic, AclPattern.Prefixed, "europe.", StandardAcl.AnyHost, AclOperation.Read, AclPermission.Allow))
+            .ToImmutableSortedSet(StandardAcl.Order);
         _authorizer = new AclAuthorizer(() => _rules, ["User:admin"]);
         var client = new ClientIdentity("external", new IPEndPoint(IPAddress.Loopback, 1)) { Principal = "User:client-0" };
-        _context = new RequestContext(new Attempt(), client, new RequestHeader(), TimeProvider.System);
+        _context = new RequestContext(new LocalRequest(), client, new RequestHeader(), TimeProvider.System);
     }
 
     /// <summary>A question that the connection has asked before.</summary>
@@ -58,5 +58,5 @@ public class PermissionBenchmarks
 
     /// <summary>One that it has not.</summary>
     [Benchmark]
-    public bool New() => new RuleSearch(_rules, "User:client-0", IPAddress.Loopback, AclOperation.Read, AclResource.Topic).Allows(Topic);
+    public bool New() => new AclEvaluator(_rules, "User:client-0", IPAddress.Loopback, AclOperation.Read, AclResource.Topic).Allows(Topic);
 }

@@ -2,4 +2,4 @@ global using System.CommandLine;
 global using RaftLog.Client;
 global using RaftLog.Primitives;
 global using RaftLog.Protocol;
-global using Wording = RaftLog.Server.Wording;
+global using DisplayFormat = RaftLog.Server.DisplayFormat;

@@ -3,4 +3,4 @@ using RaftLog.Cli;
 
 StandardStreams.FillGaps();
 using var signals = new StopSignals(outlivesTerminal: false);
-return await CliProgram.RunAsync(args, ProcessSurroundings.Create(), signals.Token);
+return await CliProgram.RunAsync(args, ProcessCliEnvironment.Create(), signals.Token);

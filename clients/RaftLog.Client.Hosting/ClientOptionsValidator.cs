@@ -18,7 +18,7 @@ internal sealed class ClientOptionsValidator(string name, string place) : IValid
         }
         catch (ArgumentException e)
         {
-            return ValidateOptionsResult.Fail($"{place}: {Reason.Of(e)}");
+            return ValidateOptionsResult.Fail($"{place}: {ExceptionMessages.Of(e)}");
         }
     }
 }

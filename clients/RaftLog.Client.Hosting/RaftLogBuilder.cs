@@ -197,7 +197,7 @@ public sealed class RaftLogBuilder
         }
         catch (ArgumentException e)
         {
-            throw new InvalidOperationException($"AddProducer<{typeof(TKey).Name}, {typeof(TValue).Name}>: {Reason.Of(e)}", e);
+            throw new InvalidOperationException($"AddProducer<{typeof(TKey).Name}, {typeof(TValue).Name}>: {ExceptionMessages.Of(e)}", e);
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed record Problem(ErrorCode Code, string? Where = null, string? Det
         if (earlier is null) return later;
         if (earlier.IsRetriable == later.IsRetriable) return earlier;
         var (passing, lasting) = later.IsRetriable ? (later, earlier) : (earlier, later);
-        var remedy = lasting.Remedy ?? Advice.For(lasting.Code);
+        var remedy = lasting.Remedy ?? ErrorRemedies.For(lasting.Code);
         return passing with { Detail = $"{passing.Sentence} And at {lasting.Where}: {lasting.Sentence} {remedy}" };
     }
 

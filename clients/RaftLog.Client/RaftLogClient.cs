@@ -128,14 +128,14 @@ public sealed class RaftLogClient : IAsyncDisposable
     public async Task ConnectAsync(CancellationToken ct = default)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
-        var patience = new Patience($"Connecting to {Options.BootstrapServers}", Options.ConnectTimeout, Options);
+        var retryDeadline = new RetryDeadline($"Connecting to {Options.BootstrapServers}", Options.ConnectTimeout, Options);
         try
         {
             await Metadata.AskAsync([], mayCreate: false, ct, lastTimeout: Options.ConnectTimeout).ConfigureAwait(false);
         }
         catch (CallFailedException e)
         {
-            throw patience.Failure(e.Problem);
+            throw retryDeadline.Failure(e.Problem);
         }
     }
 

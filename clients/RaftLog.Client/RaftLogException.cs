@@ -65,6 +65,6 @@ public sealed class RaftLogException : Exception
     {
         var where = problem.Where is null ? "" : $" at {problem.Where}";
         var duration = elapsed < TimeSpan.FromMilliseconds(10) ? "" : FormattableString.Invariant($" after {elapsed.TotalSeconds:0.0#} s");
-        return $"{what} failed{where}{duration}: {problem.Sentence} ({problem.Code.ProtocolName()}) {problem.Remedy ?? Advice.For(problem.Code)}";
+        return $"{what} failed{where}{duration}: {problem.Sentence} ({problem.Code.ProtocolName()}) {problem.Remedy ?? ErrorRemedies.For(problem.Code)}";
     }
 }

@@ -38,11 +38,11 @@ internal sealed class HostedBroker : IAsyncDisposable
     private static readonly TimeSpan Drain = TimeSpan.FromSeconds(1);
 
     /// <summary>A generous limit: leaders are normally elected within milliseconds.</summary>
-    private static readonly TimeSpan LeadersPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LeadersTimeout = TimeSpan.FromSeconds(5);
 
     private readonly BrokerOptions _options;
     private readonly ILoggerFactory? _loggers;
-    private readonly ClusterPlace? _place;
+    private readonly ClusterNodeSettings? _place;
     private readonly SessionOptions _sessions;
     private MemoryDisk? _memory;
     private BrokerServer? _server;
@@ -52,7 +52,7 @@ internal sealed class HostedBroker : IAsyncDisposable
 
     /// <param name="options">The options, which are copied.</param>
     /// <param name="place">The cluster settings; null for a standalone broker.</param>
-    internal HostedBroker(EmbeddedBrokerOptions options, ClusterPlace? place = null)
+    internal HostedBroker(EmbeddedBrokerOptions options, ClusterNodeSettings? place = null)
     {
         _place = place;
         _sessions = options.SessionTimeout is { } timeout ? Sessions with { Timeout = timeout, DuplicatePatience = timeout * 2 } : Sessions;
@@ -91,7 +91,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     internal void CutConnections() => _server?.CutConnections();
 
     /// <summary>Makes the broker check its free disk space now.</summary>
-    internal Task LookAtDiskAsync() => _server?.Node.Host.CareNowAsync() ?? Task.CompletedTask;
+    internal Task LookAtDiskAsync() => _server?.Node.Host.RunMaintenanceAsync() ?? Task.CompletedTask;
 
     /// <exception cref="BrokerStartException">The broker failed to start.</exception>
     /// <exception cref="ObjectDisposedException">The broker was disposed.</exception>
@@ -141,7 +141,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         var results = await metadata.DecideAsync(machine => machine.DecideCreateTopics(missing, validateOnly: false), cancellationToken).ConfigureAwait(false);
         if (results.FirstOrDefault(static r => r.Error != ErrorCode.None) is { } refused)
             throw new ArgumentException($"Topic '{refused.Name}' cannot be created: {refused.Message ?? refused.Error.DefaultMessage()}", nameof(topics));
-        await metadata.LedAsync(before, missing.Select(static t => t.Name), LeadersPatience).ConfigureAwait(false);
+        await metadata.LedAsync(before, missing.Select(static t => t.Name), LeadersTimeout).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -158,7 +158,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     /// <summary>
     /// Configures cluster membership. The seed addresses are placeholders, because brokers communicate through <see cref="MemoryPeers"/>.
     /// </summary>
-    private void Join(ClusterPlace place, string? dataDirectory)
+    private void Join(ClusterNodeSettings place, string? dataDirectory)
     {
         var replicas = Math.Min(place.Nodes, ReplicasMax).ToString(CultureInfo.InvariantCulture);
         _options.Node.Id = place.NodeId;

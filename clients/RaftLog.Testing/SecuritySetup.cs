@@ -17,7 +17,7 @@ internal sealed class SecuritySetup
     private const int SaltBytes = 16;
 
     private readonly ImmutableArray<ScramAlteration> _credentials;
-    private readonly ImmutableArray<AccessRule> _acls;
+    private readonly ImmutableArray<StandardAcl> _acls;
 
     /// <exception cref="ArgumentException">A user has no password, or there are ACLs and clients do not authenticate.</exception>
     internal SecuritySetup(EmbeddedBrokerOptions options)
@@ -35,7 +35,7 @@ internal sealed class SecuritySetup
             .. options.Users.SelectMany(static user => (ScramAlteration[])
                 [CredentialOf(user.Key, user.Value, ScramMechanism.Sha256), CredentialOf(user.Key, user.Value, ScramMechanism.Sha512)]),
         ];
-        _acls = [.. options.Acls.Select(static a => new AccessRule(a.Principal, a.Resource, a.Pattern, a.Name, a.Host, a.Operation, a.Permission))];
+        _acls = [.. options.Acls.Select(static a => new StandardAcl(a.Principal, a.Resource, a.Pattern, a.Name, a.Host, a.Operation, a.Permission))];
     }
 
     internal bool IsEmpty => _credentials.IsEmpty && _acls.IsEmpty;

@@ -23,7 +23,7 @@ public sealed class TestCluster : IAsyncDisposable
     {
         Time = new BrokerTime(CatchUpAsync);
         _brokers = new EmbeddedBroker[nodes];
-        for (var i = 0; i < nodes; i++) _brokers[i] = new EmbeddedBroker(new HostedBroker(options, new ClusterPlace(i + 1, nodes, _network, Time)), CreateTopicsAsync);
+        for (var i = 0; i < nodes; i++) _brokers[i] = new EmbeddedBroker(new HostedBroker(options, new ClusterNodeSettings(i + 1, nodes, _network, Time)), CreateTopicsAsync);
     }
 
     /// <summary>The brokers' addresses for a client's <c>bootstrap.servers</c>.</summary>

@@ -18,13 +18,13 @@ internal static partial class Log
     internal static partial void Lost(ILogger logger, NodeId peer, PeerAddress address, string reason);
 
     [LoggerMessage(3003, LogLevel.Error, "peer[{Peer}] at {Address} refused this broker ({Code}): {Reason}")]
-    internal static partial void RefusedByPeer(ILogger logger, NodeId peer, PeerAddress address, RefusalCode code, string reason);
+    internal static partial void RefusedByPeer(ILogger logger, NodeId peer, PeerAddress address, HandshakeRejectionCode code, string reason);
 
     [LoggerMessage(3004, LogLevel.Error, "peer[{Peer}] at {Address} is not who it should be ({Code}): {Reason}")]
-    internal static partial void PeerRefused(ILogger logger, NodeId peer, PeerAddress address, RefusalCode code, string reason);
+    internal static partial void PeerRefused(ILogger logger, NodeId peer, PeerAddress address, HandshakeRejectionCode code, string reason);
 
     [LoggerMessage(3005, LogLevel.Warning, "Refused a peer connection from {Remote} ({Code}): {Reason}")]
-    internal static partial void RefusedInbound(ILogger logger, EndPoint? remote, RefusalCode code, string reason);
+    internal static partial void RefusedInbound(ILogger logger, EndPoint? remote, HandshakeRejectionCode code, string reason);
 
     [LoggerMessage(3006, LogLevel.Warning, "A peer connection from {Remote} ended in its handshake: {Reason}")]
     internal static partial void HandshakeBroken(ILogger logger, EndPoint? remote, string reason);

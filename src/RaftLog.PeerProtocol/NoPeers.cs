@@ -15,6 +15,6 @@ public sealed class NoPeers : IPeerTransport
         throw new InvariantBrokenException($"A heartbeat for node {to}, but this broker has no peers.");
 
     /// <inheritdoc/>
-    public void SendSleep(NodeId to, SleepStep step, in SleepTie tie) =>
+    public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie) =>
         throw new InvariantBrokenException($"Group {tie.Group} would sleep with node {to}, but this broker has no peers.");
 }

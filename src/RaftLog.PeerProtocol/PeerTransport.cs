@@ -135,7 +135,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public void SendSleep(NodeId to, SleepStep step, in SleepTie tie)
+    public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie)
     {
         if (Links.TryGetValue(to.Value, out var link)) link.SendSleep(step, tie);
     }

@@ -35,7 +35,7 @@ public sealed record PeerTransportOptions
     public bool IsTlsRequired { get; init; } = true;
 
     /// <summary>Detects rolled-back data directories. Null disables the detection, for example when nothing is persisted.</summary>
-    public IDirectoryAges? Ages { get; init; }
+    public IDirectoryGenerations? Ages { get; init; }
 
     /// <summary>The versions offered. Narrower than <see cref="PeerVersionRange.Supported"/> only to hold an upgrade back.</summary>
     public PeerVersionRange Versions { get; init; } = PeerVersionRange.Supported;

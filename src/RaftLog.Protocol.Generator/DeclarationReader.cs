@@ -11,14 +11,14 @@ internal sealed class DeclarationReader
     private static readonly SymbolDisplayFormat TypeFormat = SymbolDisplayFormat.FullyQualifiedFormat.AddMiscellaneousOptions(
         SymbolDisplayMiscellaneousOptions.IncludeNullableReferenceTypeModifier);
 
-    private readonly List<Diagnosis> _errors = [];
+    private readonly List<DeclarationError> _errors = [];
     private readonly List<RowModel> _rows = [];
     private readonly HashSet<string> _seen = [];
     private INamedTypeSymbol _message = null!;
     private VersionSpan _versions;
     private int _flexibleFrom = VersionSpan.Open;
 
-    public Declared Read(INamedTypeSymbol symbol, AttributeData attribute)
+    public DeclarationResult Read(INamedTypeSymbol symbol, AttributeData attribute)
     {
         _message = symbol;
         var isApi = attribute.AttributeClass!.Name == "KafkaMessageAttribute";
@@ -47,7 +47,7 @@ internal sealed class DeclarationReader
             isApi ? EnumMember(attribute.ConstructorArguments[0]) : null,
             isApi && Convert.ToInt32(attribute.ConstructorArguments[1].Value, CultureInfo.InvariantCulture) == 1);
         if (_errors.Count == 0) CheckRowSizes(model);
-        return new Declared(_errors.Count == 0 ? model : null, new EquatableArray<Diagnosis>([.. _errors]));
+        return new DeclarationResult(_errors.Count == 0 ? model : null, new EquatableArray<DeclarationError>([.. _errors]));
     }
 
     private RowModel ReadRow(INamedTypeSymbol symbol)
@@ -223,7 +223,7 @@ internal sealed class DeclarationReader
 
     private FieldModel? Error(ISymbol symbol, string message)
     {
-        _errors.Add(Diagnosis.At(symbol, $"{symbol.Name}: {message}"));
+        _errors.Add(DeclarationError.At(symbol, $"{symbol.Name}: {message}"));
         return null;
     }
 

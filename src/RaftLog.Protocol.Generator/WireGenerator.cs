@@ -28,14 +28,14 @@ public sealed class WireGenerator : IIncrementalGenerator
         });
     }
 
-    private static IncrementalValuesProvider<Declared> Declarations(
+    private static IncrementalValuesProvider<DeclarationResult> Declarations(
         IncrementalGeneratorInitializationContext context, string attribute) =>
         context.SyntaxProvider.ForAttributeWithMetadataName(
             attribute,
             static (node, _) => node is Microsoft.CodeAnalysis.CSharp.Syntax.ClassDeclarationSyntax,
             static (found, _) => new DeclarationReader().Read((INamedTypeSymbol)found.TargetSymbol, found.Attributes[0]));
 
-    private static void Emit(SourceProductionContext output, Declared declared)
+    private static void Emit(SourceProductionContext output, DeclarationResult declared)
     {
         foreach (var error in declared.Errors) output.ReportDiagnostic(error.ToDiagnostic());
         if (declared.Message is not { } message) return;

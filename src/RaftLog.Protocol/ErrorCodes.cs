@@ -3,7 +3,7 @@ namespace RaftLog.Protocol;
 /// <summary>The name, default message and retry behaviour of each <see cref="ErrorCode"/>.</summary>
 public static class ErrorCodes
 {
-    private static readonly ErrorFacts[] Facts = CreateFacts();
+    private static readonly ErrorDescriptor[] Facts = CreateFacts();
 
     /// <summary>The name in the protocol: <c>NOT_LEADER_OR_FOLLOWER</c>; the number for a code that is not known.</summary>
     public static string ProtocolName(this ErrorCode code) => Find(code)?.Name ?? $"{(short)code}";
@@ -17,14 +17,14 @@ public static class ErrorCodes
     /// <summary>Whether clients refresh their metadata before retrying.</summary>
     public static bool RefreshesMetadata(this ErrorCode code) => Find(code)?.RefreshesMetadata ?? false;
 
-    private static ErrorFacts? Find(ErrorCode code)
+    private static ErrorDescriptor? Find(ErrorCode code)
     {
         var index = (short)code - (short)ErrorCode.UnknownServerError;
         return (uint)index < (uint)Facts.Length ? Facts[index] : null;
     }
 
     // Ordered by error code, without gaps, because Find indexes the array by code.
-    private static ErrorFacts[] CreateFacts() =>
+    private static ErrorDescriptor[] CreateFacts() =>
     [
         new("UNKNOWN_SERVER_ERROR", "The server ran into something it did not expect while serving the request.", false, false),
         new("NONE", "No error.", false, false),
@@ -166,5 +166,5 @@ public static class ErrorCodes
         new("CONTROLLER_ID_NOT_REGISTERED", "No controller with this id is registered.", false, false),
     ];
 
-    private sealed record ErrorFacts(string Name, string Message, bool IsRetriable, bool RefreshesMetadata);
+    private sealed record ErrorDescriptor(string Name, string Message, bool IsRetriable, bool RefreshesMetadata);
 }

@@ -8,7 +8,7 @@ internal sealed class LeaderRules
     private readonly ReplicaState _state;
     private readonly UncommittedBytes _uncommitted = new();
     private readonly SnapshotSender _snapshots;
-    private readonly WitnessFeed _witnesses;
+    private readonly WitnessReplication _witnesses;
     private long _heartbeatAt;
     private bool _heartbeatDue;
     private long _learnerBudgetBytes;
@@ -19,7 +19,7 @@ internal sealed class LeaderRules
         Peers = new PeerSet(state);
         Clock = new LeaderClock(state.Options.ElectionTimeoutTicks);
         _snapshots = new SnapshotSender(state, Clock);
-        _witnesses = new WitnessFeed(state, Peers);
+        _witnesses = new WitnessReplication(state, Peers);
     }
 
     public PeerSet Peers { get; }
@@ -350,7 +350,7 @@ internal sealed class LeaderRules
     /// </summary>
     private LogIndex Limit(Progress peer)
     {
-        if (peer.IsWitness) return LogIndex.Min(LogIndex.Max(_witnesses.EndFor(peer), peer.Next - 1), peer.Next + WitnessFeed.IndexesMax);
+        if (peer.IsWitness) return LogIndex.Min(LogIndex.Max(_witnesses.EndFor(peer), peer.Next - 1), peer.Next + WitnessReplication.IndexesMax);
         return peer.Next > _state.Log.LastIndex ? peer.Next - 1 : _state.Log.LimitBytes(peer.Next, _state.Options.MaxAppendBytes);
     }
 

@@ -15,7 +15,7 @@ public sealed class RaftNode
     private readonly ReadRules _reads;
     private readonly TransferRules _transfer;
     private readonly SnapshotReceiver _snapshots;
-    private readonly SleepRules _sleep;
+    private readonly QuiescenceRules _sleep;
     private Term _leadingTerm = Term.None;
     private LogIndex _handedOutCommit;
     private bool _isReadyOut;
@@ -37,7 +37,7 @@ public sealed class RaftNode
         _reads = new ReadRules(_state, _leader);
         _transfer = new TransferRules(_state, _leader);
         _snapshots = new SnapshotReceiver(_state);
-        _sleep = new SleepRules(_state, _leader);
+        _sleep = new QuiescenceRules(_state, _leader);
         _handedOutCommit = _state.CommitIndex;
     }
 

@@ -56,7 +56,7 @@ public static class BatchValidator
     {
         count = 0;
         var refusals = new List<RecordRefusal>();
-        var judge = new RecordJudge(new RecordBatchHeader(records), rules);
+        var judge = new RecordValidator(new RecordBatchHeader(records), rules);
         var scanner = new RecordScanner(records, rules.DecompressedBytesMax);
         try
         {
@@ -126,7 +126,7 @@ public static class BatchValidator
     private static BatchValidationResult Walk(
         ref RecordScanner records, RecordBatchHeader header, in BatchValidationRules rules, out BatchSummary summary)
     {
-        var judge = new RecordJudge(header, rules);
+        var judge = new RecordValidator(header, rules);
         var checkTimestamps = rules.TimestampType == TimestampType.CreateTime;
         var maxTimestamp = RecordBatchHeader.NoTimestamp;
         var maxTimestampAt = 0;
@@ -176,7 +176,7 @@ public static class BatchValidator
     }
 
     /// <summary>Validates individual records against the topic's rules.</summary>
-    private readonly struct RecordJudge(RecordBatchHeader header, in BatchValidationRules rules)
+    private readonly struct RecordValidator(RecordBatchHeader header, in BatchValidationRules rules)
     {
         private readonly long _baseTimestamp = header.BaseTimestamp;
         private readonly long _earliest = rules.EarliestMs;

@@ -18,8 +18,8 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     // A deletion job holds this lock for its whole run.
     private readonly Lock _deletingGate = new();
     private readonly Lock _leavingGate = new();
-    private readonly Queue<LeavingReplica> _leaving = new();
-    private readonly List<LeavingReplica> _failedToLeave = [];
+    private readonly Queue<PendingReplicaDeletion> _leaving = new();
+    private readonly List<PendingReplicaDeletion> _failedToLeave = [];
     private readonly HashSet<RaftGroupId> _leavingIds = [];
     private bool _isDeleting;
     private bool _isStopped;
@@ -34,7 +34,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     }
 
     /// <summary>Stops a replica and queues its files for <see cref="GoOn"/>. Ignores a replica that is already queued.</summary>
-    internal void Add(LeavingReplica replica)
+    internal void Add(PendingReplicaDeletion replica)
     {
         lock (_leavingGate)
         {
@@ -77,7 +77,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         lock (_deletingGate)
         {
             _isStopped = true;
-            List<LeavingReplica> rest;
+            List<PendingReplicaDeletion> rest;
             lock (_leavingGate)
             {
                 rest = [.. _leaving, .. _failedToLeave];
@@ -91,11 +91,11 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
 
     private void DeleteSome()
     {
-        List<LeavingReplica> gone;
+        List<PendingReplicaDeletion> gone;
         lock (_deletingGate)
         {
             if (_isStopped) return;
-            var some = new List<LeavingReplica>(DeletionsAtATime);
+            var some = new List<PendingReplicaDeletion>(DeletionsAtATime);
             lock (_leavingGate)
             {
                 while (some.Count < DeletionsAtATime && _leaving.TryDequeue(out var next)) some.Add(next);
@@ -115,9 +115,9 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     }
 
     /// <summary>Removes as many replicas as possible and returns them. One failure does not block the others.</summary>
-    private List<LeavingReplica> ThrowAway(List<LeavingReplica> replicas)
+    private List<PendingReplicaDeletion> ThrowAway(List<PendingReplicaDeletion> replicas)
     {
-        var failures = new List<(LeavingReplica Replica, Exception Exception)>();
+        var failures = new List<(PendingReplicaDeletion Replica, Exception Exception)>();
         var closed = replicas.FindAll(replica => Succeeds(replica, failures, () =>
         {
             replica.CloseFiles();
@@ -134,7 +134,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     }
 
     /// <summary>Logs each replica's failure only once, although it is retried every second.</summary>
-    private void ReportNew(List<(LeavingReplica Replica, Exception Exception)> failures)
+    private void ReportNew(List<(PendingReplicaDeletion Replica, Exception Exception)> failures)
     {
         var unreported = failures.FindAll(static failure => !failure.Replica.IsReported);
         if (unreported.Count == 0) return;
@@ -142,7 +142,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         Log.DeletionFailed(logger, unreported.Count, unreported[0].Replica.Directory, unreported[0].Exception);
     }
 
-    private static bool Succeeds(LeavingReplica replica, List<(LeavingReplica Replica, Exception Exception)> failures, Action step)
+    private static bool Succeeds(PendingReplicaDeletion replica, List<(PendingReplicaDeletion Replica, Exception Exception)> failures, Action step)
     {
         try
         {

@@ -35,10 +35,10 @@ public sealed partial class ReplicationHost
         {
             var witness = _witnesses.TakeOut(id);
             if (witness is not null || _environment.Journal.TryGet(id.ForWitness, out _))
-                _deletions.Add(new LeavingReplica(id.ForWitness, ReplicaFolders.OfWitness(name, id), witness));
+                _deletions.Add(new PendingReplicaDeletion(id.ForWitness, ReplicaFolders.OfWitness(name, id), witness));
             var open = TakeOut(id);
             if (open is null && !_environment.Journal.TryGet(id, out _)) continue;
-            _deletions.Add(new LeavingReplica(id, ReplicaFolders.Of(name, id), open?.Replica));
+            _deletions.Add(new PendingReplicaDeletion(id, ReplicaFolders.Of(name, id), open?.Replica));
         }
 
         _deletions.GoOn();

@@ -19,20 +19,20 @@ public sealed partial class ReplicationHost
     public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) => _watch.Heard(from, incarnation, digest);
 
     /// <summary>Handles a message of the quiescence protocol. Thread-safe.</summary>
-    public void SleepReceived(NodeId from, Guid incarnation, SleepStep step, in SleepTie tie)
+    public void SleepReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
     {
         // If both a full replica and a witness are open, at most one is a member; the other ignores the message.
         if (Find(tie.Group) is { } copy) Take(copy, from, incarnation, step, tie);
         if (_witnesses.Find(tie.Group) is { } witness) Take(witness, from, incarnation, step, tie);
     }
 
-    private static void Take(RaftReplica group, NodeId from, Guid incarnation, SleepStep step, in SleepTie tie)
+    private static void Take(RaftReplica group, NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
     {
         switch (step)
         {
-            case SleepStep.Offer: group.Sleep.Offered(from, incarnation, tie); break;
-            case SleepStep.Agreed: group.Sleep.Agreed(from, tie); break;
-            case SleepStep.Woke: group.Sleep.FollowerWoke(tie); break;
+            case QuiesceStep.Offer: group.Sleep.Offered(from, incarnation, tie); break;
+            case QuiesceStep.Agreed: group.Sleep.Agreed(from, tie); break;
+            case QuiesceStep.Woke: group.Sleep.FollowerWoke(tie); break;
             default: break; // Ignore a step from a later version; the group stays awake.
         }
     }

@@ -14,8 +14,8 @@ namespace RaftLog.Replication;
 /// </remarks>
 public sealed partial class ReplicationHost
 {
-    private readonly ConcurrentDictionary<RaftReplica, OwedReopening> _owed = new();
-    private readonly ReopeningPauses _pauses;
+    private readonly ConcurrentDictionary<RaftReplica, PendingReopen> _owed = new();
+    private readonly ReopenBackoff _pauses;
     private int _isReopening;
 
     /// <summary>Reopens the replicas that are due, in a separate I/O job because rewriting a segment is slow.</summary>
@@ -25,16 +25,16 @@ public sealed partial class ReplicationHost
         if (!_environment.Io.TryRun(new DelegateIoJob(ReopenOwed))) Volatile.Write(ref _isReopening, 0);
     }
 
-    private void RefillSoon(RaftReplica replica, LogDamage damage)
+    private void RefillSoon(RaftReplica replica, LogCorruption damage)
     {
-        if (!_environment.Io.TryRun(new DelegateIoJob(() => Reopen(replica, damage)))) _owed[replica] = new OwedReopening(damage, 0);
+        if (!_environment.Io.TryRun(new DelegateIoJob(() => Reopen(replica, damage)))) _owed[replica] = new PendingReopen(damage, 0);
     }
 
     private void ReopenLater(RaftReplica replica)
     {
         var pause = _pauses.Next(replica.Id);
         var dueAt = _environment.Time.GetTimestamp() + (long)(pause.TotalSeconds * _environment.Time.TimestampFrequency);
-        _owed[replica] = new OwedReopening(Damage: null, dueAt);
+        _owed[replica] = new PendingReopen(Damage: null, dueAt);
     }
 
     private void ReopenOwed()
@@ -53,7 +53,7 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>Blocks.</summary>
-    private void Reopen(RaftReplica replica, LogDamage? damage)
+    private void Reopen(RaftReplica replica, LogCorruption? damage)
     {
         lock (_replaceLock)
         {
@@ -68,19 +68,19 @@ public sealed partial class ReplicationHost
             {
                 Log.ReopenFailed(_logger, replica.Name, e);
                 if (damage is null) ReopenLater(replica);
-                else _owed[replica] = new OwedReopening(damage, 0);
+                else _owed[replica] = new PendingReopen(damage, 0);
             }
         }
     }
 
-    private void Replace(Partition old, LogDamage? damage)
+    private void Replace(Partition old, LogCorruption? damage)
     {
         old.Replica.Store.Close();
         var recovery = new ReplicaRecovery(_environment, _logger)
         {
-            Reported = old.Replica.Care.KnownMembers,
+            Reported = old.Replica.Corruption.KnownMembers,
             ElectionFloor = old.Replica.Node.ElectionFloor,
-            Failed = damage is null ? old.Replica.Care.LastOpenLog : null,
+            Failed = damage is null ? old.Replica.Corruption.LastOpenLog : null,
         };
         var fresh = Open(recovery, old.Id, old.Name, old.InitialVoters, old.Settings, damage, out _);
         fresh.Inherit(old);
@@ -89,13 +89,13 @@ public sealed partial class ReplicationHost
         fresh.Replica.Start();
     }
 
-    private void Replace(StateMachineReplica replica, LogDamage? damage)
+    private void Replace(StateMachineReplica replica, LogCorruption? damage)
     {
         replica.Replica.Store.Close();
-        replica.Replace(_reopenings[replica.Id](damage, damage is null ? replica.Replica.Care.LastOpenLog : null));
+        replica.Replace(_reopenings[replica.Id](damage, damage is null ? replica.Replica.Corruption.LastOpenLog : null));
     }
 
     /// <param name="Damage">The corruption; null after a disk failure.</param>
     /// <param name="DueAt">A monotonic timestamp.</param>
-    private readonly record struct OwedReopening(LogDamage? Damage, long DueAt);
+    private readonly record struct PendingReopen(LogCorruption? Damage, long DueAt);
 }

@@ -25,11 +25,11 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     private readonly ConcurrentDictionary<RaftGroupId, Partition> _partitions = new();
     private readonly ConcurrentDictionary<TopicPartition, Partition> _byName = new();
     private readonly ConcurrentDictionary<RaftGroupId, StateMachineReplica> _stateMachineReplicas = new();
-    private readonly ConcurrentDictionary<RaftGroupId, Func<LogDamage?, PartitionLog?, RecoveredReplica>> _reopenings = new();
+    private readonly ConcurrentDictionary<RaftGroupId, Func<LogCorruption?, PartitionLog?, RecoveredReplica>> _reopenings = new();
     private readonly ProducerLimits _producerLimits;
     private readonly ExcludedReplicas _excluded;
-    private readonly PeerWatch _watch;
-    private readonly BrokerCare _care;
+    private readonly PeerLivenessMonitor _watch;
+    private readonly MaintenanceScheduler _maintenance;
     private readonly IDisposable _ticks;
     private readonly Lock _spaceLock = new();
     private readonly Lock _drainGate = new();
@@ -49,9 +49,9 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     {
         ArgumentNullException.ThrowIfNull(environment);
         _environment = environment;
-        _pauses = new ReopeningPauses(environment.Time);
+        _pauses = new ReopenBackoff(environment.Time);
         _logger = environment.Loggers.CreateLogger("raft");
-        _watch = new PeerWatch(environment.Transport, environment.Options, environment.Random);
+        _watch = new PeerLivenessMonitor(environment.Transport, environment.Options, environment.Random);
         _watch.LivenessChanged += TellLeadersOfLiveness;
         _watch.BrokerLost += TellReplicasOfLoss;
         _services = new ReplicationServices(environment.Options)
@@ -70,19 +70,19 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             Random = environment.Random,
             Time = environment.Time,
             Calendar = environment.Calendar ?? environment.Time,
-            Unopened = new UnopenedRefusals(environment.Time),
+            Unopened = new UnopenedPartitionRejections(environment.Time),
             Payloads = environment.Payloads,
             Logger = _logger,
         };
         _retentionInterval = environment.Options.RetentionInterval.Ticks;
         _producerLimits = new ProducerLimits((long)environment.Options.ProducerExpiration.TotalMilliseconds) { AbortedMax = environment.Options.AbortedTransactionsMax };
         Deadlines = new DeadlineWheel(environment.Time);
-        Doubt = new DirectoryDoubt(environment.Journal, _replaceLock, AllReplicas);
+        Doubt = new RollbackState(environment.Journal, _replaceLock, AllReplicas);
         _excluded = new ExcludedReplicas(environment);
         _witnesses = new Witnesses(environment, _services, Doubt, _logger);
         _deletions = new Deletions(environment, _logger, ReportDeletions);
-        _care = new BrokerCare(this, environment, _services, _logger);
-        Survivors = new Survivors(this, environment, _replaceLock, _logger);
+        _maintenance = new MaintenanceScheduler(this, environment, _services, _logger);
+        Survivors = new UncleanRecovery(this, environment, _replaceLock, _logger);
         _ticks = TickThread.Start(environment.Time, Tick, environment.Options.TickInterval);
     }
 
@@ -90,16 +90,16 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public DeadlineWheel Deadlines { get; }
 
     /// <summary>Marks replicas as suspect after a data directory rollback.</summary>
-    public DirectoryDoubt Doubt { get; }
+    public RollbackState Doubt { get; }
 
     /// <summary>Recovers partitions from one replica after a permanent loss of the majority.</summary>
-    public Survivors Survivors { get; }
+    public UncleanRecovery Survivors { get; }
 
     /// <summary>Compacts the logs.</summary>
     public Cleaner Cleaner => _services.Cleaner;
 
     /// <summary>Runs the periodic disk, clock and retention checks immediately. For tests.</summary>
-    public Task CareNowAsync() => _care.RunAsync();
+    public Task RunMaintenanceAsync() => _maintenance.RunAsync();
 
     /// <summary>The open partitions, in no particular order.</summary>
     public IEnumerable<Partition> Partitions => _partitions.Select(p => p.Value);
@@ -216,7 +216,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     {
         ArgumentNullException.ThrowIfNull(settings);
         var options = new LogOptions { SegmentBytes = settings.SegmentBytes };
-        RecoveredReplica Reopen(LogDamage? damage, PartitionLog? failed) =>
+        RecoveredReplica Reopen(LogCorruption? damage, PartitionLog? failed) =>
             new ReplicaRecovery(_environment, _logger) { DistrustsNew = Doubt.IsForgetful, Failed = failed }.Open(id, directory, voters, options, state, acksFromMemory: false, damage);
         var doubt = Doubt.Latest;
         var recovered = Reopen(damage: null, failed: null);
@@ -293,7 +293,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public void PurgeTrashSoon() => _environment.Io.TryRun(new DelegateIoJob(() => _environment.Directory.PurgeTrash()));
 
     /// <summary>Runs the periodic retention check on all partitions now. Completes when the trims are committed.</summary>
-    public Task EnforceRetentionAsync() => _care.EnforceRetentionAsync();
+    public Task EnforceRetentionAsync() => _maintenance.EnforceRetentionAsync();
 
     /// <summary>Flushes and closes every group. Call after produces have stopped. Blocks.</summary>
     /// <returns>The end position of each log that is fully durable.</returns>
@@ -305,7 +305,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         // Wait for a replica that is being reopened, so that it is closed with the others.
         lock (_replaceLock) _isStopped = true;
         _ticks.Dispose();
-        _care.Dispose();
+        _maintenance.Dispose();
         Cleaner.Stop();
         _deletions.Stop();
         foreach (var drain in _drains) drain.Completion.TrySetResult(CountLedWithOthers());
@@ -374,7 +374,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     }
 
     private Partition Open(
-        ReplicaRecovery recovery, RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters, PartitionSettings settings, LogDamage? damage, out bool isFirstOfNew)
+        ReplicaRecovery recovery, RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters, PartitionSettings settings, LogCorruption? damage, out bool isFirstOfNew)
     {
         var state = new PartitionState(_producerLimits);
         var recovered = recovery.Open(id, ReplicaFolders.Of(name, id), voters, settings.ToLogOptions(), state, !settings.SyncsBeforeAck, damage);

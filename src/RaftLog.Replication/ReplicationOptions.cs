@@ -73,7 +73,7 @@ public sealed record ReplicationOptions
     public CleanerOptions Cleaner { get; init; } = new();
 
     /// <summary>The interval between maintenance rounds (disk space, clock and checkpoints).</summary>
-    public TimeSpan CareInterval { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan MaintenanceInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The interval at which the checkpoint is rewritten if logs have grown.</summary>
     public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(30);

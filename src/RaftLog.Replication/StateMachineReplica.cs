@@ -42,7 +42,7 @@ public sealed class StateMachineReplica
     public Task Serving => _serving.Task;
 
     /// <summary>The corruption in this replica's log, or null.</summary>
-    public LogDamage? Damage => Replica.Store.Damage;
+    public LogCorruption? Damage => Replica.Store.Damage;
 
     internal RaftReplica Replica => Volatile.Read(ref _opening).Replica;
 
@@ -138,7 +138,7 @@ public sealed class StateMachineReplica
             Replica.Store.LastIndex,
             Replica.Node.Configuration)
         {
-            AwaitsLeader = Replica.Care.AwaitsLeader,
+            AwaitsLeader = Replica.Corruption.AwaitsLeader,
             IsSuspect = Replica.Node.IsSuspect,
             ChangesVoters = Replica.Node.Configuration.IsJoint || Replica.Node.ConfigurationIndex > Replica.Node.CommitIndex,
         };

@@ -11,7 +11,7 @@ namespace RaftLog.Replication;
 /// The open witnesses of this broker (ADR 0012). A witness has a directory, term and vote separate from any full replica of the same partition. A
 /// broker can therefore open either while the other's files await deletion.
 /// </summary>
-internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationServices services, DirectoryDoubt doubt, ILogger logger)
+internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationServices services, RollbackState doubt, ILogger logger)
 {
     private static readonly LogOptions SmallLog = new() { SegmentBytes = 256 << 10 };
 
@@ -37,17 +37,17 @@ internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationS
         replica.Replica.Start();
         return true;
 
-        RecoveredReplica Recover(LogDamage? damage, PartitionLog? failed) =>
+        RecoveredReplica Recover(LogCorruption? damage, PartitionLog? failed) =>
             new ReplicaRecovery(environment, logger) { DistrustsNew = doubt.IsForgetful, Failed = failed, IsWitness = true }
                 .Open(id, ReplicaFolders.OfWitness(name, id), voters, SmallLog, state, acksFromMemory: false, damage);
     }
 
     /// <summary>Reopens a stopped witness. Blocks.</summary>
-    internal void Reopen(RaftReplica stopped, LogDamage? damage)
+    internal void Reopen(RaftReplica stopped, LogCorruption? damage)
     {
         if (!_open.TryGetValue(stopped.Id, out var witness) || witness.Replica.Replica != stopped) return;
         stopped.Store.Close();
-        witness.Replica.Replace(witness.Recover(damage, damage is null ? stopped.Care.LastOpenLog : null));
+        witness.Replica.Replace(witness.Recover(damage, damage is null ? stopped.Corruption.LastOpenLog : null));
     }
 
     /// <summary>Unregisters and returns a witness, or returns null if it is not open.</summary>
@@ -58,5 +58,5 @@ internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationS
         .Where(r => r.Key.IsForWitness && !ExcludedReplicas.IsEmptied(r.Value) && !_open.ContainsKey(r.Key.ForWitness))
         .Select(static r => r.Key.ForWitness)];
 
-    private sealed record Witness(StateMachineReplica Replica, Func<LogDamage?, PartitionLog?, RecoveredReplica> Recover);
+    private sealed record Witness(StateMachineReplica Replica, Func<LogCorruption?, PartitionLog?, RecoveredReplica> Recover);
 }

@@ -19,13 +19,13 @@ public sealed class BrokerServer : IAsyncDisposable
     private readonly ClusterMember _member;
     private readonly Endpoints _endpoints;
     private readonly BrokerHealth _health;
-    private readonly RepeatedLines _lines;
+    private readonly RateLimitedLogger _lines;
     private readonly ILogger _logger;
     private readonly MemoryReclaimer _reclaimer;
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isStopping;
 
-    private BrokerServer(BrokerNode node, ClusterMember member, Endpoints endpoints, BrokerHealth health, RepeatedLines lines)
+    private BrokerServer(BrokerNode node, ClusterMember member, Endpoints endpoints, BrokerHealth health, RateLimitedLogger lines)
     {
         (_node, _member, _endpoints, _health, _lines) = (node, member, endpoints, health, lines);
         _logger = lines.CreateLogger("RaftLog.Server");
@@ -118,7 +118,7 @@ public sealed class BrokerServer : IAsyncDisposable
     /// <summary>Runs all work that became due when <see cref="BrokerDependencies.Calendar"/> was advanced, and waits for it.</summary>
     internal async Task CatchUpWithCalendarAsync()
     {
-        await _node.Host.CareNowAsync();
+        await _node.Host.RunMaintenanceAsync();
         await _node.Host.EnforceRetentionAsync(); // a maintenance round enforces retention only after its interval
         await _endpoints.SweepCoordinatorsAsync();
     }
@@ -146,7 +146,7 @@ public sealed class BrokerServer : IAsyncDisposable
     {
         var time = dependencies?.Time ?? TimeProvider.System;
         var metrics = new BrokerMetrics(options.Metrics, Names.ForMetrics(), time);
-        var loggers = new RepeatedLines(new RememberedLines(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History), time);
+        var loggers = new RateLimitedLogger(new EventHistoryLogger(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History), time);
         var health = new BrokerHealth();
         var limits = ResourceLimits.Detect(options, dependencies?.BrokersInProcess ?? 1);
         var listensToPeers = !PeerListener.IsAlone(options) && dependencies?.OpenPeerNetwork is null;
@@ -168,7 +168,7 @@ public sealed class BrokerServer : IAsyncDisposable
     }
 
     private static async Task<BrokerServer> StartAsync(
-        BrokerNode node, Task<UnboundEndpoints> assembling, BrokerMetrics metrics, BrokerHealth health, RepeatedLines loggers, CancellationToken cancellationToken)
+        BrokerNode node, Task<UnboundEndpoints> assembling, BrokerMetrics metrics, BrokerHealth health, RateLimitedLogger loggers, CancellationToken cancellationToken)
     {
         try
         {
@@ -243,7 +243,7 @@ public sealed class BrokerServer : IAsyncDisposable
         {
             metrics.Identity.Joined(member.Metadata.SelfId.Value, member.Metadata.ClusterId, node.Options.Node.Rack);
             metrics.State.ReadFrom(new MetricsSource(node, member));
-            metrics.Resources.WatchOutOfFiles(() => new ReplicaCensus(node, member).OutOfFiles().Count);
+            metrics.Resources.WatchOutOfFiles(() => new ReplicaHealthSnapshot(node, member).OutOfFiles().Count);
             health.Watch(node, member);
             endpoints.Serve(node, member, metrics, loggers);
             await member.JoinAsync(endpoints.Advertised, endpoints.Peer, cancellationToken);

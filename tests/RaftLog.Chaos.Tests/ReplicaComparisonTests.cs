@@ -125,7 +125,7 @@ public sealed class ReplicaComparisonTests : IDisposable
             using var pass = log.Rewriter.Begin(segment.FirstIndex, next.FirstIndex, (in entry, _, out replacement) =>
             {
                 replacement = default;
-                return entry.Index.Value <= last ? EntryVerdict.Drop : EntryVerdict.Keep;
+                return entry.Index.Value <= last ? EntryAction.Drop : EntryAction.Keep;
             });
             Assert.Equal(RewriteStatus.Done, pass.Step(long.MaxValue));
         }

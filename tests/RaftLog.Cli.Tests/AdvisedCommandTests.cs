@@ -84,6 +84,6 @@ public class AdvisedCommandTests(LiveCluster live)
     private Invocation RunWith(params string[] flags)
     {
         var tree = new CommandTree();
-        return new Invocation(tree, tree.Read(["explain", "slow", .. flags]), live.WithoutBroker().SurroundingsOf(Stream.Null, new(), new()), CancellationToken.None);
+        return new Invocation(tree, tree.Read(["explain", "slow", .. flags]), live.WithoutBroker().CliEnvironmentOf(Stream.Null, new(), new()), CancellationToken.None);
     }
 }

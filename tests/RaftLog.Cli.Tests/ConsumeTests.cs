@@ -7,7 +7,7 @@ public class ConsumeTests(LiveCluster live)
     public async Task It_reads_from_a_place_to_a_place()
     {
         var scene = await Scene.SetAsync(live, hasGroup: false);
-        string At(int hour) => Wording.Time(Scene.Dawn.AddHours(hour));
+        string At(int hour) => DisplayFormat.Time(Scene.Dawn.AddHours(hour));
 
         Assert.Equal("012345", await OrdersAsync("--until end"));
         Assert.Equal("345", await OrdersAsync("--from -1 --until end"));

@@ -53,7 +53,7 @@ public class GroupTests(LiveCluster live)
     {
         var scene = await Scene.SetAsync(live);
 
-        var preview = await scene.DoAsync($"group seek billing --to {Wording.Time(Scene.Dawn.AddHours(1))} --dry-run");
+        var preview = await scene.DoAsync($"group seek billing --to {DisplayFormat.Time(Scene.Dawn.AddHours(1))} --dry-run");
         Assert.Equal(
             ["Would move group billing in 3 partitions, so that it skips 0 records and reads 2 again.", "TOPIC PARTITION FROM TO SKIPPED REPEATED", "orders 0 1 1 0 0", "orders 1 1 0 0 1", "orders 2 1 0 0 1"],
             preview.Rows.Select(row => row.Replace(scene.Billing, "billing", StringComparison.Ordinal).Replace(scene.Orders, "orders", StringComparison.Ordinal)));

@@ -8,8 +8,8 @@ public class OutputTests
 {
     private static readonly Row[] Rows =
     [
-        new() { { "name", "日本" }, { "sizeBytes", Cell.Bytes(1536) }, { "ageMs", TimeSpan.FromSeconds(90) }, { "inSync", Cell.List([1, 2]) }, { "isNew", true, Shown.Wide } },
-        new() { { "name", "a\e[2J\n" }, { "sizeBytes", Cell.Bytes(null) }, { "ageMs", TimeSpan.Zero }, { "inSync", Cell.List(Array.Empty<int>()) }, { "isNew", false, Shown.Wide } },
+        new() { { "name", "日本" }, { "sizeBytes", Cell.Bytes(1536) }, { "ageMs", TimeSpan.FromSeconds(90) }, { "inSync", Cell.List([1, 2]) }, { "isNew", true, ColumnVisibility.Wide } },
+        new() { { "name", "a\e[2J\n" }, { "sizeBytes", Cell.Bytes(null) }, { "ageMs", TimeSpan.Zero }, { "inSync", Cell.List(Array.Empty<int>()) }, { "isNew", false, ColumnVisibility.Wide } },
     ];
 
     [Fact]
@@ -89,8 +89,8 @@ public class OutputTests
     private static string Print(OutputFormat format, Row[] rows, CliException? failure = null)
     {
         var output = new MemoryStream();
-        var surroundings = ProcessSurroundings.Create() with { Out = output, Error = TextWriter.Null };
-        using var printer = new Printer(surroundings, format, new Terminal(surroundings));
+        var cliEnvironment = ProcessCliEnvironment.Create() with { Out = output, Error = TextWriter.Null };
+        using var printer = new Printer(cliEnvironment, format, new Terminal(cliEnvironment));
         printer.List("Things", rows, "None.");
         printer.End(failure);
         return Encoding.UTF8.GetString(output.ToArray());

@@ -50,7 +50,7 @@ public class ProduceTests(LiveCluster live)
         await scene.DoAsync("produce orders -f json", first);
 
         Assert.Equal(first.Replace(scene.Payments, scene.Orders, StringComparison.Ordinal), (await scene.DoAsync("consume orders --until end -o jsonl")).Out);
-        Assert.Contains($$"""{{Wording.Time(Scene.Dawn)}}","key":"","value":"{\"a\": [1.0]}","headers":[{"key":"h","valueBase64":"/w=="}]""", first, StringComparison.Ordinal);
+        Assert.Contains($$"""{{DisplayFormat.Time(Scene.Dawn)}}","key":"","value":"{\"a\": [1.0]}","headers":[{"key":"h","valueBase64":"/w=="}]""", first, StringComparison.Ordinal);
         Assert.Contains("""key":"gone","value":null""", first, StringComparison.Ordinal);
         Assert.Equal(bytes, (await scene.DoAsync("consume orders -n 1 -f %v")).Bytes);
     }
@@ -102,7 +102,7 @@ public class ProduceTests(LiveCluster live)
     [InlineData("-+- -+", "Lines 1, 3-5 are not confirmed. All others up to line 6 are written.")]
     public void People_are_told_which_lines_to_repeat(string answers, string sentence)
     {
-        var ledger = new LineLedger();
+        var ledger = new LineAckTracker();
 
         foreach (var (index, answer) in answers.Index().Where(static line => line.Item != ' ')) ledger.Note(index + 1, isConfirmed: answer == '+');
 

@@ -73,7 +73,7 @@ public class TopicTests(LiveCluster live)
     public async Task Trim_deletes_what_its_preview_shows()
     {
         var scene = await Scene.SetAsync(live, hasGroup: false);
-        var line = $"topic trim orders --before {Wording.Time(Scene.Dawn.AddHours(4))} -p 0 -p 1";
+        var line = $"topic trim orders --before {DisplayFormat.Time(Scene.Dawn.AddHours(4))} -p 0 -p 1";
 
         Assert.Equal([$"Would delete 3 records of topic {scene.Orders}.", "PARTITION START NEW-START RECORDS", "0 0 2 2", "1 0 1 1"], (await scene.DoAsync($"{line} --dry-run")).Rows);
         await scene.DoAsync($"{line} --yes");

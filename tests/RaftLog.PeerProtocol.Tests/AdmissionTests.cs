@@ -89,7 +89,7 @@ public class AdmissionTests
         await client.GetStream().CopyToAsync(answer, Token);
 
         Assert.True(HandshakeCodec.TryReadRefusal(answer.ToArray(), out var refusal));
-        Assert.Equal(RefusalCode.Malformed, refusal!.Code);
+        Assert.Equal(HandshakeRejectionCode.Malformed, refusal!.Code);
         await b.LoggedAsync(LogLevel.Warning, named);
         Assert.Single(b.Logs.Of(LogLevel.Warning));
     }
@@ -120,7 +120,7 @@ public class AdmissionTests
         var answer = await await Task.WhenAny(answers);
 
         Assert.True(HandshakeCodec.TryReadRefusal(answer, out var refusal));
-        Assert.Equal(RefusalCode.Busy, refusal!.Code);
+        Assert.Equal(HandshakeRejectionCode.Busy, refusal!.Code);
         Assert.Contains(answers, static each => !each.IsCompleted);
 
         async Task<byte[]> ListenAsync(TcpClient client)

@@ -93,7 +93,7 @@ public class AgeTests
         CampaignTerm = new Term(5),
     };
 
-    private sealed class Ages(long own) : IDirectoryAges
+    private sealed class Ages(long own) : IDirectoryGenerations
     {
         private long _own = own;
 

@@ -56,11 +56,11 @@ public class ExchangeTests
         var tie = new SleepTie(Group, new Term(4), new LogIndex(99));
 
         a.Transport.SendHeartbeat(b.Node, new SleepDigest(3, 0xFEDCBA9876543210));
-        a.Transport.SendSleep(b.Node, SleepStep.Offer, tie);
+        a.Transport.SendSleep(b.Node, QuiesceStep.Offer, tie);
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length > 0 && b.Steps.Length > 0, "heartbeat and step");
 
         Assert.Equal((a.Node, a.Options.Incarnation, new SleepDigest(3, 0xFEDCBA9876543210)), b.Heartbeats[0]);
-        Assert.Equal((a.Node, a.Options.Incarnation, SleepStep.Offer, tie), b.Steps[0]);
+        Assert.Equal((a.Node, a.Options.Incarnation, QuiesceStep.Offer, tie), b.Steps[0]);
     }
 
     [Fact]

@@ -53,7 +53,7 @@ internal sealed class Broker : IDisposable
         RetentionInterval = TimeSpan.FromDays(10_000),
         TickInterval = TimeSpan.FromMinutes(1),
         ElectionTimeout = TimeSpan.FromMinutes(12),
-        CareInterval = TimeSpan.FromMinutes(1),
+        MaintenanceInterval = TimeSpan.FromMinutes(1),
     };
 
     internal FakeTimeProvider Time { get; } = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));

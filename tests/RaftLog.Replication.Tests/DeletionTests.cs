@@ -113,7 +113,7 @@ public sealed class DeletionTests
             Assert.Equal((left, left, left), (Folders(disk), run.Host.LeavingCount, run.Host.ListReplicas().Count()));
 
             disk.HealFaults();
-            run.Time.Advance(new ReplicationOptions().CareInterval);
+            run.Time.Advance(new ReplicationOptions().MaintenanceInterval);
             run.Io.RunAll();
             Assert.Equal((0, 0), (Folders(disk), run.Host.LeavingCount));
             Assert.Empty(run.Host.ListReplicas());

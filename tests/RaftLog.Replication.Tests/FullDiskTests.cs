@@ -64,7 +64,7 @@ public sealed class FullDiskTests
         _disk.HealFaults();
         _disk.CapacityBytes = _disk.UsedBytes + BatchBytes;
 
-        await broker.Host.CareNowAsync();
+        await broker.Host.RunMaintenanceAsync();
         broker.Flushes.FlushAll();
 
         Assert.Equal((PartitionHealth.Healthy, DiskFailure.Full), (partition.Status.Health, partition.StorageShortage));
@@ -75,7 +75,7 @@ public sealed class FullDiskTests
     {
         using var broker = new Broker(_disk);
         var partition = broker.Open();
-        await broker.Host.CareNowAsync();
+        await broker.Host.RunMaintenanceAsync();
 
         ProduceUntilRejected(broker, partition);
 
@@ -99,7 +99,7 @@ public sealed class FullDiskTests
     {
         var partition = broker.Open(new PartitionSettings { RetentionMs = 1000 });
         broker.Reserve.TargetBytes = ReserveBytes;
-        await broker.Host.CareNowAsync();
+        await broker.Host.RunMaintenanceAsync();
         for (var i = 0; i < 10; i++) Assert.Equal(ProduceStatus.Ok, Produce(broker, partition));
         _disk.CapacityBytes = _disk.UsedBytes;
         Produce(broker, partition, lastBatchBytes);
@@ -114,7 +114,7 @@ public sealed class FullDiskTests
 
         Assert.True(trim.IsCompleted);
         Assert.Equal(ReadStatus.Ok, (await trim).Status);
-        await broker.Host.CareNowAsync();
+        await broker.Host.RunMaintenanceAsync();
         Assert.True(_disk.GetSpace().Free > 5 * BatchBytes, $"{_disk.GetSpace().Free} bytes are free");
         Assert.Equal(ProduceStatus.Ok, Produce(broker, partition));
     }

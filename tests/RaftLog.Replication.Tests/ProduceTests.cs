@@ -225,7 +225,7 @@ public class ProduceTests
         partition.Produce(broker.Batch(valueBytes: 4 << 20), AckLevel.Quorum, answers, 0);
         broker.Flushes.FlushAll();
         disk.CapacityBytes = disk.UsedBytes + (100 << 10);
-        broker.Time.Advance(new ReplicationOptions().CareInterval);
+        broker.Time.Advance(new ReplicationOptions().MaintenanceInterval);
         Assert.False(broker.Host.AcceptsProduces);
 
         partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 1);

@@ -78,7 +78,7 @@ public class ProducerTableTests
 
         Assert.Equal(bytes.Length, table.ReadFrom(bytes));
         Assert.Equal(ProducerCheck.Duplicate, table.Check(7, 2, 3, 2, 500, out var original));
-        Assert.Equal(new RememberedBatch(3, 4, new Offset(20), new LogIndex(30), new Term(5), -1), original);
+        Assert.Equal(new BatchMetadata(3, 4, new Offset(20), new LogIndex(30), new Term(5), -1), original);
     }
 
     [Fact]

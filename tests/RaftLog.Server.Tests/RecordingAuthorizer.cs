@@ -19,7 +19,7 @@ internal sealed class RecordingAuthorizer : IAuthorizer
 
     public bool HasRules => true;
 
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnRefusal onRefusal = OnRefusal.Fail)
+    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
     {
         var check = new AccessCheck(operation, resource);
         Checks.Add((context.Api, check));

@@ -45,7 +45,7 @@ internal sealed record TestBrokerOptions
     public Dictionary<string, string> Configs { get; init; } = [];
 
     /// <summary>How clients log in; null when nobody has to.</summary>
-    public LoginRules? Logins { get; init; }
+    public SaslListenerSettings? Logins { get; init; }
 
     /// <summary>Bytes of recent batches that are read from memory.</summary>
     public long TailCacheBytes { get; init; } = 32 << 20;
@@ -77,7 +77,7 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
     private readonly ReplicationHost _host;
     private readonly HashSet<RaftGroupId> _hidden = [];
     private readonly PartitionSettings _partitionSettings;
-    private readonly LoginRules? _logins;
+    private readonly SaslListenerSettings? _logins;
     private WebApplication? _server;
 
     private TestBroker(TestBrokerOptions options)
@@ -137,7 +137,7 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
         var table = options.Apis is null ? ServedApis.Build(Handlers) : new ApiTable(options.Apis(Handlers));
         Connections = new ConnectionServices(options.Connections, table, Metrics, Payloads, Handlers.Quotas, options.ConnectionTime, NullLogger.Instance)
         {
-            Logins = new LoginServices(new UserDirectory(() => Cluster.Image, (Administrator, AdministratorPassword)), options.ConnectionTime, NullLogger.Instance),
+            Logins = new AuthenticationServices(new UserDirectory(() => Cluster.Image, (Administrator, AdministratorPassword)), options.ConnectionTime, NullLogger.Instance),
         };
         _logins = options.Logins;
     }

@@ -87,14 +87,14 @@ internal sealed class TestClusterMetadata : IClusterMetadata
         return Decide(decide);
     }
 
-    public async Task<ControllerAnswer> CallControllerAsync(
+    public async Task<ControllerResponse> CallControllerAsync(
         PeerCallKind kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         if (Unavailable != ErrorCode.None || RemoteController is not { } controller)
             throw new MetadataUnavailableException(Unavailable != ErrorCode.None ? Unavailable : ErrorCode.NotController);
         var self = new PeerIdentity(SelfId, Guid.Empty, Guid.Empty, ClusterId);
         if (LosesFirstAnswers) await controller(self, request, cancellationToken);
-        return new ControllerAnswer(await controller(self, request, cancellationToken), LosesFirstAnswers);
+        return new ControllerResponse(await controller(self, request, cancellationToken), LosesFirstAnswers);
     }
 
     public Task LedAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan patience) => Task.CompletedTask;

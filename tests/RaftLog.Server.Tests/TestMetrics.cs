@@ -12,7 +12,7 @@ internal sealed class TestMetrics : IRequestMetrics
 
     internal ConcurrentQueue<(ApiKey Api, ErrorCode Error)> Answered { get; } = new();
 
-    internal ConcurrentQueue<ConnectionEnd> Ends { get; } = new();
+    internal ConcurrentQueue<ConnectionCloseReason> Ends { get; } = new();
 
     internal ConcurrentQueue<string> Refusals { get; } = new();
 
@@ -44,7 +44,7 @@ internal sealed class TestMetrics : IRequestMetrics
 
     public void ConnectionRefused(string listener, string limit) => Note(() => Refusals.Enqueue(limit));
 
-    public void ConnectionClosed(string listener, ConnectionEnd end) => Note(() => Ends.Enqueue(end));
+    public void ConnectionClosed(string listener, ConnectionCloseReason end) => Note(() => Ends.Enqueue(end));
 
     public void SoftwareSeen(string name, string version) => Note(() => Software.Enqueue((name, version)));
 

@@ -19,7 +19,7 @@ internal static class BrokerSettings
         DrainRoundsMax = int.MaxValue,
         TickInterval = TimeSpan.FromMilliseconds(TickMs),
         FreeDiskBytesMin = 0,
-        CareInterval = TimeSpan.FromSeconds(2),
+        MaintenanceInterval = TimeSpan.FromSeconds(2),
         SleepAfter = TimeSpan.FromMilliseconds(swarm.SleepAfterMs),
         StateIntervalBytes = swarm.StateIntervalBytes,
 

@@ -91,7 +91,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     /// <summary>In memory mode a power cut may take from all copies what a witness still knows of; once they have a leader, it begins anew.</summary>
     private bool IsOvertaken(RaftReplica group, int at)
     {
-        if (!MayLoseEntries(at) || group.Store.Damage is not { Kind: DamageKind.Overtaken }) return false;
+        if (!MayLoseEntries(at) || group.Store.Damage is not { Kind: CorruptionKind.Overtaken }) return false;
         world.Statistics.Sometimes("witness overtaken");
         return true;
     }
@@ -100,7 +100,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     {
         var group = partition.Replica;
         Compaction?.FollowOrigin(node, at, swarm.MemoryGroups[at]);
-        if (group.Care.Damage is { Kind: DamageKind.MissingStart } && !node.IsDamageExpected[at] && MayHaveLostTrim(node, at)) node.ExpectRefill(at);
+        if (group.Corruption.Damage is { Kind: CorruptionKind.MissingStart } && !node.IsDamageExpected[at] && MayHaveLostTrim(node, at)) node.ExpectRefill(at);
         if (group.Health != PartitionHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health)) throw new ViolationException("NoReplicaFails", $"node {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}");
         if (group.Health > PartitionHealth.Failed) return;
         if (group.Health == PartitionHealth.Healthy && _full.Remove((node.Id, at))) world.Statistics.Sometimes("room again");

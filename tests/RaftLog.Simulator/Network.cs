@@ -196,7 +196,7 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
             network.SendBare(node, to, counts: false, peer => peer.Host?.HeartbeatReceived(new NodeId(node.Id), incarnation, digest));
         }
 
-        public void SendSleep(NodeId to, SleepStep step, in SleepTie tie)
+        public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie)
         {
             var (incarnation, agreed) = (node.IncarnationId, tie);
             network.SendBare(node, to, counts: true, peer => peer.Host?.SleepReceived(new NodeId(node.Id), incarnation, step, agreed));

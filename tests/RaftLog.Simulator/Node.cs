@@ -520,9 +520,9 @@ internal sealed class Node
     }
 
     /// <summary>As the broker does: replicas are suspect on record before this start is counted, and before any of them is opened.</summary>
-    private DirectoryAge DistrustACopy(ReplicationHost host, StateJournal journal)
+    private DirectoryGeneration DistrustACopy(ReplicationHost host, StateJournal journal)
     {
-        var age = DirectoryAge.Load(Disk);
+        var age = DirectoryGeneration.Load(Disk);
         host.Doubt.IsForgetful = age.IsForgetful;
         if (age.Doubt is not null)
         {

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Acls;
 /// <summary><c>raftlog acl add</c></summary>
 internal sealed class AclAdd : Verb
 {
-    private readonly AclWords _words = new();
+    private readonly AclCommandOptions _words = new();
 
     public AclAdd()
         : base(
@@ -29,8 +29,8 @@ internal sealed class AclAdd : Verb
         }
 
         var admin = (await run.ConnectAsync()).Admin;
-        var what = Wording.Count(rules.Count, "rule");
-        var change = new Change($"add {what}", $"Added {what}.", new Row { { "rules", Cell.Table(rules.Select(AclWords.RowOf)) } }, () => admin.CreateAclsAsync(rules, run.Token));
+        var what = DisplayFormat.Count(rules.Count, "rule");
+        var change = new Change($"add {what}", $"Added {what}.", new Row { { "rules", Cell.Table(rules.Select(AclCommandOptions.RowOf)) } }, () => admin.CreateAclsAsync(rules, run.Token));
 
         // Ask for confirmation: a deny ACL blocks running clients immediately.
         await (rules[0].Permission == AclPermission.Deny ? run.ConfirmAndApplyAsync("AclAdd", change) : run.ApplyAsync("AclAdd", change));

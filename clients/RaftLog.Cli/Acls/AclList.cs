@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Acls;
 /// <summary><c>raftlog acl list</c></summary>
 internal sealed class AclList : Verb
 {
-    private readonly AclWords _words = new();
+    private readonly AclCommandOptions _words = new();
 
     public AclList()
         : base(
@@ -20,6 +20,6 @@ internal sealed class AclList : Verb
     {
         var applies = _words.Applying(run);
         var rules = await (await run.ConnectAsync()).Admin.ListAclsAsync(ct: run.Token).Where(applies).ToListAsync(run.Token);
-        run.Output.List("AclList", rules.Select(AclWords.RowOf), "There are no such rules. To make some: raftlog acl add --help");
+        run.Output.List("AclList", rules.Select(AclCommandOptions.RowOf), "There are no such rules. To make some: raftlog acl add --help");
     }
 }

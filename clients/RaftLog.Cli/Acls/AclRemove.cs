@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Acls;
 /// <summary><c>raftlog acl remove</c></summary>
 internal sealed class AclRemove : Verb
 {
-    private readonly AclWords _words = new();
+    private readonly AclCommandOptions _words = new();
 
     public AclRemove()
         : base(
@@ -24,8 +24,8 @@ internal sealed class AclRemove : Verb
             throw new CliException(ExitCode.NotFound, "Nothing was removed.", "No rule has exactly these names, this pattern and this permission.", "raftlog acl list");
 
         // Use one exact filter per ACL, so that only the displayed ACLs are deleted.
-        var what = Wording.Count(rules.Count, "rule");
+        var what = DisplayFormat.Count(rules.Count, "rule");
         await run.ConfirmAndApplyAsync("AclRemove", new Change(
-            $"remove {what}", $"Removed {what}.", new Row { { "rules", Cell.Table(rules.Select(AclWords.RowOf)) } }, () => admin.DeleteAclsAsync([.. rules.Select(AclFilter.Of)], run.Token)));
+            $"remove {what}", $"Removed {what}.", new Row { { "rules", Cell.Table(rules.Select(AclCommandOptions.RowOf)) } }, () => admin.DeleteAclsAsync([.. rules.Select(AclFilter.Of)], run.Token)));
     }
 }

@@ -17,8 +17,8 @@ internal sealed class BenchConsume : Verb
     {
         var (client, limit) = (await run.ConnectAsync(), run.Get(_records));
         await client.Admin.DescribeTopicAsync(run.Get(_topic), run.Token);
-        await using var reader = Glance.ReaderOf(client, run.Get(_topic));
-        var tally = new Tally(run.Terminal);
+        await using var reader = SizeAndTimeDeserializer.ReaderOf(client, run.Get(_topic));
+        var tally = new BenchStatistics(run.Terminal);
         await foreach (var record in reader.ReadAsync(Position.Earliest, Position.End, run.Token))
         {
             if (tally.Count(record.Key.Bytes + record.Value.Bytes, since: null) == limit) break;

@@ -12,12 +12,12 @@ internal sealed class BenchProduce() : WritingBench(
 {
     protected override string Kind => "BenchProduce";
 
-    protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, Load load)
+    protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, BenchWorkload load)
     {
         // Acknowledgements are ordered only within a partition. The producer's buffer limit bounds these queues.
         var lines = Enumerable.Range(0, load.Partitions).Select(static _ => Channel.CreateUnbounded<(Delivery, long)>(new() { SingleReader = true, SingleWriter = true })).ToList();
-        var tally = new Tally(run.Terminal);
-        await Together.RunAsync([WriteAsync, .. lines.Select(line => (Func<CancellationToken, Task>)(ct => WatchAsync(line.Reader, ct)))], run.Token);
+        var tally = new BenchStatistics(run.Terminal);
+        await ConcurrentLoops.RunAsync([WriteAsync, .. lines.Select(line => (Func<CancellationToken, Task>)(ct => WatchAsync(line.Reader, ct)))], run.Token);
         return tally.ToRow();
 
         async Task WriteAsync(CancellationToken ct)

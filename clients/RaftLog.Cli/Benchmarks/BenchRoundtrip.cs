@@ -10,12 +10,12 @@ internal sealed class BenchRoundtrip() : WritingBench(
 {
     protected override string Kind => "BenchRoundtrip";
 
-    protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, Load load)
+    protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, BenchWorkload load)
     {
-        await using var reader = Glance.ReaderOf(client, load.Topic);
+        await using var reader = SizeAndTimeDeserializer.ReaderOf(client, load.Topic);
         var warm = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Row? result = null;
-        await Together.RunAsync([WriteAsync, ReadAsync], run.Token);
+        await ConcurrentLoops.RunAsync([WriteAsync, ReadAsync], run.Token);
         return result!; // set by ReadAsync after the last record
 
         async Task WriteAsync(CancellationToken ct)
@@ -26,14 +26,14 @@ internal sealed class BenchRoundtrip() : WritingBench(
 
         async Task ReadAsync(CancellationToken ct)
         {
-            Tally? tally = null;
+            BenchStatistics? tally = null;
             var cold = load.Partitions;
             await foreach (var record in reader.ReadAsync(Position.Earliest, until: null, ct))
             {
                 if (tally is null)
                 {
                     if (--cold > 0) continue;
-                    tally = new Tally(run.Terminal);
+                    tally = new BenchStatistics(run.Terminal);
                     warm.SetResult();
                 }
                 else if (tally.Count(record.Value.Bytes, record.Value.Due) == load.Records)

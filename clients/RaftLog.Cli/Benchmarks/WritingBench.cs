@@ -27,7 +27,7 @@ internal abstract class WritingBench : Verb
         : base(name, $"{description}\nIt writes into a topic of its own, {TopicPrefix}*, and deletes that at the end.", examples)
     {
         _defaults = defaults;
-        _records = Values.Number("--records", $"How many; {Wording.Count(defaults.Records, "record")} by default.", 1, int.MaxValue, "-n");
+        _records = Values.Number("--records", $"How many; {DisplayFormat.Count(defaults.Records, "record")} by default.", 1, int.MaxValue, "-n");
         _rate = Values.Number("--rate", $"Records per second; by default {(defaults.PerSecond is { } rate ? $"{rate}" : "as many as the cluster takes")}.", 1);
         foreach (var option in (Option[])[_records, _rate, _size, _partitions, _replicas, _configs]) Add(option);
     }
@@ -38,8 +38,8 @@ internal abstract class WritingBench : Verb
     internal sealed override async Task RunAsync(Invocation run)
     {
         var size = run.Get(_size) ?? RecordBytesDefault;
-        if (size is < Load.RecordBytesMin or > RecordBytesMax) throw run.WrongUse($"--size must be from {Load.RecordBytesMin} bytes to {Wording.Bytes(RecordBytesMax)}.");
-        var load = new Load(
+        if (size is < BenchWorkload.RecordBytesMin or > RecordBytesMax) throw run.WrongUse($"--size must be from {BenchWorkload.RecordBytesMin} bytes to {DisplayFormat.Bytes(RecordBytesMax)}.");
+        var load = new BenchWorkload(
             TopicPrefix + RandomNumberGenerator.GetHexString(8, lowercase: true),
             run.Get(_partitions) ?? PartitionsDefault,
             run.Get(_records) ?? _defaults.Records,
@@ -47,7 +47,7 @@ internal abstract class WritingBench : Verb
             run.Get(_rate) ?? _defaults.PerSecond);
         var topic = new NewTopic(load.Topic) { Partitions = load.Partitions, ReplicationFactor = (short?)run.Get(_replicas), Config = TopicConfigs.Once(run, run.Get(_configs)) };
         var client = await run.ConnectAsync();
-        var plan = $"{Wording.Count(load.Records, "record")}, {Wording.Bytes(load.Records * size)} in all, to the new topic {load.Topic}";
+        var plan = $"{DisplayFormat.Count(load.Records, "record")}, {DisplayFormat.Bytes(load.Records * size)} in all, to the new topic {load.Topic}";
         if (run.IsDryRun)
         {
             run.Output.Sentence(Kind, new Row { { "records", load.Records }, { "sizeBytes", Cell.Bytes(load.Records * size) }, { "status", "planned" } }, $"Would write {plan}.");
@@ -76,7 +76,7 @@ internal abstract class WritingBench : Verb
     }
 
     /// <summary>Runs the workload. Each partition of the topic already holds one warm-up record.</summary>
-    protected abstract Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, Load load);
+    protected abstract Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, BenchWorkload load);
 
     /// <summary>Deletes the topic, even after Ctrl-C.</summary>
     private static async Task DeleteAsync(Invocation run, AdminClient admin, string topic)

@@ -21,7 +21,7 @@ internal sealed class BrokerRun : Verb
             return;
         }
 
-        run.ExitCode = (ExitCode)await run.Surroundings.RunBroker(_sources.ArgumentsOf(run), run.Token);
+        run.ExitCode = (ExitCode)await run.CliEnvironment.RunBroker(_sources.ArgumentsOf(run), run.Token);
         if (!run.IsInterrupted) run.Token.ThrowIfCancellationRequested();
     }
 }

@@ -29,18 +29,18 @@ internal sealed class ConfigSources
 
     internal static CliException Refusal(BrokerConfiguration configuration) => new(
         ExitCode.WrongUse,
-        $"The configuration has {Wording.Count(configuration.Errors.Count, "mistake")}.",
+        $"The configuration has {DisplayFormat.Count(configuration.Errors.Count, "mistake")}.",
         (configuration.Errors.Count > 1 ? "The first: " : "") + configuration.Errors[0],
         "See all keys with their defaults: raftlog broker config show --all");
 
     /// <summary>Returns the configuration file to load, or null if there is none.</summary>
     internal string? FileOf(Invocation run)
     {
-        var file = run.Get(_file) ?? (File.Exists(run.Surroundings.FullPath(BrokerConfiguration.DefaultFileName)) ? BrokerConfiguration.DefaultFileName : null);
-        return file is null || run.Surroundings.Folder == Environment.CurrentDirectory ? file : run.Surroundings.FullPath(file);
+        var file = run.Get(_file) ?? (File.Exists(run.CliEnvironment.FullPath(BrokerConfiguration.DefaultFileName)) ? BrokerConfiguration.DefaultFileName : null);
+        return file is null || run.CliEnvironment.Folder == Environment.CurrentDirectory ? file : run.CliEnvironment.FullPath(file);
     }
 
-    internal BrokerConfiguration Load(Invocation run) => BrokerConfiguration.Load(FileOf(run), run.Surroundings.Variables, run.Get(_settings), new KafkaConfigRules());
+    internal BrokerConfiguration Load(Invocation run) => BrokerConfiguration.Load(FileOf(run), run.CliEnvironment.Variables, run.Get(_settings), new KafkaConfigRules());
 
     /// <summary>Converts the options to raftlog-broker arguments.</summary>
     internal string[] ArgumentsOf(Invocation run) =>

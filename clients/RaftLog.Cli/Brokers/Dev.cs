@@ -36,13 +36,13 @@ internal sealed class Dev : Verb
     internal override async Task RunAsync(Invocation run)
     {
         if (run.Get(_ephemeral) && run.Has(_dataDir)) throw run.WrongUse("--ephemeral keeps no data, so it takes no --data-dir.");
-        var folder = run.Get(_ephemeral) ? null : new DevFolder(run.Surroundings.FullPath(run.Get(_dataDir) ?? ".raftlog"));
+        var folder = run.Get(_ephemeral) ? null : new DevFolder(run.CliEnvironment.FullPath(run.Get(_dataDir) ?? ".raftlog"));
         var nodes = folder?.NodesFor(run.Get(_nodes)) ?? run.Get(_nodes) ?? 1;
         var ports = new DevPorts(_port.Name, "Kafka clients", run.Get(_port) ?? DefaultPort, nodes);
         var adminPorts = new DevPorts(_adminPort.Name, "the console", run.Get(_adminPort) ?? DefaultAdminPort, nodes);
         if (ports.Overlaps(adminPorts)) throw run.WrongUse($"--port {ports.First} and --admin-port {adminPorts.First} have to be at least {nodes} apart: each broker takes one of either.");
         var options = new DevOptions(nodes, ports, adminPorts, folder).Read(run, run.Get(_settings));
-        var what = $"{Wording.Count(nodes, "broker")}, data in {folder?.Location ?? "memory"}";
+        var what = $"{DisplayFormat.Count(nodes, "broker")}, data in {folder?.Location ?? "memory"}";
         if (run.IsDryRun)
         {
             run.Output.Sentence("DevCluster", new Row { { "brokers", nodes }, { "dataDir", folder?.Location }, { "status", "planned" } }, $"Would run {what}.");

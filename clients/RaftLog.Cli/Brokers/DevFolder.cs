@@ -18,7 +18,7 @@ internal sealed class DevFolder(string location)
         if (present == 0) return asked ?? 1;
         return asked is null || asked == present ? present : throw new CliException(
             ExitCode.Conflict,
-            $"Cannot run {Wording.Count(asked.Value, "broker")} here.",
+            $"Cannot run {DisplayFormat.Count(asked.Value, "broker")} here.",
             $"{location} has the data of {present}.",
             "Leave --nodes out, use --data-dir or --ephemeral, or delete that folder.");
     }

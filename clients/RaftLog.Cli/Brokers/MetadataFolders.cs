@@ -46,10 +46,10 @@ internal static class MetadataFolders
         { "lastChange", copy.LastChange },
         { "voters", Cell.List(copy.Voters) },
         { "topicCount", copy.Image.TopicsById.Count },
-        { "clusterId", copy.ClusterId, Shown.Wide },
-        { "brokers", Cell.List(copy.Image.Brokers.Keys), Shown.Wide },
-        { "topics", Cell.List(copy.Image.TopicsByName.Keys), Shown.Wide },
-        { "problem", copy.Problem, Shown.Wide },
+        { "clusterId", copy.ClusterId, ColumnVisibility.Wide },
+        { "brokers", Cell.List(copy.Image.Brokers.Keys), ColumnVisibility.Wide },
+        { "topics", Cell.List(copy.Image.TopicsByName.Keys), ColumnVisibility.Wide },
+        { "problem", copy.Problem, ColumnVisibility.Wide },
     };
 
     /// <summary>The partitions that have a folder in one of the data directories <paramref name="folders"/>, and that <paramref name="copy"/> does not list.</summary>

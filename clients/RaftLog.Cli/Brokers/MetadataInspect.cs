@@ -16,7 +16,7 @@ internal sealed class MetadataInspect : Verb
 
     internal override Task RunAsync(Invocation run)
     {
-        List<string> folders = [.. run.Get(_folders).Select(run.Surroundings.FullPath).Distinct()];
+        List<string> folders = [.. run.Get(_folders).Select(run.CliEnvironment.FullPath).Distinct()];
         List<MetadataCopy> copies = [.. MetadataCopy.BestFirst(folders.Select(MetadataFolders.Inspect))];
         if (copies.Where(static copy => copy.ClusterId is not null).DistinctBy(static copy => copy.ClusterId).ToList() is [var one, var other, ..])
         {
@@ -35,7 +35,7 @@ internal sealed class MetadataInspect : Verb
         {
             var row = MetadataFolders.RowOf(copy);
             var unknown = copy.IsUsable ? MetadataFolders.UnknownPartitions(copy, folders) : [];
-            row.Add("unknownPartitions", Cell.List(unknown).Reading(unknown.Count > 3 && !run.Output.IsWide ? Wording.Count(unknown.Count, "partition") : Cell.List(unknown).Text));
+            row.Add("unknownPartitions", Cell.List(unknown).Reading(unknown.Count > 3 && !run.Output.IsWide ? DisplayFormat.Count(unknown.Count, "partition") : Cell.List(unknown).Text));
             return row;
         }
     }

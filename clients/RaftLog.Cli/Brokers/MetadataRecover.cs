@@ -18,7 +18,7 @@ internal sealed class MetadataRecover : Verb
 
     internal override Task RunAsync(Invocation run)
     {
-        var folder = run.Surroundings.FullPath(run.Get(_folder));
+        var folder = run.CliEnvironment.FullPath(run.Get(_folder));
         var copy = MetadataFolders.Inspect(folder);
         if (!copy.IsUsable)
         {
@@ -47,8 +47,8 @@ internal sealed class MetadataRecover : Verb
 
     private static IEnumerable<string> Risks(MetadataCopy copy, List<string> unknown)
     {
-        var since = copy.LastChange is { } time ? $"after {Wording.Time(time)}" : $"after index {copy.LastIndex}";
-        yield return $"This copy lists {Wording.Count(copy.Image.TopicsById.Count, "topic")} and {Wording.Count(copy.Image.Brokers.Count, "broker")}. Its voters are {string.Join(", ", copy.Voters)}.";
+        var since = copy.LastChange is { } time ? $"after {DisplayFormat.Time(time)}" : $"after index {copy.LastIndex}";
+        yield return $"This copy lists {DisplayFormat.Count(copy.Image.TopicsById.Count, "topic")} and {DisplayFormat.Count(copy.Image.Brokers.Count, "broker")}. Its voters are {string.Join(", ", copy.Voters)}.";
         yield return $"Changes {since} are lost: topics, partitions, reassignments, configs, quotas, users and ACLs. Deleted users and ACLs come back. No records are deleted.";
         if (unknown.Count > 0) yield return $"These partitions are on this disk but not in its metadata, and will not be served: {string.Join(", ", unknown)}.";
         if (copy.State == MetadataCopyState.Refilling) yield return "This copy was still being refilled, and may be much older than the other brokers' copies.";

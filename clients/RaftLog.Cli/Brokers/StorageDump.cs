@@ -33,7 +33,7 @@ internal sealed class StorageDump : Verb
 
     internal override Task RunAsync(Invocation run)
     {
-        var folder = run.Surroundings.FullPath(run.Get(_folder));
+        var folder = run.CliEnvironment.FullPath(run.Get(_folder));
         var directory = new DirectoryInspection(StorageFolders.OpenDataDirectory(folder));
         var log = Find(directory.Logs, run.Get(_log), folder);
         if (StorageFolders.IsInUse(folder)) run.Terminal.Note("A broker runs there: what it writes and deletes meanwhile may look like damage.");

@@ -39,7 +39,7 @@ internal static class StorageFolders
         List<Finding> damage = [.. findings.Where(static finding => finding.IsDamage)];
         return new CliException(
             ExitCode.Failed,
-            $"{folder} is damaged in {Wording.Count(damage.Count, "place")}.",
+            $"{folder} is damaged in {DisplayFormat.Count(damage.Count, "place")}.",
             $"{damage[0]}",
             "Keep a copy. A broker mends a damaged log from the other replicas; without any, see docs/operating/corruption.md.");
     }

@@ -16,7 +16,7 @@ internal sealed class StorageVerify : Verb
 
     internal override Task RunAsync(Invocation run)
     {
-        var folder = run.Surroundings.FullPath(run.Get(_folder));
+        var folder = run.CliEnvironment.FullPath(run.Get(_folder));
         var directory = new DirectoryInspection(StorageFolders.OpenDataDirectory(folder));
         if (StorageFolders.IsInUse(folder))
             throw new CliException(ExitCode.Conflict, $"{folder} cannot be verified now.", "A broker runs there, and what it writes and deletes would look like damage.", "Stop it first, or verify a copy.");
@@ -27,7 +27,7 @@ internal sealed class StorageVerify : Verb
             logs.Add(directory.Inspect(name, visit: (_, _) =>
             {
                 run.Token.ThrowIfCancellationRequested();
-                run.Terminal.Progress(() => $"{logs.Count} of {Wording.Count(directory.Logs.Count, "log")} read");
+                run.Terminal.Progress(() => $"{logs.Count} of {DisplayFormat.Count(directory.Logs.Count, "log")} read");
                 return true;
             }));
         }
@@ -41,7 +41,7 @@ internal sealed class StorageVerify : Verb
             { "entries", logs.Sum(static log => log.Entries) },
             { "sizeBytes", Cell.Bytes(logs.Sum(static log => log.Bytes)) },
             { "logCount", logs.Count },
-            { "logs", Cell.Table(logs.Select(RowOf)), Shown.Wide },
+            { "logs", Cell.Table(logs.Select(RowOf)), ColumnVisibility.Wide },
             { "findings", Cell.Table(findings.Select(RowOf)) },
         });
         return damaged == 0 ? Task.CompletedTask : throw StorageFolders.Damaged(folder, findings);

@@ -14,14 +14,14 @@ internal sealed class ClusterHealth : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var admin = (await run.ConnectAsync()).Admin;
-        var diagnosis = new Diagnosis(await ClusterSurvey.TakeAsync(admin, run.Token));
+        var diagnosis = new Diagnosis(await ClusterStateSnapshot.TakeAsync(admin, run.Token));
         try
         {
             while (run.Get(_wait) && diagnosis.Findings is [var worst, ..])
             {
                 run.Terminal.Progress(() => $"Waiting: {worst.Code}");
                 await Task.Delay(LookInterval, run.Token);
-                diagnosis = new Diagnosis(await ClusterSurvey.TakeAsync(admin, run.Token));
+                diagnosis = new Diagnosis(await ClusterStateSnapshot.TakeAsync(admin, run.Token));
             }
         }
         finally

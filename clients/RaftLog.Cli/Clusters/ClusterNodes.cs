@@ -4,5 +4,5 @@ namespace RaftLog.Cli.Clusters;
 internal sealed class ClusterNodes() : Verb("nodes", "List the brokers with their votes, partitions and disks.", "raftlog cluster nodes", "raftlog cluster nodes -o wide")
 {
     internal override async Task RunAsync(Invocation run) =>
-        run.Output.List("NodeList", ClusterRows.Nodes(await ClusterSurvey.TakeAsync((await run.ConnectAsync()).Admin, run.Token)), "No broker has registered yet.");
+        run.Output.List("NodeList", ClusterRows.Nodes(await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token)), "No broker has registered yet.");
 }

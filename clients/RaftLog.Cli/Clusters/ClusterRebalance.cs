@@ -26,7 +26,7 @@ internal sealed class ClusterRebalance : Verb
         if (replicas is not null && run.Get(_leadersOnly)) throw run.WrongUse("--replicas does not go with --leaders-only.");
         var admin = (await run.ConnectAsync()).Admin;
         foreach (var topic in topics) await admin.DescribeTopicAsync(topic, run.Token);
-        var survey = await ClusterSurvey.TakeAsync(admin, run.Token);
+        var survey = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
         survey.RequireLeader();
 
         // With a broker down, the plan could remove live replicas and rely on offline ones.
@@ -38,7 +38,7 @@ internal sealed class ClusterRebalance : Verb
         if (replicas is { } count) placement.Resize(count);
         if (!run.Get(_leadersOnly)) placement.EvenOutReplicas();
         placement.EvenOutLeaders();
-        var relocation = new Relocation(survey, placement.Moves);
+        var relocation = new ReassignmentRunner(survey, placement.Moves);
 
         var planned = relocation.Planned;
         var moving = partitions.Select(static p => p.Name).Where(name => survey.Moves?.ContainsKey(name) == true).ToList();
@@ -51,10 +51,10 @@ internal sealed class ClusterRebalance : Verb
             return;
         }
 
-        var leaders = Wording.Count(misled.Count, "leader");
+        var leaders = DisplayFormat.Count(misled.Count, "leader");
         await run.ConfirmAndApplyAsync("ClusterRebalance", new Change(
             $"move {relocation.Summary}, and change {leaders}",
-            $"Moved {Wording.Count(planned.Keys.Union(moving).Count(), "partition")}, and changed {leaders}.",
+            $"Moved {DisplayFormat.Count(planned.Keys.Union(moving).Count(), "partition")}, and changed {leaders}.",
             row,
             async () =>
             {

@@ -7,7 +7,7 @@ internal static class ClusterRows
 {
     internal static string AddressOf(BrokerDescription broker) => new BrokerAddress(broker.Host, broker.Port).ToString();
 
-    internal static Row Status(ClusterSurvey survey) => new()
+    internal static Row Status(ClusterStateSnapshot survey) => new()
     {
         { "clusterId", survey.Cluster.ClusterId },
         { "health", new Diagnosis(survey).Health },
@@ -18,7 +18,7 @@ internal static class ClusterRows
         { "brokers", Cell.Table(Nodes(survey)) },
     };
 
-    internal static IEnumerable<Row> Nodes(ClusterSurvey survey) => survey.Cluster.Brokers.Select(broker =>
+    internal static IEnumerable<Row> Nodes(ClusterStateSnapshot survey) => survey.Cluster.Brokers.Select(broker =>
     {
         var directories = survey.LogDirs.GetValueOrDefault(broker.Id);
         return new Row
@@ -31,8 +31,8 @@ internal static class ClusterRows
             { "replicas", survey.Partitions.Count(p => p.State.Replicas.Contains(broker.Id)) },
             { "sizeBytes", Cell.Bytes(directories?.Sum(static directory => directory.Replicas.Values.Sum(static replica => replica.Bytes))) },
             { "freeBytes", Cell.Bytes(directories?.Min(static directory => directory.UsableBytes)) },
-            { "rack", broker.Rack, Shown.Wide },
-            { "directories", Cell.List(directories?.Select(static directory => directory.Path) ?? []), Shown.Wide },
+            { "rack", broker.Rack, ColumnVisibility.Wide },
+            { "directories", Cell.List(directories?.Select(static directory => directory.Path) ?? []), ColumnVisibility.Wide },
         };
     });
 
@@ -49,8 +49,8 @@ internal static class ClusterRows
             { "role", role },
             { "logEndOffset", member.LogEndOffset < 0 ? null : (long?)member.LogEndOffset },
             { "lag", member.LogEndOffset < 0 ? null : (long?)Math.Max(0, end - member.LogEndOffset) },
-            { "keepsUp", Votes.KeepsUp(quorum, member) },
-            { "directoryId", member.DirectoryId, Shown.Wide },
+            { "keepsUp", VoterPlanner.KeepsUp(quorum, member) },
+            { "directoryId", member.DirectoryId, ColumnVisibility.Wide },
         };
     }
 

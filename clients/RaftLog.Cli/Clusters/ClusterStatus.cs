@@ -5,7 +5,7 @@ internal sealed class ClusterStatus() : Verb("status", "Show the cluster at a gl
 {
     internal override async Task RunAsync(Invocation run)
     {
-        var survey = await ClusterSurvey.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
+        var survey = await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
         run.Output.Item("ClusterStatus", ClusterRows.Status(survey));
         if (run.Output.IsForPeople && new Diagnosis(survey).Findings.Count > 0) run.Terminal.Note(run.Advise("To see what is wrong: raftlog cluster health"));
     }

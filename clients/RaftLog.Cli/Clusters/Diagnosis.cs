@@ -2,14 +2,14 @@ using RaftLog.Server.AdminApi;
 
 namespace RaftLog.Cli.Clusters;
 
-/// <summary>The problems found in a <see cref="ClusterSurvey"/> of a RaftLog or Apache Kafka cluster.</summary>
+/// <summary>The problems found in a <see cref="ClusterStateSnapshot"/> of a RaftLog or Apache Kafka cluster.</summary>
 /// <param name="Findings">The problems, most severe first.</param>
 internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
 {
     private const int NamesMax = 5;
     private const int FreePercentMin = 5;
 
-    internal Diagnosis(ClusterSurvey survey)
+    internal Diagnosis(ClusterStateSnapshot survey)
         : this([.. OfBrokers(survey).Concat(OfMetadata(survey)).Concat(OfPartitions(survey)).Concat(OfDisks(survey)).OrderByDescending(static f => f.IsCritical)])
     {
     }
@@ -21,18 +21,18 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
     /// <summary>Returns a copy whose suggested commands target the cluster of <paramref name="run"/>.</summary>
     internal Diagnosis For(Invocation run) => new([.. Findings.Select(finding => finding with { Advice = run.Advise(finding.Advice) })]);
 
-    private static IEnumerable<Finding> OfBrokers(ClusterSurvey survey)
+    private static IEnumerable<Finding> OfBrokers(ClusterStateSnapshot survey)
     {
         foreach (var broker in survey.Cluster.Brokers)
         {
             if (broker.IsFenced)
-                yield return new(false, "brokerDown", $"Broker {broker.Id} is down.", Troubles.ForDown(broker.Id));
+                yield return new(false, "brokerDown", $"Broker {broker.Id} is down.", DiagnosticMessages.ForDown(broker.Id));
             else if (!survey.LogDirs.ContainsKey(broker.Id))
                 yield return new(false, "brokerSilent", $"Broker {broker.Id} does not answer at {ClusterRows.AddressOf(broker)}.", "raftlog debug ping");
         }
     }
 
-    private static IEnumerable<Finding> OfMetadata(ClusterSurvey survey)
+    private static IEnumerable<Finding> OfMetadata(ClusterStateSnapshot survey)
     {
         if (survey.Quorum is not { } quorum)
         {
@@ -41,11 +41,11 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
         }
 
         var down = survey.Cluster.Brokers.Except(survey.Running).Select(static broker => broker.Id).ToHashSet();
-        foreach (var voter in quorum.Voters.Where(voter => !Votes.KeepsUp(quorum, voter) && !down.Contains(voter.Id)))
+        foreach (var voter in quorum.Voters.Where(voter => !VoterPlanner.KeepsUp(quorum, voter) && !down.Contains(voter.Id)))
             yield return new(false, "voterBehind", $"Voter {voter.Id} does not keep up with the metadata.", "raftlog cluster raft");
     }
 
-    private static IEnumerable<Finding> OfPartitions(ClusterSurvey survey)
+    private static IEnumerable<Finding> OfPartitions(ClusterStateSnapshot survey)
     {
         var leaderless = survey.Partitions.Where(static p => p.State.Leader < 0).Select(static p => p.Name).ToList();
         if (leaderless is [var first, ..])
@@ -67,20 +67,20 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
         }
     }
 
-    private static IEnumerable<Finding> OfDisks(ClusterSurvey survey)
+    private static IEnumerable<Finding> OfDisks(ClusterStateSnapshot survey)
     {
         foreach (var (broker, directory) in survey.LogDirs.OrderBy(static all => all.Key).SelectMany(static all => all.Value, static (all, one) => (all.Key, one)))
         {
             if (directory.IsOffline)
                 yield return new(true, "diskOffline", $"Broker {broker} cannot use {directory.Path}.", "Read the broker's log.");
             else if (directory is { TotalBytes: { } total, UsableBytes: { } free } && free < total / 100 * FreePercentMin)
-                yield return new(false, "diskNearlyFull", $"Broker {broker} has {Wording.Bytes(free)} of {Wording.Bytes(total)} free.", Troubles.ForLowDisk);
+                yield return new(false, "diskNearlyFull", $"Broker {broker} has {DisplayFormat.Bytes(free)} of {DisplayFormat.Bytes(total)} free.", DiagnosticMessages.ForLowDisk);
         }
     }
 
     /// <summary>The hint is conditional: without a controller, the snapshot cannot distinguish RaftLog from Apache Kafka.</summary>
-    private static string ToExplain(TopicPartition name) => $"To see why, if the brokers are RaftLog's: {Troubles.Explain(name.Topic, name.Partition)}";
+    private static string ToExplain(TopicPartition name) => $"To see why, if the brokers are RaftLog's: {DiagnosticMessages.Explain(name.Topic, name.Partition)}";
 
     private static string Name(List<TopicPartition> partitions) =>
-        string.Join(", ", partitions.Take(NamesMax)) + (partitions.Count > NamesMax ? $" and {Wording.Count(partitions.Count - NamesMax, "more partition")}" : "");
+        string.Join(", ", partitions.Take(NamesMax)) + (partitions.Count > NamesMax ? $" and {DisplayFormat.Count(partitions.Count - NamesMax, "more partition")}" : "");
 }

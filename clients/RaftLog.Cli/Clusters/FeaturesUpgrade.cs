@@ -33,7 +33,7 @@ internal sealed class FeaturesUpgrade : Verb
             return;
         }
 
-        var what = Wording.Count(raised.Count, "feature");
+        var what = DisplayFormat.Count(raised.Count, "feature");
         var rows = raised.Select(level => new Row { { "name", level.Key }, { "from", features[level.Key].Level }, { "to", level.Value } });
         await run.ConfirmAndApplyAsync("FeatureUpgrade", new Change(
             $"raise {what}, after which brokers of older releases may be refused",

@@ -19,7 +19,7 @@ internal sealed class MovesCancel : Verb
             return;
         }
 
-        var what = Wording.Count(moves.Count, "move");
+        var what = DisplayFormat.Count(moves.Count, "move");
         await run.ConfirmAndApplyAsync("MoveCancel", new Change(
             $"cancel {what}, and throw away what was copied",
             $"Cancelled {what}.",

@@ -21,7 +21,7 @@ internal sealed class MovesThrottle : Verb
         var admin = (await run.ConnectAsync()).Admin;
         long? rate = run.Get(_rate) is > 0 and var given ? given : null;
         var brokers = (await admin.DescribeClusterAsync(run.Token)).Brokers;
-        var words = rate is { } bytes ? $"{Wording.Bytes(bytes)} a second" : "its default";
+        var words = rate is { } bytes ? $"{DisplayFormat.Bytes(bytes)} a second" : "its default";
         await run.ApplyAsync("MoveThrottle", new Change(
             $"set the throttle of moves to {words}",
             $"The throttle of moves is {words}.",

@@ -6,14 +6,14 @@ internal sealed class NodeDrain() : NodeVerb(
     "Move all replicas and the vote off a broker that is to leave, and wait for that.\nThe broker may be down. One that is only restarted needs no draining.",
     "raftlog cluster node drain 4")
 {
-    protected override async Task RunAsync(Invocation run, AdminClient admin, ClusterSurvey survey, BrokerDescription broker)
+    protected override async Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot survey, BrokerDescription broker)
     {
         var id = broker.Id;
-        var vote = await Votes.PlanAsync(admin, survey, id, run.Token);
+        var vote = await VoterPlanner.PlanAsync(admin, survey, id, run.Token);
         survey.RequireAllTopics();
         var placement = new Placement(survey.Running, survey.Partitions.Select(p => (p.Name, survey.HomeOf(p.Name, p.State))));
         placement.Empty(id);
-        var relocation = new Relocation(survey, placement.Moves);
+        var relocation = new ReassignmentRunner(survey, placement.Moves);
         var leaving = survey.Partitions.Where(p => p.State.Replicas.Contains(id)).Select(static p => p.Name).ToList();
 
         // A new broker is indistinguishable from one that was just drained.
@@ -29,7 +29,7 @@ internal sealed class NodeDrain() : NodeVerb(
                 await relocation.RunAsync(run, admin, leaving);
 
                 // Plan again: the reassignments may have taken hours, and the voters may have changed.
-                if (vote is not null && Votes.Plan(await ClusterSurvey.TakeAsync(admin, run.Token), id) is { } now) await now.RunAsync(admin, run.Token);
+                if (vote is not null && VoterPlanner.Plan(await ClusterStateSnapshot.TakeAsync(admin, run.Token), id) is { } now) await now.RunAsync(admin, run.Token);
             });
         await run.ConfirmAndApplyAsync("NodeDrain", change);
     }

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster node promote</c></summary>
 internal sealed class NodePromote() : NodeVerb("promote", "Give a broker of RaftLog a vote on the metadata.", "raftlog cluster node promote 3")
 {
-    protected override async Task RunAsync(Invocation run, AdminClient admin, ClusterSurvey survey, BrokerDescription broker)
+    protected override async Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot survey, BrokerDescription broker)
     {
         var (id, quorum) = (broker.Id, survey.RequireLeader());
         if (quorum.Voters.Any(voter => voter.Id == id))
@@ -12,9 +12,9 @@ internal sealed class NodePromote() : NodeVerb("promote", "Give a broker of Raft
             return;
         }
 
-        if (!await Votes.AreOfBrokersAsync(admin, quorum, run.Token))
+        if (!await VoterPlanner.AreOfBrokersAsync(admin, quorum, run.Token))
             throw new CliException(ExitCode.Conflict, $"Broker {id} got no vote.", "In Apache Kafka only controllers vote.", "kafka-metadata-quorum add-controller");
-        if (broker.IsFenced || quorum.Observers.FirstOrDefault(observer => observer.Id == id) is not { } member || !Votes.KeepsUp(quorum, member))
+        if (broker.IsFenced || quorum.Observers.FirstOrDefault(observer => observer.Id == id) is not { } member || !VoterPlanner.KeepsUp(quorum, member))
             throw new CliException(ExitCode.Conflict, $"Broker {id} got no vote.", "It does not keep up with the metadata.", "Start it, and wait until it does: raftlog cluster raft");
 
         var voters = quorum.Voters.Count + 1;

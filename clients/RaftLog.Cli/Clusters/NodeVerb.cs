@@ -11,9 +11,9 @@ internal abstract class NodeVerb : Verb
     internal sealed override async Task RunAsync(Invocation run)
     {
         var admin = (await run.ConnectAsync()).Admin;
-        var survey = await ClusterSurvey.TakeAsync(admin, run.Token);
+        var survey = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
         await RunAsync(run, admin, survey, survey.BrokerOf(run.Get(_broker)));
     }
 
-    protected abstract Task RunAsync(Invocation run, AdminClient admin, ClusterSurvey survey, BrokerDescription broker);
+    protected abstract Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot survey, BrokerDescription broker);
 }

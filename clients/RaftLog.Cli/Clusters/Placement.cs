@@ -25,7 +25,7 @@ internal sealed class Placement
     }
 
     /// <summary>The reassignments planned so far.</summary>
-    internal IEnumerable<Move> Moves => _slots.Where(static slot => !slot.Before.SequenceEqual(slot.Replicas)).Select(static slot => new Move(slot.Name, slot.Before, slot.Replicas));
+    internal IEnumerable<PlannedReassignment> Moves => _slots.Where(static slot => !slot.Before.SequenceEqual(slot.Replicas)).Select(static slot => new PlannedReassignment(slot.Name, slot.Before, slot.Replicas));
 
     /// <summary>Reassigns all replicas of a broker to other brokers.</summary>
     /// <exception cref="CliException">Too few other brokers are available.</exception>
@@ -115,7 +115,7 @@ internal sealed class Placement
             : throw new CliException(
                 ExitCode.Conflict,
                 "Nothing was changed.",
-                $"Partition {slot.Name} is to have {Wording.Count(others.Count + 1, "replica")}, and no running broker is left for one of them.",
+                $"Partition {slot.Name} is to have {DisplayFormat.Count(others.Count + 1, "replica")}, and no running broker is left for one of them.",
                 others.Count == 0 ? "Start another broker." : $"Start another broker, or keep fewer: raftlog cluster rebalance --topic {slot.Name.Topic} --replicas {others.Count}");
     }
 

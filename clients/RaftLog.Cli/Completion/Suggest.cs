@@ -14,7 +14,7 @@ internal static partial class Suggest
 
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    internal static async Task<IEnumerable<string>> ForAsync(CommandTree tree, string[] words, Surroundings surroundings, CancellationToken interrupt)
+    internal static async Task<IEnumerable<string>> ForAsync(CommandTree tree, string[] words, CliEnvironment cliEnvironment, CancellationToken interrupt)
     {
         if (words is not [.. var before, [':', .. var typed]]) return [];
         var line = tree.Read(before);
@@ -24,7 +24,7 @@ internal static partial class Suggest
         var names = option == tree.Connection.Profile ? NameKind.Profile : NamesOf(command, (Symbol?)option ?? NextArgument(line.CommandResult));
         IEnumerable<string> found =
             option is null && typed.StartsWith('-') ? options.Select(static o => o.Name)
-            : names is { } kind ? await ReadAsync(kind, tree, line, surroundings, interrupt)
+            : names is { } kind ? await ReadAsync(kind, tree, line, cliEnvironment, interrupt)
             : option is not null ? (option.HelpName is { } choices && choices.Contains('|') ? choices.Split('|') : [])
             : command.Subcommands.Where(static c => !c.Hidden).Select(static c => c.Name);
         return found.Where(word => word.StartsWith(typed, StringComparison.Ordinal) && Harmless().IsMatch(word));
@@ -36,10 +36,10 @@ internal static partial class Suggest
     private static Argument? NextArgument(CommandResult command) =>
         command.Command.Arguments.FirstOrDefault(argument => (command.GetResult(argument)?.Tokens.Count ?? 0) < argument.Arity.MaximumNumberOfValues);
 
-    private static async Task<List<string>> ReadAsync(NameKind kind, CommandTree tree, ParseResult line, Surroundings surroundings, CancellationToken interrupt)
+    private static async Task<List<string>> ReadAsync(NameKind kind, CommandTree tree, ParseResult line, CliEnvironment cliEnvironment, CancellationToken interrupt)
     {
         using var soon = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
-        await using var run = new Invocation(tree, line, surroundings with { Error = TextWriter.Null, IsInTerminal = false }, soon.Token);
+        await using var run = new Invocation(tree, line, cliEnvironment with { Error = TextWriter.Null, IsInTerminal = false }, soon.Token);
         soon.CancelAfter(run.Timeout ?? Patience);
         try
         {

@@ -90,14 +90,14 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
 
         var user = settings[Options.SaslUser];
         var prompt = first is null ? $"Password of {user}" : $"Password of {user} at {settings.BootstrapServers}";
-        var password = SecretOf(Options.SaslPasswordFile) ?? (run.Surroundings.IsInTerminal ? await run.Terminal.AskSecretAsync(prompt, run.Token) : "");
+        var password = SecretOf(Options.SaslPasswordFile) ?? (run.CliEnvironment.IsInTerminal ? await run.Terminal.AskSecretAsync(prompt, run.Token) : "");
         return password.Length > 0 ? sasl with { Username = user, Password = password } : throw Missing($"password for {user}", Options.SaslPasswordFile);
     }
 
     private string? SecretOf(Setting file) =>
         settings[file] is { } path ? UserFile.ReadSecret(file.Option.Name, path)
         : IsMeantForFirst(file) ? null
-        : run.Surroundings.Variable(SecretVariable(file));
+        : run.CliEnvironment.Variable(SecretVariable(file));
 
     /// <summary>
     /// True if the secret's environment variable belongs to the first cluster and must not be sent to this one. The same user may reuse it with

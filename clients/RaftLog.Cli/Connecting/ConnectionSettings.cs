@@ -23,7 +23,7 @@ internal sealed class ConnectionSettings
     private readonly ConnectionOptions _options;
     private readonly int _usualAdminPort;
 
-    private ConnectionSettings(Invocation run) => (_options, _usualAdminPort) = (run.Tree.Connection, run.Surroundings.UsualAdminPort);
+    private ConnectionSettings(Invocation run) => (_options, _usualAdminPort) = (run.Tree.Connection, run.CliEnvironment.UsualAdminPort);
 
     /// <summary>The settings that have a value.</summary>
     internal IReadOnlyDictionary<Setting, (string Value, string Source)> All => _values;
@@ -57,12 +57,12 @@ internal sealed class ConnectionSettings
     /// <exception cref="CliException">A value is invalid, or the profile does not exist.</exception>
     internal static ConnectionSettings Of(Invocation run)
     {
-        var (options, surroundings, profile) = (run.Tree.Connection, run.Surroundings, run.Get(run.Tree.Connection.Profile));
+        var (options, cliEnvironment, profile) = (run.Tree.Connection, run.CliEnvironment, run.Get(run.Tree.Connection.Profile));
         var settings = new ConnectionSettings(run);
         settings.TakeFlags(run);
         if (profile is not null) settings.Take(ProfileFile.Read(run), profile);
-        settings.Take(setting => surroundings.Variable(setting.Variable), static setting => setting.Variable, surroundings.Folder);
-        if (profile is null && surroundings.Variable(ProfileFile.Variable) is { } chosen) settings.Take(ProfileFile.Read(run), chosen);
+        settings.Take(setting => cliEnvironment.Variable(setting.Variable), static setting => setting.Variable, cliEnvironment.Folder);
+        if (profile is null && cliEnvironment.Variable(ProfileFile.Variable) is { } chosen) settings.Take(ProfileFile.Read(run), chosen);
         else if (profile is null && settings[options.BootstrapServers] is null && ProfileFile.Read(run) is { Current: { } current } file) settings.Take(file, current);
         return settings.Checked();
     }
@@ -87,7 +87,7 @@ internal sealed class ConnectionSettings
 
     internal bool IsOn(Setting setting) => this[setting]?.ToUpperInvariant() is "TRUE" or "1";
 
-    private void TakeFlags(Invocation run) => Take(setting => setting.FlagIn(run), static setting => setting.Option.Name, run.Surroundings.Folder);
+    private void TakeFlags(Invocation run) => Take(setting => setting.FlagIn(run), static setting => setting.Option.Name, run.CliEnvironment.Folder);
 
     private void Take(ProfileFile file, string name)
     {

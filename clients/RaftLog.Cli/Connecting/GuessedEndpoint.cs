@@ -16,7 +16,7 @@ internal static class GuessedEndpoint
     internal static async Task<string?> MeantClusterAsync(Invocation run)
     {
         var options = await run.Connection.ClientOptionsAsync();
-        var id = await Sideline.AskAsync(run, "The cluster's brokers", async ct =>
+        var id = await BestEffortQuery.AskAsync(run, "The cluster's brokers", async ct =>
         {
             await using var client = new RaftLogClient(options);
             await client.ConnectAsync(ct);

@@ -13,7 +13,7 @@ internal static class BundleParts
 
     private static readonly (string Path, string File)[] Pages = [("metrics", "metrics.txt"), ("readyz?verbose", "readyz.txt"), ("restartz", "restartz.txt")];
 
-    internal static Task AddClusterAsync(Bundle bundle, AdminClient admin, ClusterSurvey survey)
+    internal static Task AddClusterAsync(Bundle bundle, AdminClient admin, ClusterStateSnapshot survey)
     {
         bundle.Add("status.json", "ClusterStatus", ClusterRows.Status(survey));
         bundle.Add("health.json", "ClusterHealth", new Diagnosis(survey).ToRow());
@@ -30,7 +30,7 @@ internal static class BundleParts
             bundle.AddAsync("topic-configs.json", "TopicConfigList", ct => TopicConfigsAsync(admin, survey, ct)),
             bundle.AddAsync("groups.json", "GroupList", async ct => await admin.ListGroupsAsync(ct).Select(RowOf).ToListAsync(ct)),
             bundle.AddAsync("transactions.json", "TransactionList", async ct => await admin.ListTransactionsAsync(ct).Select(TxnList.RowOf).ToListAsync(ct)),
-            bundle.AddAsync("quotas.json", "QuotaList", async ct => await admin.ListQuotasAsync(ct).SelectMany(static q => QuotaWords.RowsOf(q.Entity, q.Quotas)).ToListAsync(ct)),
+            bundle.AddAsync("quotas.json", "QuotaList", async ct => await admin.ListQuotasAsync(ct).SelectMany(static q => QuotaCommandOptions.RowsOf(q.Entity, q.Quotas)).ToListAsync(ct)),
             bundle.AddAsync("acls.json", "AclList", ct => RulesAsync(admin, ct)),
             .. survey.LogDirs.Keys.Select(broker =>
                 bundle.AddAsync(ConfigsFile(broker), "BrokerConfigList", async ct => RowsOf(await admin.DescribeBrokerConfigAsync(broker, ct)))),
@@ -52,7 +52,7 @@ internal static class BundleParts
 
     private static string ConfigsFile(int broker) => $"broker-{broker}-configs.json";
 
-    private static async Task<IEnumerable<Row>> TopicConfigsAsync(AdminClient admin, ClusterSurvey survey, CancellationToken ct)
+    private static async Task<IEnumerable<Row>> TopicConfigsAsync(AdminClient admin, ClusterStateSnapshot survey, CancellationToken ct)
     {
         var rows = new List<Row>();
         foreach (var topic in survey.Topics)
@@ -75,7 +75,7 @@ internal static class BundleParts
     {
         try
         {
-            return await admin.ListAclsAsync(ct: ct).Select(AclWords.RowOf).ToListAsync(ct);
+            return await admin.ListAclsAsync(ct: ct).Select(AclCommandOptions.RowOf).ToListAsync(ct);
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.SecurityDisabled)
         {
@@ -89,7 +89,7 @@ internal static class BundleParts
 
     private static Row RowOf(GroupListing group) => new() { { "groupId", group.GroupId }, { "state", group.State }, { "type", group.Type } };
 
-    private static Row RowOf(ClusterSurvey survey, TopicPartition name, PartitionDescription state) => new()
+    private static Row RowOf(ClusterStateSnapshot survey, TopicPartition name, PartitionDescription state) => new()
     {
         { "topic", name.Topic },
         { "partition", name.Partition },

@@ -24,7 +24,7 @@ internal sealed class DebugBundle : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var now = DateTimeOffset.UtcNow;
-        var path = run.Surroundings.FullPath(run.Get(_file) ?? string.Create(CultureInfo.InvariantCulture, $"raftlog-bundle-{now:yyyyMMdd-HHmmss}.zip"));
+        var path = run.CliEnvironment.FullPath(run.Get(_file) ?? string.Create(CultureInfo.InvariantCulture, $"raftlog-bundle-{now:yyyyMMdd-HHmmss}.zip"));
         if (Path.Exists(path)) throw new CliException(ExitCode.Conflict, "No bundle was written.", $"{path} exists.", "Name another --file.");
         if (!Directory.Exists(Path.GetDirectoryName(path))) throw run.WrongUse($"There is no folder {Path.GetDirectoryName(path)}.");
         var bundle = new Bundle(run.Token);
@@ -47,11 +47,11 @@ internal sealed class DebugBundle : Verb
     /// Returns null if the Kafka listener is unreachable and --endpoint was given. The admin endpoint of a broker that cannot start still reports
     /// why.
     /// </summary>
-    private async Task<ClusterSurvey?> SurveyAsync(Invocation run, Bundle bundle)
+    private async Task<ClusterStateSnapshot?> SurveyAsync(Invocation run, Bundle bundle)
     {
         try
         {
-            return await ClusterSurvey.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
+            return await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
         }
         catch (Exception e) when (run.Has(_endpoints) && Failures.Explain(e) is { ExitCode: ExitCode.CannotConnect or ExitCode.Failed } failure)
         {
@@ -60,7 +60,7 @@ internal sealed class DebugBundle : Verb
         }
     }
 
-    private async Task AddAsync(Invocation run, Bundle bundle, Uri url, ClusterSurvey? survey)
+    private async Task AddAsync(Invocation run, Bundle bundle, Uri url, ClusterStateSnapshot? survey)
     {
         using var endpoint = await run.Connection.OpenAdminAsync(url);
         var isGuessed = run.Connection.Settings.IsAdminUrlGuessed && !run.Has(_endpoints);

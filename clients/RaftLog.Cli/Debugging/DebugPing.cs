@@ -24,13 +24,13 @@ internal sealed class DebugPing : Verb
         if (echoes.Where(static echo => echo.Problem is not null).ToList() is not [var first, ..] failed) return;
         throw new CliException(
             ExitCode.CannotConnect,
-            $"{failed.Count} of {Wording.Count(brokers.Count, "broker")} cannot be reached.",
+            $"{failed.Count} of {DisplayFormat.Count(brokers.Count, "broker")} cannot be reached.",
             $"Broker {first.Broker.Id}: {first.Problem}",
             first.Broker.IsFenced ? "Start it." : "Clients go to the address that a broker advertises, not to --bootstrap-servers: check that it is right from here.");
     }
 
     /// <summary>Bypasses the client's retries, which would hide connection problems.</summary>
-    private static async Task<Echo> PingAsync(RaftLogClient client, BrokerDescription broker, int count, CancellationToken ct)
+    private static async Task<PingResult> PingAsync(RaftLogClient client, BrokerDescription broker, int count, CancellationToken ct)
     {
         var (address, times) = (new BrokerAddress(broker.Host, broker.Port), new List<TimeSpan>());
         try
@@ -43,15 +43,15 @@ internal sealed class DebugPing : Verb
                 if (i > 0) times.Add(Stopwatch.GetElapsedTime(start));
             }
 
-            return new Echo(broker, [.. times.Order()], null);
+            return new PingResult(broker, [.. times.Order()], null);
         }
         catch (CallFailedException e)
         {
-            return new Echo(broker, [.. times.Order()], Failures.InFlags(e.Problem.Sentence));
+            return new PingResult(broker, [.. times.Order()], Failures.InFlags(e.Problem.Sentence));
         }
     }
 
-    private static Row RowOf(Echo echo)
+    private static Row RowOf(PingResult echo)
     {
         return new Row
         {
@@ -68,5 +68,5 @@ internal sealed class DebugPing : Verb
     }
 
     /// <summary>A broker's response times in ascending order, and the error that ended the pings, if any.</summary>
-    private sealed record Echo(BrokerDescription Broker, TimeSpan[] Times, string? Problem);
+    private sealed record PingResult(BrokerDescription Broker, TimeSpan[] Times, string? Problem);
 }

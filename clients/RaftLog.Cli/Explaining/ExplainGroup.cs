@@ -36,6 +36,6 @@ internal sealed class ExplainGroup : ExplainVerb<PositionTrend>
         { "readPerSecond", figures.ReadPerSecond },
         { "writtenPerSecond", figures.WrittenPerSecond },
         { "clientId", figures.ClientId },
-        { "host", figures.Host, Shown.Wide },
+        { "host", figures.Host, ColumnVisibility.Wide },
     };
 }

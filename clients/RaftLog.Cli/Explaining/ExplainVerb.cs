@@ -29,7 +29,7 @@ internal abstract class ExplainVerb<TFigures> : Verb
     {
         var (path, watch) = (PathOf(run), run.Get(_watch));
         if (watch is { } time) path += string.Create(CultureInfo.InvariantCulture, $"{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watchMs={(long)time.TotalMilliseconds}");
-        if (run.Surroundings.IsErrorTerminal) run.Terminal.Note("Watching the brokers...");
+        if (run.CliEnvironment.IsErrorTerminal) run.Terminal.Note("Watching the brokers...");
         var explanation = await AdminApiCall.GetAsync(run, $"explain/{path}", Shape, watch.GetValueOrDefault());
         var causes = explanation.Causes
             .Select(cause => cause with { Advice = run.Advise(cause.Advice), Command = cause.Command is { } command ? run.Advise(command) : null })

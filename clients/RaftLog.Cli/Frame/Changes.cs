@@ -6,9 +6,9 @@ internal static class Changes
     /// <exception cref="CliException">The user declined, or there is no terminal for the prompt.</exception>
     internal static async Task ConfirmAsync(Invocation run, IReadOnlyList<Change> changes, string? cluster)
     {
-        if (!run.Surroundings.IsInTerminal)
+        if (!run.CliEnvironment.IsInTerminal)
         {
-            var others = changes.Count > 1 ? $", and {Wording.Count(changes.Count - 1, "more change")}" : "";
+            var others = changes.Count > 1 ? $", and {DisplayFormat.Count(changes.Count - 1, "more change")}" : "";
             throw new CliException(
                 ExitCode.WrongUse, "Nothing was changed.", $"This would {changes[0].Plan}{others}, and there is no terminal to ask at.", "Add --yes to do it, or --dry-run to see it.");
         }

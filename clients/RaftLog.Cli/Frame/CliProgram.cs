@@ -8,29 +8,29 @@ namespace RaftLog.Cli;
 internal static class CliProgram
 {
     /// <param name="arguments">The arguments after the program name.</param>
-    /// <param name="surroundings">The process environment.</param>
+    /// <param name="cliEnvironment">The process environment.</param>
     /// <param name="interrupt">Cancelled by Ctrl-C.</param>
     /// <returns>One of <see cref="ExitCode"/>.</returns>
-    internal static async Task<int> RunAsync(string[] arguments, Surroundings surroundings, CancellationToken interrupt)
+    internal static async Task<int> RunAsync(string[] arguments, CliEnvironment cliEnvironment, CancellationToken interrupt)
     {
         var tree = new CommandTree();
         try
         {
             if (arguments is [Suggest.Word, .. var words])
             {
-                surroundings.Out.Write(Encoding.UTF8.GetBytes(string.Concat((await Suggest.ForAsync(tree, words, surroundings, interrupt)).Select(static word => word + "\n"))));
+                cliEnvironment.Out.Write(Encoding.UTF8.GetBytes(string.Concat((await Suggest.ForAsync(tree, words, cliEnvironment, interrupt)).Select(static word => word + "\n"))));
                 return (int)ExitCode.Done;
             }
 
             var line = tree.Read(arguments is ["--version"] ? ["version"] : arguments);
             if (line.Action is HelpAction || arguments.Length == 0)
             {
-                surroundings.Out.Write(Encoding.UTF8.GetBytes(HelpText.Of(line.CommandResult.Command)));
+                cliEnvironment.Out.Write(Encoding.UTF8.GetBytes(HelpText.Of(line.CommandResult.Command)));
                 return (int)ExitCode.Done;
             }
 
-            await using var run = new Invocation(tree, line, surroundings, interrupt);
-            var failure = WrongUse.In(line) ?? await RunAsync((Verb)line.CommandResult.Command, run);
+            await using var run = new Invocation(tree, line, cliEnvironment, interrupt);
+            var failure = UsageErrors.In(line) ?? await RunAsync((Verb)line.CommandResult.Command, run);
             run.Output.End(failure);
             if (failure is { ExitCode: not ExitCode.Interrupted }) run.Terminal.Fail(failure);
             return (int)(failure?.ExitCode ?? run.ExitCode);
@@ -42,7 +42,7 @@ internal static class CliProgram
         }
         catch (IOException e)
         {
-            new Terminal(surroundings).Fail(new CliException(ExitCode.Failed, "The results cannot be written.", e.Message, "Check where stdout leads."));
+            new Terminal(cliEnvironment).Fail(new CliException(ExitCode.Failed, "The results cannot be written.", e.Message, "Check where stdout leads."));
             return (int)ExitCode.Failed;
         }
     }

@@ -35,7 +35,7 @@ internal static class Failures
     internal static CliException Explain(RaftLogException failure)
     {
         var (code, name) = (failure.ErrorCode, failure.ErrorCode.ProtocolName());
-        var advice = failure.Problem.Remedy ?? AdviceFor(code) ?? Advice.For(code);
+        var advice = failure.Problem.Remedy ?? AdviceFor(code) ?? ErrorRemedies.For(code);
         var what = failure.Where is null ? $"{failure.What} failed." : $"{failure.What} failed at {failure.Where}.";
         return new CliException(ExitCodeOf(code), what, $"{InFlags(failure.Problem.Sentence)} ({name})", InFlags(advice)) { Code = name };
     }

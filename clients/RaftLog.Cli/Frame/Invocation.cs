@@ -10,21 +10,21 @@ internal sealed class Invocation : IAsyncDisposable
     private readonly CancellationToken _interrupt;
     private Connection? _connection;
 
-    internal Invocation(CommandTree tree, ParseResult line, Surroundings surroundings, CancellationToken interrupt)
+    internal Invocation(CommandTree tree, ParseResult line, CliEnvironment cliEnvironment, CancellationToken interrupt)
     {
-        (Tree, _line, Surroundings, _interrupt) = (tree, line, surroundings, interrupt);
+        (Tree, _line, CliEnvironment, _interrupt) = (tree, line, cliEnvironment, interrupt);
         var globals = tree.Globals;
         _end = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
         Timeout = GetIfRight(globals.Timeout);
         if (Timeout is { } timeout) _end.CancelAfter(timeout);
-        var hasColor = !GetIfRight(globals.NoColor) && surroundings.Variable("NO_COLOR") is null && surroundings.Variable("TERM") != "dumb";
-        Terminal = new Terminal(surroundings) { IsQuiet = GetIfRight(globals.Quiet), IsVerbose = GetIfRight(globals.Verbose), HasColor = hasColor };
-        Output = new Printer(surroundings, GetIfRight(globals.Output), Terminal);
+        var hasColor = !GetIfRight(globals.NoColor) && cliEnvironment.Variable("NO_COLOR") is null && cliEnvironment.Variable("TERM") != "dumb";
+        Terminal = new Terminal(cliEnvironment) { IsQuiet = GetIfRight(globals.Quiet), IsVerbose = GetIfRight(globals.Verbose), HasColor = hasColor };
+        Output = new Printer(cliEnvironment, GetIfRight(globals.Output), Terminal);
     }
 
     internal CommandTree Tree { get; }
 
-    internal Surroundings Surroundings { get; }
+    internal CliEnvironment CliEnvironment { get; }
 
     /// <summary>Prints results to stdout.</summary>
     internal Printer Output { get; }
@@ -60,13 +60,13 @@ internal sealed class Invocation : IAsyncDisposable
     internal Task<RaftLogClient> ConnectAsync() => Connection.ClientAsync();
 
     /// <summary>Creates a usage error for arguments that are valid individually but not in combination.</summary>
-    internal CliException WrongUse(string why) => Cli.WrongUse.Of(_line.CommandResult.Command, why);
+    internal CliException WrongUse(string why) => Cli.UsageErrors.Of(_line.CommandResult.Command, why);
 
     /// <summary>Adds this invocation's connection flags to the suggested command at the end of the text.</summary>
-    internal string Advise(string text) => AdvisedCommands.LeadTo(AdvisedCommands.FlagsOf(this), text);
+    internal string Advise(string text) => SuggestedCommands.LeadTo(SuggestedCommands.FlagsOf(this), text);
 
     /// <summary>Adds this invocation's connection flags to a failure's advice.</summary>
-    internal CliException Advise(CliException failure) => AdvisedCommands.LeadTo(AdvisedCommands.FlagsOf(this), failure);
+    internal CliException Advise(CliException failure) => SuggestedCommands.LeadTo(SuggestedCommands.FlagsOf(this), failure);
 
     /// <summary>
     /// Applies the changes and prints each outcome; with <c>--dry-run</c>, only prints the plans. A failed change does not stop the others.

@@ -4,7 +4,7 @@ using System.Text;
 namespace RaftLog.Cli;
 
 /// <summary>Writes notes, progress, prompts and errors to stderr, with control characters escaped. Thread-safe.</summary>
-internal sealed class Terminal(Surroundings surroundings)
+internal sealed class Terminal(CliEnvironment cliEnvironment)
 {
     private const string ClearLine = "\r\e[K";
     private static readonly TimeSpan RedrawInterval = TimeSpan.FromMilliseconds(100);
@@ -21,7 +21,7 @@ internal sealed class Terminal(Surroundings surroundings)
     /// <summary>True if colors are allowed in terminal output.</summary>
     internal bool HasColor { get; init; }
 
-    private bool IsStyled => HasColor && surroundings.IsErrorTerminal;
+    private bool IsStyled => HasColor && cliEnvironment.IsErrorTerminal;
 
     /// <summary>Prints lines, even with <c>--quiet</c>.</summary>
     internal void Show(params IEnumerable<string> lines) => Write(string.Concat(lines.Select(static line => SafeText.Of(line) + "\n")));
@@ -71,9 +71,9 @@ internal sealed class Terminal(Surroundings surroundings)
     /// <summary>Prompts for a secret without echo. If stdin is not a terminal, reads its next line instead.</summary>
     internal async Task<string> AskSecretAsync(string prompt, CancellationToken ct)
     {
-        if (!surroundings.IsInTerminal) return await Task.Run(ReadLine, ct).WaitAsync(ct);
+        if (!cliEnvironment.IsInTerminal) return await Task.Run(ReadLine, ct).WaitAsync(ct);
         Write($"{SafeText.Of(prompt)}: ");
-        var secret = await Task.Run(surroundings.ReadHidden, ct).WaitAsync(ct);
+        var secret = await Task.Run(cliEnvironment.ReadHidden, ct).WaitAsync(ct);
         Write("\n");
         return secret;
     }
@@ -82,7 +82,7 @@ internal sealed class Terminal(Surroundings surroundings)
     private string ReadLine()
     {
         var line = new List<byte>();
-        while (surroundings.In.ReadByte() is >= 0 and not '\n' and var next) line.Add((byte)next);
+        while (cliEnvironment.In.ReadByte() is >= 0 and not '\n' and var next) line.Add((byte)next);
         return Encoding.UTF8.GetString([.. line]).TrimStart('\uFEFF').TrimEnd('\r');
     }
 
@@ -90,7 +90,7 @@ internal sealed class Terminal(Surroundings surroundings)
     {
         lock (_gate)
         {
-            surroundings.Error.Write(_isProgressShown ? ClearLine + text : text);
+            cliEnvironment.Error.Write(_isProgressShown ? ClearLine + text : text);
             _isProgressShown = false;
         }
     }

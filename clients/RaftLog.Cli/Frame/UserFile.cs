@@ -15,7 +15,7 @@ internal static class UserFile
         using var file = Open(what, path);
         var bytes = GC.AllocateUninitializedArray<byte>(BytesMax + 1);
         var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        if (length > BytesMax) throw Unusable(what, $"{path} is larger than {Wording.Bytes(BytesMax)}.");
+        if (length > BytesMax) throw Unusable(what, $"{path} is larger than {DisplayFormat.Bytes(BytesMax)}.");
         try
         {
             return TextDecoder.Decode(bytes.AsSpan(0, length));

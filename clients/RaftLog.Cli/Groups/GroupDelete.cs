@@ -25,7 +25,7 @@ internal sealed class GroupDelete : Verb
             TopicPartition[] partitions = [.. (await admin.ListGroupOffsetsAsync(group, run.Token)).Keys.Where(partition => topic is null || partition.Topic == topic)];
             if (topic is not null && partitions.Length == 0)
                 throw new CliException(ExitCode.NotFound, "There is nothing to forget.", $"Group {group} has no offsets in topic {topic}.", $"raftlog group describe {Phrases.Word(group)}");
-            var offsets = Wording.Count(partitions.Length, "offset");
+            var offsets = DisplayFormat.Count(partitions.Length, "offset");
             var what = topic is null ? $"group {group} with {offsets}" : $"{offsets} of group {group} in topic {topic}";
             var row = new Row { { "group", group }, { "topic", topic }, { "offsets", partitions.Length } };
             changes.Add(new Change(

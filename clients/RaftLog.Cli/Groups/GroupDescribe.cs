@@ -12,7 +12,7 @@ internal sealed class GroupDescribe : Verb
     {
         var client = await run.ConnectAsync();
         var group = await client.Admin.DescribeGroupAsync(run.Get(_group), run.Token);
-        var partitions = await new LagSurvey(run, client).ReadAsync(group);
+        var partitions = await new GroupLagReader(run, client).ReadAsync(group);
         var members = group.Members.Select(member => new Row
         {
             { "member", member.MemberId },

@@ -18,7 +18,7 @@ internal sealed class GroupLag : Verb
         var client = await run.ConnectAsync();
         var named = run.Get(_groups) ?? [];
         List<string> groups = named.Length > 0 ? [.. named.Distinct()] : await client.Admin.ListGroupsAsync(run.Token).Select(static group => group.GroupId).ToListAsync(run.Token);
-        var survey = new LagSurvey(run, client);
+        var survey = new GroupLagReader(run, client);
         var found = new ConcurrentDictionary<string, List<PartitionLag>>(StringComparer.Ordinal);
         await Parallel.ForEachAsync(groups, new ParallelOptions { MaxDegreeOfParallelism = GroupsAtOnce, CancellationToken = run.Token }, async (group, _) =>
         {

@@ -25,10 +25,10 @@ internal sealed class GroupRemoveMember : Verb
         await run.ConfirmAndApplyAsync("GroupMemberRemove", [.. run.Get(_members).Select(Find).DistinctBy(static member => member.MemberId).Select(Plan)]);
 
         GroupMember Find(string name) => group.Members.FirstOrDefault(member => member.MemberId == name || member.InstanceId == name) ?? throw new CliException(
-            ExitCode.NotFound, $"Group {group.GroupId} has no member {name}.", $"It has {Wording.Count(group.Members.Count, "member")}, and none by that id.", $"raftlog group describe {Phrases.Word(group.GroupId)}");
+            ExitCode.NotFound, $"Group {group.GroupId} has no member {name}.", $"It has {DisplayFormat.Count(group.Members.Count, "member")}, and none by that id.", $"raftlog group describe {Phrases.Word(group.GroupId)}");
 
         Change Plan(GroupMember member) => new(
-            $"remove member {member.InstanceId ?? member.MemberId} at {member.Host}, which has {Wording.Count(member.Partitions.Count, "partition")}, from group {group.GroupId}",
+            $"remove member {member.InstanceId ?? member.MemberId} at {member.Host}, which has {DisplayFormat.Count(member.Partitions.Count, "partition")}, from group {group.GroupId}",
             $"Removed member {member.InstanceId ?? member.MemberId} from group {group.GroupId}.",
             new Row { { "group", group.GroupId }, { "member", member.MemberId }, { "instance", member.InstanceId } },
             () => admin.RemoveGroupMembersAsync(group.GroupId, [member], run.Token));

@@ -7,7 +7,7 @@ namespace RaftLog.Cli.Groups;
 internal sealed class GroupSeek : Verb
 {
     private readonly Argument<string> _group = Values.Name("group", "The group. One that does not exist is made.");
-    private readonly Option<Place?> _to = Place.Option("--to", $"Where it goes on: {Place.Help}");
+    private readonly Option<PositionSpec?> _to = PositionSpec.Option("--to", $"Where it goes on: {PositionSpec.Help}");
     private readonly Option<int?> _by = Values.Number("--by", "Instead: so many offsets forwards, or with a minus back.", -int.MaxValue);
     private readonly Option<string[]> _topics = Values.Many("--topic", "TOPIC", "In this topic; by default in all where it has offsets. May be given several times.", Values.NotEmpty, "-t");
     private readonly Option<int[]> _partitions = Partitions.Option("Only in this partition.");
@@ -33,16 +33,16 @@ internal sealed class GroupSeek : Verb
         var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
         await CheckIsIdleAsync(run, admin, group);
         var committed = await admin.ListGroupOffsetsAsync(group, run.Token);
-        var moves = new List<Move>();
+        var moves = new List<PlannedOffsetReset>();
         var topics = run.Has(_topics) ? run.Get(_topics) : committed.Keys.Select(static partition => partition.Topic);
         foreach (var topic in topics.Distinct().Order(StringComparer.Ordinal)) moves.AddRange(await PlanAsync(run, admin, topic, committed));
         if (moves.Count == 0) throw new CliException(ExitCode.NotFound, $"Group {group} cannot be moved.", "It has no offsets there.", "Say where it is to begin, by --topic and --to.");
 
         var (skipped, repeated) = (moves.Sum(static move => move.Skipped), moves.Sum(static move => move.Repeated));
-        var what = $"group {group} in {Wording.Count(moves.Count, "partition")}";
+        var what = $"group {group} in {DisplayFormat.Count(moves.Count, "partition")}";
         var row = new Row { { "group", group }, { "skipped", skipped }, { "repeated", repeated }, { "partitions", Cell.Table(moves.Select(static move => move.ToRow())) } };
         await run.ConfirmAndApplyAsync("GroupSeek", new Change(
-            $"move {what}, so that it skips {Wording.Count(skipped, "record")} and reads {repeated:N0} again",
+            $"move {what}, so that it skips {DisplayFormat.Count(skipped, "record")} and reads {repeated:N0} again",
             $"Moved {what}.",
             row,
             () => admin.AlterGroupOffsetsAsync(group, moves.ToDictionary(static move => move.Name, static move => move.To), run.Token)));
@@ -53,8 +53,8 @@ internal sealed class GroupSeek : Verb
         try
         {
             if ((await admin.DescribeGroupAsync(group, run.Token)).Members.Count is not (> 0 and var members)) return;
-            if (run.IsDryRun) run.Terminal.Note($"Group {group} has {Wording.Count(members, "member")}, which would have to be stopped first.");
-            else throw new CliException(ExitCode.Conflict, $"Group {group} cannot be moved.", $"It has {Wording.Count(members, "member")}.", $"Stop them first. See who they are: raftlog group describe {Phrases.Word(group)}");
+            if (run.IsDryRun) run.Terminal.Note($"Group {group} has {DisplayFormat.Count(members, "member")}, which would have to be stopped first.");
+            else throw new CliException(ExitCode.Conflict, $"Group {group} cannot be moved.", $"It has {DisplayFormat.Count(members, "member")}.", $"Stop them first. See who they are: raftlog group describe {Phrases.Word(group)}");
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && run.Has(_topics))
         {
@@ -62,11 +62,11 @@ internal sealed class GroupSeek : Verb
         }
     }
 
-    private async Task<IEnumerable<Move>> PlanAsync(Invocation run, AdminClient admin, string topic, IReadOnlyDictionary<TopicPartition, long> committed)
+    private async Task<IEnumerable<PlannedOffsetReset>> PlanAsync(Invocation run, AdminClient admin, string topic, IReadOnlyDictionary<TopicPartition, long> committed)
     {
         var (to, by) = (run.Get(_to), run.Get(_by));
-        var targets = await (to ?? Place.End).FindAsync(admin, topic, run.Get(_partitions), run.Token);
-        var moves = targets.Select(target => new Move(new TopicPartition(topic, target.Key), null, target.Value))
+        var targets = await (to ?? PositionSpec.End).FindAsync(admin, topic, run.Get(_partitions), run.Token);
+        var moves = targets.Select(target => new PlannedOffsetReset(new TopicPartition(topic, target.Key), null, target.Value))
             .Select(move => committed.TryGetValue(move.Name, out var from) ? move with { From = from } : move);
         if (by is null) return moves;
         var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
@@ -77,7 +77,7 @@ internal sealed class GroupSeek : Verb
     /// <param name="Name">The partition.</param>
     /// <param name="From">The committed offset, or null if there is none.</param>
     /// <param name="To">The offset to commit.</param>
-    private sealed record Move(TopicPartition Name, long? From, long To)
+    private sealed record PlannedOffsetReset(TopicPartition Name, long? From, long To)
     {
         internal long Skipped => Math.Max(0, To - (From ?? To));
 

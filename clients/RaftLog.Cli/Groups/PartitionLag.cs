@@ -16,7 +16,7 @@ internal sealed record PartitionLag(TopicPartition Name, long? Committed, long? 
     /// Sums the lag of partitions with a committed offset. Returns null if there are none, or if any of their end offsets is unknown, since a partial
     /// sum would understate the lag.
     /// </summary>
-    internal static long? Total(IEnumerable<PartitionLag> partitions) => Figures.Sum(partitions.Where(static p => p.Committed is not null).Select(static p => p.Lag));
+    internal static long? Total(IEnumerable<PartitionLag> partitions) => NullableMath.Sum(partitions.Where(static p => p.Committed is not null).Select(static p => p.Lag));
 
     internal Row AddTo(Row row)
     {
@@ -26,8 +26,8 @@ internal sealed record PartitionLag(TopicPartition Name, long? Committed, long? 
         row.Add("end", End);
         row.Add("lag", Lag);
         row.Add("client", Member?.ClientId);
-        row.Add("host", Member?.Host, Shown.Wide);
-        row.Add("member", Member?.MemberId, Shown.Wide);
+        row.Add("host", Member?.Host, ColumnVisibility.Wide);
+        row.Add("member", Member?.MemberId, ColumnVisibility.Wide);
         return row;
     }
 }

@@ -45,14 +45,14 @@ internal readonly struct Cell
     /// <summary>Formats the id as Kafka's tools do.</summary>
     public static implicit operator Cell(Guid value) => new(value == Guid.Empty ? null : value.ToKafkaString());
 
-    public static implicit operator Cell(DateTimeOffset? value) => new(value is { } time ? Wording.Time(time) : null);
+    public static implicit operator Cell(DateTimeOffset? value) => new(value is { } time ? DisplayFormat.Time(time) : null);
 
     /// <summary>Milliseconds; the field's name ends with <c>Ms</c>.</summary>
     public static implicit operator Cell(TimeSpan? value) =>
-        new(value is { } time ? Math.Round(time.TotalMilliseconds, 3) : null, value is { } known ? Wording.Duration(known) : null) { Unit = "Ms" };
+        new(value is { } time ? Math.Round(time.TotalMilliseconds, 3) : null, value is { } known ? DisplayFormat.Duration(known) : null) { Unit = "Ms" };
 
     /// <summary>A size in bytes; the field's name ends with <c>Bytes</c>.</summary>
-    internal static Cell Bytes(long? bytes) => new(bytes, bytes is { } known ? Wording.Bytes(known) : null) { Unit = "Bytes" };
+    internal static Cell Bytes(long? bytes) => new(bytes, bytes is { } known ? DisplayFormat.Bytes(known) : null) { Unit = "Bytes" };
 
     internal static Cell List(IEnumerable<int> numbers) => new(numbers.Select(static Cell (number) => number).ToArray());
 

@@ -22,10 +22,10 @@ internal sealed class Printer : IDisposable
     private bool _hasBegun;
     private bool _hasLostReader;
 
-    internal Printer(Surroundings surroundings, OutputFormat format, Terminal terminal)
+    internal Printer(CliEnvironment cliEnvironment, OutputFormat format, Terminal terminal)
     {
-        _output = new BufferedStream(surroundings.Out, BufferBytes);
-        (_terminal, _isWide, _isStyled) = (terminal, format == OutputFormat.Wide, terminal.HasColor && surroundings.IsOutTerminal);
+        _output = new BufferedStream(cliEnvironment.Out, BufferBytes);
+        (_terminal, _isWide, _isStyled) = (terminal, format == OutputFormat.Wide, terminal.HasColor && cliEnvironment.IsOutTerminal);
         _document = format switch
         {
             OutputFormat.Json or OutputFormat.Jsonl => new JsonResult(_output, isLines: format == OutputFormat.Jsonl),

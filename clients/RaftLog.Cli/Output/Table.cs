@@ -31,7 +31,7 @@ internal static class Table
     internal static IEnumerable<string> Below(Row item, bool isWide) =>
         FieldsOf(item, isWide).SelectMany(f => f.Value.Value is Row[] { Length: > 0 } rows ? Of(rows, isWide).Prepend("") : []);
 
-    private static IEnumerable<Row.Field> FieldsOf(Row row, bool isWide) => row.Where(f => f.Shown == Shown.Always || (isWide && f.Shown == Shown.Wide));
+    private static IEnumerable<Row.Field> FieldsOf(Row row, bool isWide) => row.Where(f => f.Shown == ColumnVisibility.Always || (isWide && f.Shown == ColumnVisibility.Wide));
 
     private static string HeadingOf(Row.Field field)
     {

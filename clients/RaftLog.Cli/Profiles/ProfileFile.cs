@@ -24,10 +24,10 @@ internal sealed class ProfileFile
     /// <exception cref="CliException">The file is unreadable or invalid.</exception>
     internal static ProfileFile Read(Invocation run)
     {
-        var surroundings = run.Surroundings;
-        var home = surroundings.Variable("XDG_CONFIG_HOME")
+        var cliEnvironment = run.CliEnvironment;
+        var home = cliEnvironment.Variable("XDG_CONFIG_HOME")
             ?? Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify);
-        var file = new ProfileFile(surroundings.FullPath(Path.Combine(home, "raftlog")));
+        var file = new ProfileFile(cliEnvironment.FullPath(Path.Combine(home, "raftlog")));
         if (!File.Exists(file.Location)) return file;
         var yaml = new YamlStream();
         try

@@ -19,7 +19,7 @@ internal sealed class ProfileUse : Verb
         if (name is null != run.Get(_none)) throw run.WrongUse("It takes either NAME or --none.");
         if (name is not null) file.Find(name);
         file.Current = name;
-        foreach (var variable in new[] { ProfileFile.Variable, run.Tree.Connection.BootstrapServers.Variable }.Where(variable => run.Surroundings.Variable(variable) is not null))
+        foreach (var variable in new[] { ProfileFile.Variable, run.Tree.Connection.BootstrapServers.Variable }.Where(variable => run.CliEnvironment.Variable(variable) is not null))
             run.Terminal.Note($"{variable} is set in this shell, and comes before the current profile.");
         var what = name is null ? "no profile" : $"profile {name}";
         return run.ApplyAsync("ProfileUse", new Change($"use {what}", $"Commands use {what} from now on.", new Row { { "name", name } }, file.SaveAsync));

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Quotas;
 /// <summary><c>raftlog quota list</c></summary>
 internal sealed class QuotaList : Verb
 {
-    private readonly QuotaWords _words = new();
+    private readonly QuotaCommandOptions _words = new();
 
     public QuotaList()
         : base("list", "List the quotas, or those that name a user, a client id or an address.", "raftlog quota list", "raftlog quota list --user alice")
@@ -18,7 +18,7 @@ internal sealed class QuotaList : Verb
         var listings = await (await run.ConnectAsync()).Admin.ListQuotasAsync(run.Token)
             .Where(listing => Fits(filter.User, listing.Entity.User) && Fits(filter.ClientId, listing.Entity.ClientId) && Fits(filter.Address, listing.Entity.Address))
             .ToListAsync(run.Token);
-        var rows = listings.SelectMany(static listing => QuotaWords.RowsOf(listing.Entity, listing.Quotas));
+        var rows = listings.SelectMany(static listing => QuotaCommandOptions.RowsOf(listing.Entity, listing.Quotas));
         run.Output.List("QuotaList", rows, "There are no such quotas. To set one: raftlog quota set --help");
 
         static bool Fits(QuotaName? wanted, QuotaName? name) => wanted is null || wanted == name;

@@ -3,8 +3,8 @@ namespace RaftLog.Cli.Quotas;
 /// <summary><c>raftlog quota set</c></summary>
 internal sealed class QuotaSet : Verb
 {
-    private readonly Argument<KeyValuePair<string, double>[]> _quotas = Values.List("quota", $"NAME=VALUE, with one of {QuotaWords.Known}.", QuotaWords.ParseQuota);
-    private readonly QuotaWords _words = new();
+    private readonly Argument<KeyValuePair<string, double>[]> _quotas = Values.List("quota", $"NAME=VALUE, with one of {QuotaCommandOptions.Known}.", QuotaCommandOptions.ParseQuota);
+    private readonly QuotaCommandOptions _words = new();
 
     public QuotaSet()
         : base(
@@ -27,7 +27,7 @@ internal sealed class QuotaSet : Verb
 
         var entity = _words.EntityOf(run, changes.Keys);
         var admin = (await run.ConnectAsync()).Admin;
-        var (what, row) = (Wording.Count(changes.Count, "quota"), new Row { { "quotas", Cell.Table(QuotaWords.RowsOf(entity, run.Get(_quotas))) } });
+        var (what, row) = (DisplayFormat.Count(changes.Count, "quota"), new Row { { "quotas", Cell.Table(QuotaCommandOptions.RowsOf(entity, run.Get(_quotas))) } });
         await run.ApplyAsync("QuotaSet", new Change($"set {what}", $"Set {what}.", row, () => admin.AlterQuotasAsync(entity, changes, run.Token)));
     }
 }

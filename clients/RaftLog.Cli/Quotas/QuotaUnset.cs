@@ -3,8 +3,8 @@ namespace RaftLog.Cli.Quotas;
 /// <summary><c>raftlog quota unset</c></summary>
 internal sealed class QuotaUnset : Verb
 {
-    private readonly Argument<string[]> _names = Values.List("quota", "Which; by default all that are set.", QuotaWords.ParseName, isOptional: true);
-    private readonly QuotaWords _words = new();
+    private readonly Argument<string[]> _names = Values.List("quota", "Which; by default all that are set.", QuotaCommandOptions.ParseName, isOptional: true);
+    private readonly QuotaCommandOptions _words = new();
 
     public QuotaUnset()
         : base("unset", "Remove quotas. Defaults hold in their place.", "raftlog quota unset --user alice producer_byte_rate", "raftlog quota unset --user alice")
@@ -22,11 +22,11 @@ internal sealed class QuotaUnset : Verb
         var quotas = listing?.Quotas.Where(quota => names.Length == 0 || names.Contains(quota.Key)).ToList() ?? [];
         if (quotas.Count == 0) throw new CliException(ExitCode.NotFound, "Nothing was removed.", "No such quota is set for exactly that entity.", "raftlog quota list");
 
-        var what = Wording.Count(quotas.Count, "quota");
+        var what = DisplayFormat.Count(quotas.Count, "quota");
         await run.ApplyAsync("QuotaUnset", new Change(
             $"remove {what}",
             $"Removed {what}.",
-            new Row { { "quotas", Cell.Table(QuotaWords.RowsOf(entity, quotas)) } },
+            new Row { { "quotas", Cell.Table(QuotaCommandOptions.RowsOf(entity, quotas)) } },
             () => admin.AlterQuotasAsync(entity, quotas.ToDictionary(static quota => quota.Key, static _ => (double?)null), run.Token)));
     }
 }

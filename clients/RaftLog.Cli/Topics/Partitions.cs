@@ -10,6 +10,6 @@ internal static class Partitions
     internal static void Check(string topic, int partition, int count)
     {
         if (partition >= count)
-            throw new CliException(ExitCode.NotFound, $"Topic {topic} has no partition {partition}.", $"It has {Wording.Count(count, "partition")}, counted from 0.", $"raftlog topic describe {topic}");
+            throw new CliException(ExitCode.NotFound, $"Topic {topic} has no partition {partition}.", $"It has {DisplayFormat.Count(count, "partition")}, counted from 0.", $"raftlog topic describe {topic}");
     }
 }

@@ -24,7 +24,7 @@ internal abstract class TopicConfigChange : Verb
             { "before", configs.GetValueOrDefault(change.Key).Value },
             { "after", ((Cell)change.Value).Reading(change.Value ?? "(as the cluster says)") },
         });
-        var what = $"{Wording.Count(changes.Count, "config")} of topic {topic}";
+        var what = $"{DisplayFormat.Count(changes.Count, "config")} of topic {topic}";
         var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
         var mayDelete = Deleting.Any(changes.ContainsKey);
         var plan = mayDelete ? $"change {what}, which may delete records for good" : $"change {what}";

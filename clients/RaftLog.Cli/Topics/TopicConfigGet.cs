@@ -54,8 +54,8 @@ internal sealed class TopicConfigGet : Verb
         Cell cell = config.Value;
         if (config.IsSensitive) return cell.Reading("(hidden)");
         if (!long.TryParse(config.Value, CultureInfo.InvariantCulture, out var number) || number < 1024 || number > MillisecondsMax) return cell;
-        return name.EndsWith(".ms", StringComparison.Ordinal) ? cell.Reading($"{number} ({Wording.Duration(TimeSpan.FromMilliseconds(number))})")
-            : name.EndsWith(".bytes", StringComparison.Ordinal) ? cell.Reading($"{number} ({Wording.Bytes(number)})")
+        return name.EndsWith(".ms", StringComparison.Ordinal) ? cell.Reading($"{number} ({DisplayFormat.Duration(TimeSpan.FromMilliseconds(number))})")
+            : name.EndsWith(".bytes", StringComparison.Ordinal) ? cell.Reading($"{number} ({DisplayFormat.Bytes(number)})")
             : cell;
     }
 }

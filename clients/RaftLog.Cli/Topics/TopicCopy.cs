@@ -9,8 +9,8 @@ internal sealed class TopicCopy : Verb
 {
     private readonly Argument<string> _source = Values.Name("source", "The topic to read.");
     private readonly Argument<string> _target = Values.Name("target", "The topic to append to. It has to exist.");
-    private readonly Option<Place?> _from = Place.Option("--from", $"Where to begin, by default at the start: {Place.Help}");
-    private readonly Option<Place?> _until = Place.Option("--until", "Where to end, by default at the present end.");
+    private readonly Option<PositionSpec?> _from = PositionSpec.Option("--from", $"Where to begin, by default at the start: {PositionSpec.Help}");
+    private readonly Option<PositionSpec?> _until = PositionSpec.Option("--until", "Where to end, by default at the present end.");
     private readonly Option<string?> _toProfile = Values.Text("--to-profile", "NAME", "The cluster of the target, when it is another one.");
     private readonly Option<CompressionCodec> _compression = RecordSink.CompressionOption();
 
@@ -36,24 +36,24 @@ internal sealed class TopicCopy : Verb
         var from = await run.ConnectAsync();
         var to = other is null ? from : await other.ClientAsync();
         if (source == target && from.ClusterId == to.ClusterId) throw run.WrongUse("SOURCE and TARGET are the same topic.");
-        var start = run.Get(_from) ?? Place.Start;
+        var start = run.Get(_from) ?? PositionSpec.Start;
         var starts = await start.FindAsync(from.Admin, source, run.Token);
-        var ends = await (run.Get(_until) ?? Place.End).FindAsync(from.Admin, source, run.Token);
+        var ends = await (run.Get(_until) ?? PositionSpec.End).FindAsync(from.Admin, source, run.Token);
         var keepsPartitions = await CountPartitionsAsync(run, to, target) == ends.Count;
         var wanted = ends.Where(end => end.Value > starts.GetValueOrDefault(end.Key)).ToDictionary();
-        if (await HeldBack.FindLastingAsync(from, source, wanted, run.Token) is { } held)
+        if (await TransactionBlockedPartitions.FindLastingAsync(from, source, wanted, run.Token) is { } held)
             throw new CliException(ExitCode.Conflict, "Nothing was copied.", held.Sentence, $"Wait for its end, or stop before it with --until. See whose it is: {held.Command}");
         if (run.IsDryRun)
         {
             var most = wanted.Sum(end => end.Value - starts.GetValueOrDefault(end.Key));
-            run.Output.Sentence("RecordsWritten", RecordSink.Planned(target, most), $"Would copy up to {Wording.Count(most, "record")} from topic {source} to topic {target}.");
+            run.Output.Sentence("RecordsWritten", RecordSink.Planned(target, most), $"Would copy up to {DisplayFormat.Count(most, "record")} from topic {source} to topic {target}.");
             return;
         }
 
         // Pass the offsets checked above: the reader would cap an end or time position at the last stable offset. The start stays Earliest, so that
         // it follows retention.
         await using var reader = from.CreateReader<byte[], byte[]>(source);
-        var first = start == Place.Start ? Position.Earliest : Position.AtOffsets(starts);
+        var first = start == PositionSpec.Start ? Position.Earliest : Position.AtOffsets(starts);
         var records = reader.ReadAsync(first, Position.AtOffsets(ends), run.Token).Select(record => new OutgoingRecord(record.Key, record.Value)
         {
             Partition = keepsPartitions ? record.Partition : null,
@@ -72,7 +72,7 @@ internal sealed class TopicCopy : Verb
         }
         catch (RaftLogException e) when (run.Get(_toProfile) is { } profile)
         {
-            throw AdvisedCommands.LeadTo([run.Tree.Connection.Profile.Name, profile], Failures.Explain(e));
+            throw SuggestedCommands.LeadTo([run.Tree.Connection.Profile.Name, profile], Failures.Explain(e));
         }
     }
 }

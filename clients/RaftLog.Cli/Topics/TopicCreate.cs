@@ -33,7 +33,7 @@ internal sealed class TopicCreate : Verb
         Change Create(string name)
         {
             var topic = new NewTopic(name) { Partitions = run.Get(_partitions), ReplicationFactor = (short?)run.Get(_replicas), Config = configs };
-            var what = topic.Partitions is { } count ? $"topic {name} with {Wording.Count(count, "partition")}" : $"topic {name}";
+            var what = topic.Partitions is { } count ? $"topic {name} with {DisplayFormat.Count(count, "partition")}" : $"topic {name}";
             return new Change($"create {what}", $"Created {what}.", new Row { { "name", name }, { "existed", false } }, () => admin.CreateTopicAsync(topic, mayExist, run.Token));
         }
     }

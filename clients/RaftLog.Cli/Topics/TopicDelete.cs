@@ -20,9 +20,9 @@ internal sealed class TopicDelete : Verb
         async Task<Change> PlanAsync(TopicDescription topic)
         {
             var (records, bytes) = ((await TopicOffsets.ReadAsync(run, client, topic)).Records, sizes.Of(topic));
-            var content = (records is { } count ? Wording.Count(count, "record") : "all records") + (bytes is { } size ? $" ({Wording.Bytes(size)})" : "");
+            var content = (records is { } count ? DisplayFormat.Count(count, "record") : "all records") + (bytes is { } size ? $" ({DisplayFormat.Bytes(size)})" : "");
             return new Change(
-                $"delete topic {topic.Name} with {content} in {Wording.Count(topic.Partitions.Count, "partition")}",
+                $"delete topic {topic.Name} with {content} in {DisplayFormat.Count(topic.Partitions.Count, "partition")}",
                 $"Deleted topic {topic.Name}.",
                 new Row { { "name", topic.Name }, { "partitions", topic.Partitions.Count }, { "records", records }, { "sizeBytes", Cell.Bytes(bytes) } },
                 () => client.Admin.DeleteTopicAsync(topic.Name, run.Token));

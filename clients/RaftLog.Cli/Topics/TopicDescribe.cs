@@ -14,7 +14,7 @@ internal sealed class TopicDescribe : Verb
         var client = await run.ConnectAsync();
         var topic = await client.Admin.DescribeTopicAsync(run.Get(_topic), run.Token);
         var measuring = ReplicaSizes.ReadAsync(run, client.Admin, [topic]);
-        var reading = Sideline.AskAsync(run, "The configs", ct => client.Admin.DescribeTopicConfigAsync(topic.Name, ct));
+        var reading = BestEffortQuery.AskAsync(run, "The configs", ct => client.Admin.DescribeTopicConfigAsync(topic.Name, ct));
         var (offsets, sizes, configs) = (await TopicOffsets.ReadAsync(run, client, topic), await measuring, await reading);
         var partitions = topic.Partitions.Select((partition, index) => new Row
         {

@@ -49,7 +49,7 @@ internal sealed class TopicDiscardCorrupt : Verb
 
         var records = list.Ranges.Sum(static range => range.Records);
         var row = new Row { { "topic", topic }, { "partition", index }, { "leader", list.Leader }, { "records", records }, { "ranges", Cell.Table(list.Ranges.Select(RowOf)) } };
-        var ranges = Wording.Count(list.Ranges.Count, "corrupt range");
+        var ranges = DisplayFormat.Count(list.Ranges.Count, "corrupt range");
         if (Obstacle(list.Ranges) is { } obstacle)
         {
             row.Add("status", "failed");
@@ -59,7 +59,7 @@ internal sealed class TopicDiscardCorrupt : Verb
         }
 
         if (records > 0) run.Terminal.Show(run.Advise($"Warning: {MarkerWarning} Check afterwards: raftlog txn list --topic {topic}"));
-        var what = $"{ranges} of {name} with up to {Wording.Count(records, "record")}";
+        var what = $"{ranges} of {name} with up to {DisplayFormat.Count(records, "record")}";
         var discard = new CorruptRangeDiscard([.. list.Ranges.Select(OffsetRange.Of)]);
         await run.ConfirmAndApplyAtAsync(url.ToString(), Kind, new Change($"permanently discard {what}", $"Discarded {what}.", row, DiscardAsync));
 
@@ -109,6 +109,6 @@ internal sealed class TopicDiscardCorrupt : Verb
         { "state", JsonNamingPolicy.CamelCase.ConvertName(range.State.ToString()) },
         { "awaitedBrokers", Cell.List(range.AwaitedBrokers) },
         { "problem", range.Problem },
-        { "path", range.Path, Shown.Wide },
+        { "path", range.Path, ColumnVisibility.Wide },
     };
 }

@@ -33,7 +33,7 @@ internal sealed class TopicList : Verb
         { "replicas", topic.Partitions.Min(static partition => (int?)partition.Replicas.Count) },
         { "sizeBytes", Cell.Bytes(sizes.Of(topic)) },
         { "state", StateOf(topic) },
-        { "internal", topic.IsInternal, Shown.Wide },
-        { "id", topic.Id, Shown.Wide },
+        { "internal", topic.IsInternal, ColumnVisibility.Wide },
+        { "id", topic.Id, ColumnVisibility.Wide },
     };
 }

@@ -19,7 +19,7 @@ internal sealed class TopicPartitions : Verb
         var admin = (await run.ConnectAsync()).Admin;
         var before = (await admin.DescribeTopicAsync(topic, run.Token)).Partitions.Count;
         if (total <= before)
-            throw new CliException(ExitCode.Conflict, $"Topic {topic} cannot grow to {Wording.Count(total, "partition")}.", $"It has {before}.", "For fewer, make a new topic and fill it: raftlog topic copy");
+            throw new CliException(ExitCode.Conflict, $"Topic {topic} cannot grow to {DisplayFormat.Count(total, "partition")}.", $"It has {before}.", "For fewer, make a new topic and fill it: raftlog topic copy");
         await run.ConfirmAndApplyAsync("TopicPartitionsChange", new Change(
             $"take topic {topic} from {before} to {total} partitions for good, and so send most keys to another partition than their earlier records",
             $"Topic {topic} has {total} partitions.",

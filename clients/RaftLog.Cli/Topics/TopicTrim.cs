@@ -4,7 +4,7 @@ namespace RaftLog.Cli.Topics;
 internal sealed class TopicTrim : Verb
 {
     private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
-    private readonly Option<Place?> _before = Place.Option("--before", $"The first record that stays: {Place.Help}");
+    private readonly Option<PositionSpec?> _before = PositionSpec.Option("--before", $"The first record that stays: {PositionSpec.Help}");
     private readonly Option<int[]> _partitions = Partitions.Option("Only this partition.");
 
     public TopicTrim()
@@ -29,7 +29,7 @@ internal sealed class TopicTrim : Verb
         var cuts = offsets.Select(cut => (Partition: cut.Key, Start: starts.GetValueOrDefault(cut.Key), Before: cut.Value)).ToList();
         var rows = cuts.Select(static cut => new Row { { "partition", cut.Partition }, { "start", cut.Start }, { "newStart", cut.Before }, { "records", cut.Before - cut.Start } });
         var records = cuts.Sum(static cut => cut.Before - cut.Start);
-        var what = $"{Wording.Count(records, "record")} of topic {topic}";
+        var what = $"{DisplayFormat.Count(records, "record")} of topic {topic}";
         var row = new Row { { "name", topic }, { "records", records }, { "partitions", Cell.Table(rows) } };
         await run.ConfirmAndApplyAsync("TopicTrim", new Change($"delete {what}", $"Deleted {what}.", row, () => admin.DeleteRecordsAsync(topic, Position.AtOffsets(offsets), run.Token)));
     }

@@ -16,8 +16,8 @@ internal sealed class Consume : Verb
 
     private readonly Argument<string[]> _topics = Values.Names("topic", "The topics.");
     private readonly Option<string?> _group = Values.Text("--group", "GROUP", "Read as a member of this group: go on where it is, and commit what was printed.", "-g");
-    private readonly Option<Place?> _from = Place.Option("--from", $"Where to begin, by default at the start: {Place.Help} For a group it counts only where that has no offset yet.");
-    private readonly Option<Place?> _until = Place.Option("--until", "Where to end, in the same words. Without it, it waits for new records until Ctrl-C.");
+    private readonly Option<PositionSpec?> _from = PositionSpec.Option("--from", $"Where to begin, by default at the start: {PositionSpec.Help} For a group it counts only where that has no offset yet.");
+    private readonly Option<PositionSpec?> _until = PositionSpec.Option("--until", "Where to end, in the same words. Without it, it waits for new records until Ctrl-C.");
     private readonly Option<int?> _count = Values.Number("--count", "End after so many records.", 1, int.MaxValue, "-n");
     private readonly Option<int[]> _partitions = Partitions.Option("Only this partition.");
     private readonly Option<Regex?> _grep = Values.Of<Regex?>("--grep", "REGEX", "Only records whose key or value matches.", ParsePattern);
@@ -46,7 +46,7 @@ internal sealed class Consume : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (group, from) = (run.Get(_group), run.Get(_from) ?? Place.Start);
+        var (group, from) = (run.Get(_group), run.Get(_from) ?? PositionSpec.Start);
         if (run.Has(_format) && !run.Output.IsForPeople) throw run.WrongUse("--format and --output both say how records are printed: leave one out.");
         if (group is not null && (run.Has(_until) || run.Has(_partitions)))
             throw run.WrongUse("A group gives its members partitions, and takes them away: --until and --partition are for reading without one. --count ends both.");
@@ -97,7 +97,7 @@ internal sealed class Consume : Verb
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
         var records = Channel.CreateBounded<ConsumedRecord<byte[], byte[]>>(new BoundedChannelOptions(RecordsAheadMax) { SingleReader = true });
-        var heldBack = new HeldBack?[topics.Length];
+        var heldBack = new TransactionBlockedPartitions?[topics.Length];
         var reading = ReadAllAsync();
         try
         {
@@ -113,7 +113,7 @@ internal sealed class Consume : Verb
             await reading;
         }
 
-        if (!printer.IsFull) run.Terminal.Note(heldBack.OfType<HeldBack>().Select(held => $"This is not everything. {held.Sentence} See: {run.Advise(held.Command)}"));
+        if (!printer.IsFull) run.Terminal.Note(heldBack.OfType<TransactionBlockedPartitions>().Select(held => $"This is not everything. {held.Sentence} See: {run.Advise(held.Command)}"));
 
         async Task ReadAllAsync()
         {
@@ -140,12 +140,12 @@ internal sealed class Consume : Verb
 
     private async Task<(Position From, Position? Until)> RangeOfAsync(Invocation run, AdminClient admin, string topic, CancellationToken ct)
     {
-        var from = await (run.Get(_from) ?? Place.Start).ToPositionAsync(admin, topic, run.Get(_partitions), ct);
+        var from = await (run.Get(_from) ?? PositionSpec.Start).ToPositionAsync(admin, topic, run.Get(_partitions), ct);
 
         // A dry run shows what the group would read without joining it. If retention has passed a committed offset, start at the log start offset.
         if (run.Get(_group) is { } group)
         {
-            var starts = await Place.Start.FindAsync(admin, topic, ct);
+            var starts = await PositionSpec.Start.FindAsync(admin, topic, ct);
             var committed = (await admin.ListGroupOffsetsAsync(group, ct)).Where(o => o.Key.Topic == topic);
             from = Position.AtOffsets(committed.ToDictionary(static o => o.Key.Partition, o => Math.Max(o.Value, starts.GetValueOrDefault(o.Key.Partition))), from);
         }
@@ -157,8 +157,8 @@ internal sealed class Consume : Verb
     /// Finds an open transaction that cuts the output short. A read_committed reader caps an end or time position at the last stable offset, but
     /// waits for an explicit offset.
     /// </summary>
-    private async Task<HeldBack?> FindHeldBackAsync(Invocation run, RaftLogClient client, string topic, CancellationToken ct) =>
+    private async Task<TransactionBlockedPartitions?> FindHeldBackAsync(Invocation run, RaftLogClient client, string topic, CancellationToken ct) =>
         run.Get(_until) is { Position: not null } until && run.Get(_isolation) == Isolation.ReadCommitted
-            ? await HeldBack.FindAsync(client, topic, await until.FindAsync(client.Admin, topic, run.Get(_partitions), ct), ct)
+            ? await TransactionBlockedPartitions.FindAsync(client, topic, await until.FindAsync(client.Admin, topic, run.Get(_partitions), ct), ct)
             : null;
 }

@@ -39,14 +39,14 @@ internal sealed class Produce : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var topic = run.Get(_topic);
-        await using var file = run.Get(_file) is { } path and not "-" ? UserFile.Open("--file", run.Surroundings.FullPath(path)) : null;
+        await using var file = run.Get(_file) is { } path and not "-" ? UserFile.Open("--file", run.CliEnvironment.FullPath(path)) : null;
         var client = await run.ConnectAsync();
-        if (file is null && run.Surroundings.IsInTerminal) run.Terminal.Note($"Type records, and end with {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}.");
-        var records = ReadAsync(run, file ?? run.Surroundings.In);
+        if (file is null && run.CliEnvironment.IsInTerminal) run.Terminal.Note($"Type records, and end with {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}.");
+        var records = ReadAsync(run, file ?? run.CliEnvironment.In);
         if (run.IsDryRun)
         {
             var count = await CheckAsync(client, topic, records, run.Token);
-            run.Output.Sentence("RecordsWritten", RecordSink.Planned(topic, count), $"Would write {Wording.Count(count, "record")} to topic {topic}.");
+            run.Output.Sentence("RecordsWritten", RecordSink.Planned(topic, count), $"Would write {DisplayFormat.Count(count, "record")} to topic {topic}.");
             return;
         }
 

@@ -93,7 +93,7 @@ internal static class RecordJson
     {
         JsonValueKind.Number when time.TryGetInt64(out var milliseconds) && milliseconds >= 0 && milliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() =>
             DateTimeOffset.FromUnixTimeMilliseconds(milliseconds),
-        JsonValueKind.String when Place.TryParseTime(time.GetString() ?? "", out var parsed) => parsed,
+        JsonValueKind.String when PositionSpec.TryParseTime(time.GetString() ?? "", out var parsed) => parsed,
         _ => throw new FormatException("Its timestamp must be milliseconds since 1970, or a time with its zone such as 2026-01-31T10:00:00Z."),
     };
 

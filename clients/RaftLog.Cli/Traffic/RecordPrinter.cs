@@ -48,7 +48,7 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
         'v' => record.Value ?? [],
         'h' => [.. record.Headers.SelectMany(static (header, i) => Encoding.UTF8.GetBytes($"{(i > 0 ? "," : "")}{header.Key}=").Concat(header.Value ?? []))],
         't' => Encoding.UTF8.GetBytes(record.Topic),
-        'd' => Encoding.UTF8.GetBytes(Wording.Time(record.Timestamp)),
+        'd' => Encoding.UTF8.GetBytes(DisplayFormat.Time(record.Timestamp)),
         'p' => BytesOf(record.Partition),
         'o' => BytesOf(record.Offset),
         _ => BytesOf(record.Timestamp.ToUnixTimeMilliseconds()),
@@ -57,5 +57,5 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
     private static byte[] BytesOf(long number) => Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
     private void Write(byte[] bytes) =>
-        run.Output.Raw.Write(_isOneLine || run.Surroundings.IsOutTerminal ? Encoding.UTF8.GetBytes(SafeText.Of(bytes, keepsLayout: !_isOneLine)) : bytes);
+        run.Output.Raw.Write(_isOneLine || run.CliEnvironment.IsOutTerminal ? Encoding.UTF8.GetBytes(SafeText.Of(bytes, keepsLayout: !_isOneLine)) : bytes);
 }

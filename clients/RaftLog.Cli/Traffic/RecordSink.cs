@@ -13,7 +13,7 @@ internal sealed class RecordSink
     private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(5);
 
     private readonly Queue<(Delivery Delivery, long? Line)> _underWay = new();
-    private readonly LineLedger _lines = new();
+    private readonly LineAckTracker _lines = new();
     private readonly SortedDictionary<int, (long Records, long First, long Last)> _written = [];
     private RaftLogException? _failure;
     private long _records;
@@ -52,7 +52,7 @@ internal sealed class RecordSink
 
     private async Task SendAsync(Invocation run, Producer<byte[], byte[]> producer, string topic, int partitions, IAsyncEnumerable<OutgoingRecord> records)
     {
-        var progress = () => $"{Wording.Count(_records, "record")} written";
+        var progress = () => $"{DisplayFormat.Count(_records, "record")} written";
         await foreach (var record in records)
         {
             if (record.Partition is { } partition) Partitions.Check(topic, partition, partitions);
@@ -98,7 +98,7 @@ internal sealed class RecordSink
         Row[] partitions = [.. _written.Select(static p => new Row { { "partition", p.Key }, { "records", p.Value.Records }, { "firstOffset", p.Value.First }, { "lastOffset", p.Value.Last } })];
         var row = new Row { { "topic", topic }, { "records", _records }, { "partitions", Cell.Table(partitions) }, { "status", isWhole ? "done" : "failed" } };
         var where = _records == 1 ? $", partition {_written.Keys.Single()}, offset {_written.Values.Single().First}" : "";
-        var lines = Table.Below(row, isWide: true).Where(_ => run.Output.IsWide).Prepend($"Wrote {Wording.Count(_records, "record")} to topic {topic}{where}.");
+        var lines = Table.Below(row, isWide: true).Where(_ => run.Output.IsWide).Prepend($"Wrote {DisplayFormat.Count(_records, "record")} to topic {topic}{where}.");
         if (!isWhole) _lines.AddTo(row);
         run.Output.Sentence("RecordsWritten", row, run.Terminal.IsQuiet ? [] : lines);
         if (!isWhole && _lines.Sentence is { } sentence) run.Terminal.Show(sentence);

@@ -8,7 +8,7 @@ internal sealed class UserAdd : Verb
     private static readonly SaslMechanism[] Mechanisms = [SaslMechanism.ScramSha512, SaslMechanism.ScramSha256];
 
     private readonly Argument<string> _name = Values.Name("name", "The name to log in with.");
-    private readonly Option<string?> _passwordFile = Logins.PasswordFile();
+    private readonly Option<string?> _passwordFile = UserCredentials.PasswordFile();
 
     public UserAdd()
         : base("add", "Add a user, with one password for SCRAM-SHA-256 and SCRAM-SHA-512.", "raftlog user add alice", "echo \"$PASSWORD\" | raftlog user add alice")
@@ -20,12 +20,12 @@ internal sealed class UserAdd : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (admin, name) = ((await run.ConnectAsync()).Admin, run.Get(_name));
-        if (await Logins.FindAsync(admin, name, run.Token) is not null)
+        if (await UserCredentials.FindAsync(admin, name, run.Token) is not null)
             throw new CliException(ExitCode.Conflict, $"User {name} was not added.", "There is one of that name.", $"To change the password: raftlog user passwd {Phrases.Word(name)}");
-        var row = new Row { { "name", name }, { "mechanisms", Logins.MechanismsOf(Mechanisms) } };
+        var row = new Row { { "name", name }, { "mechanisms", UserCredentials.MechanismsOf(Mechanisms) } };
         await run.ApplyAsync("UserAdd", new Change($"add user {name}", $"Added user {name}.", row, async () =>
         {
-            var password = await Logins.ReadPasswordAsync(run, _passwordFile, name);
+            var password = await UserCredentials.ReadPasswordAsync(run, _passwordFile, name);
             foreach (var mechanism in Mechanisms) await admin.SetUserPasswordAsync(name, password, mechanism, ct: run.Token);
         }));
     }

@@ -9,7 +9,7 @@ internal sealed class UserList : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var users = await (await run.ConnectAsync()).Admin.ListUsersAsync(run.Token).ToListAsync(run.Token);
-        var rows = users.Select(static user => new Row { { "name", user.Name }, { "mechanisms", Logins.MechanismsOf(user.Iterations.Keys) } });
+        var rows = users.Select(static user => new Row { { "name", user.Name }, { "mechanisms", UserCredentials.MechanismsOf(user.Iterations.Keys) } });
         run.Output.List("UserList", rows, run.Advise("There are no users. To make one: raftlog user add NAME"));
     }
 }

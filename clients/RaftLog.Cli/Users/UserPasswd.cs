@@ -4,7 +4,7 @@ namespace RaftLog.Cli.Users;
 internal sealed class UserPasswd : Verb
 {
     private readonly Argument<string> _name = Values.Name("name", "The user.");
-    private readonly Option<string?> _passwordFile = Logins.PasswordFile();
+    private readonly Option<string?> _passwordFile = UserCredentials.PasswordFile();
 
     public UserPasswd()
         : base("passwd", "Change a user's password, for each mechanism that it has one for.", "raftlog user passwd alice")
@@ -16,12 +16,12 @@ internal sealed class UserPasswd : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var admin = (await run.ConnectAsync()).Admin;
-        var user = await Logins.GetAsync(admin, run.Get(_name), run.Token);
+        var user = await UserCredentials.GetAsync(admin, run.Get(_name), run.Token);
         var own = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
-        var row = new Row { { "name", user.Name }, { "mechanisms", Logins.MechanismsOf(user.Iterations.Keys) } };
+        var row = new Row { { "name", user.Name }, { "mechanisms", UserCredentials.MechanismsOf(user.Iterations.Keys) } };
         await run.ApplyAsync("UserPasswd", new Change($"change the password of user {user.Name}", $"Changed the password of user {user.Name}.", row, async () =>
         {
-            var password = await Logins.ReadPasswordAsync(run, _passwordFile, user.Name);
+            var password = await UserCredentials.ReadPasswordAsync(run, _passwordFile, user.Name);
 
             // Change this connection's mechanism last. After that, users who change their own password can no longer authenticate to another broker.
             foreach (var (mechanism, iterations) in user.Iterations.OrderBy(pair => pair.Key == own))

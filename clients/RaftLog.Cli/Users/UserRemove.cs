@@ -13,7 +13,7 @@ internal sealed class UserRemove : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var admin = (await run.ConnectAsync()).Admin;
-        var user = await Logins.GetAsync(admin, run.Get(_name), run.Token);
+        var user = await UserCredentials.GetAsync(admin, run.Get(_name), run.Token);
         var own = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
         await run.ConfirmAndApplyAsync("UserRemove", new Change(
             $"remove user {user.Name}, who can then log in no more",

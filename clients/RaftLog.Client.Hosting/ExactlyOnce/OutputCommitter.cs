@@ -9,7 +9,7 @@ namespace RaftLog.Client.Hosting.ExactlyOnce;
 
 /// <summary>
 /// Commits a handler's output and offsets in consecutive transactions. Each transaction contains the output that became due during the previous one.
-/// An aborted transaction is retried from the <see cref="Backlog"/> without calling the handler again. Thread-safe.
+/// An aborted transaction is retried from the <see cref="OutputBuffer"/> without calling the handler again. Thread-safe.
 /// </summary>
 internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, ProducerOptions<byte[], byte[]> options, HandlerStatus status, ILogger log)
 {
@@ -20,13 +20,13 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeMax = TimeSpan.FromSeconds(10);
 
-    private readonly Backlog _backlog = new();
+    private readonly OutputBuffer _backlog = new();
     private readonly AsyncSignal _due = new();
     private readonly AsyncSignal _progress = new();
     private Producer<byte[], byte[]> _producer = client.CreateProducer(options);
 
     /// <summary>The last round and its transaction, kept until the outcome is known.</summary>
-    private (Round Round, Transaction<byte[], byte[]> Transaction)? _unsettled;
+    private (CommitBatch Round, Transaction<byte[], byte[]> Transaction)? _unsettled;
     private volatile int _failures;
 
     internal required DeadLetters? DeadLetters { get; init; }
@@ -36,11 +36,11 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     internal bool IsFull => _backlog.IsFull;
 
     /// <summary>True while handlers must wait. False if nothing is due, so that the record that blocks all output can be processed.</summary>
-    internal bool IsBehind => _backlog.IsFull && flow.Owned.Values.Any(Backlog.IsDue);
+    internal bool IsBehind => _backlog.IsFull && flow.Owned.Values.Any(OutputBuffer.IsDue);
 
     private TimeProvider Time => client.Options.TimeProvider;
 
-    /// <inheritdoc cref="Backlog.Put"/>
+    /// <inheritdoc cref="OutputBuffer.Put"/>
     internal void Put(in ConsumedRecord<byte[], byte[]> record, IReadOnlyList<OutputRecord> output, bool isDeadLetter = false)
     {
         if (flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition))
@@ -57,7 +57,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     {
         using var limit = new CancellationTokenSource(client.Options.WithinCall(DrainTimeMax), Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
-        await WhileAsync(() => _failures < FailuresMax && change.Partitions.Any(p => Backlog.IsDue(flow.Owned[p])), either.Token)
+        await WhileAsync(() => _failures < FailuresMax && change.Partitions.Any(p => OutputBuffer.IsDue(flow.Owned[p])), either.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -94,7 +94,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
 
     /// <summary>Returns true if the record itself is invalid, so that retrying in another transaction cannot succeed.</summary>
     private static bool IsRefusal(Exception e) =>
-        e is ArgumentException || (e is RaftLogException { ErrorCode: var code } && (Judgement.IsAboutRecords(code) || code == ErrorCode.InvalidTopicException));
+        e is ArgumentException || (e is RaftLogException { ErrorCode: var code } && (ProduceErrorClassifier.IsAboutRecords(code) || code == ErrorCode.InvalidTopicException));
 
     private async Task WhileAsync(Func<bool> holds, CancellationToken ct)
     {
@@ -133,7 +133,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     }
 
     /// <summary>Commits a round. If a record's output is rejected, aborts and queues the record's dead letter for the next round.</summary>
-    private async Task WriteAsync(Round round, Transaction<byte[], byte[]> transaction, CancellationToken ct)
+    private async Task WriteAsync(CommitBatch round, Transaction<byte[], byte[]> transaction, CancellationToken ct)
     {
         var deliveries = new List<(HandledRecord Record, Delivery Delivery)>(round.Records.Count);
         HandledRecord? current = null;

@@ -92,7 +92,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             var call = Transactions is not null ? nameof(RaftLogBuilder.AddExactlyOnceHandler)
                 : Batching is not null ? nameof(RaftLogBuilder.AddBatchHandler)
                 : nameof(RaftLogBuilder.AddHandler);
-            throw new InvalidOperationException($"{call}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>: {Reason.Of(e)}", e);
+            throw new InvalidOperationException($"{call}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>: {ExceptionMessages.Of(e)}", e);
         }
 
         // Resolve the handler now. Otherwise a missing service would fail and dead-letter every record.
@@ -155,7 +155,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
     {
         // StartingAsync has set both fields.
         var (consumer, worker, stopping) = (_consumer!, _worker!, _stopping.Token);
-        var search = new TopicSearch(client, status, log).RunAsync(options.Topics, options.DeadLetterTopic, stopping);
+        var search = new MissingTopicMonitor(client, status, log).RunAsync(options.Topics, options.DeadLetterTopic, stopping);
         using var left = CancellationTokenSource.CreateLinkedTokenSource(worker.OutOfTime);
         var committing = _committer?.RunAsync(left.Token) ?? Task.CompletedTask;
         await using (consumer.ConfigureAwait(false))

@@ -10,7 +10,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), string> _waiting = new();
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), long> _begun = new();
     private readonly ConcurrentDictionary<string, bool> _missing = new();
-    private volatile Silence? _silence;
+    private volatile ConsumeFailure? _silence;
     private volatile string? _uncommitted;
 
     internal string Handler => handler;
@@ -32,7 +32,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     internal void Goes(TopicPartition partition, long offset) => _waiting.TryRemove((partition, offset), out _);
 
     /// <summary>Records that consumption failed after the client's retries. The caller restarts it.</summary>
-    internal void ReadsNothing(string reason) => _silence = new Silence(reason, client.Options.TimeProvider.GetTimestamp());
+    internal void ReadsNothing(string reason) => _silence = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
 
     /// <summary>Records why transactions keep failing; null clears the failure.</summary>
     internal void CannotCommit(string? reason) => _uncommitted = reason;
@@ -87,5 +87,5 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     private static (TopicPartition Partition, long Offset) KeyOf(in ConsumedRecord<byte[], byte[]> record) =>
         (new TopicPartition(record.Topic, record.Partition), record.Offset);
 
-    private sealed record Silence(string Reason, long Since);
+    private sealed record ConsumeFailure(string Reason, long Since);
 }

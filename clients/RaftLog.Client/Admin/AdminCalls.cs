@@ -30,15 +30,15 @@ internal sealed class AdminCalls(RaftLogClient client)
     internal static DateTimeOffset? TimeOf(long ms) =>
         ms < 0 || ms > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms);
 
-    internal Patience Begin(string what) => new(what, client.Options.CallTimeout, client.Options);
+    internal RetryDeadline Begin(string what) => new(what, client.Options.CallTimeout, client.Options);
 
     /// <summary>Sends a request to any broker.</summary>
-    /// <param name="patience">The retry deadline.</param>
+    /// <param name="retryDeadline">The retry deadline.</param>
     /// <param name="request">The request.</param>
     /// <param name="judge">Returns a response's error, or null. Its second argument is true if an earlier attempt may have taken effect.</param>
     /// <param name="ct">Cancels the wait.</param>
     internal async Task AskAnyAsync<TRequest, TResponse>(
-        Patience patience, TRequest request, Func<TResponse, bool, Problem?> judge, CancellationToken ct)
+        RetryDeadline retryDeadline, TRequest request, Func<TResponse, bool, Problem?> judge, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
@@ -51,7 +51,7 @@ internal sealed class AdminCalls(RaftLogClient client)
                 try
                 {
                     using var answer = await client.Calls
-                        .AskAsync<TRequest, TResponse>(broker, request, client.Options.RequestTimeout, ct, patience).ConfigureAwait(false);
+                        .AskAsync<TRequest, TResponse>(broker, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
                     problem = judge(answer.Body, mayBeDone);
                     if (problem is null) return;
                     mayBeDone |= problem.Code == ErrorCode.RequestTimedOut;
@@ -61,26 +61,26 @@ internal sealed class AdminCalls(RaftLogClient client)
                 {
                     problem = Problem.OfBrokers(problem, e.Problem);
                     mayBeDone |= e.MayHaveArrived;
-                    if (!patience.HasTime) break;
+                    if (!retryDeadline.HasTime) break;
                 }
             }
 
             // An unknown topic is normally retriable because it may be about to appear, but admin calls fail immediately.
             Invariant.Check(problem is not null);
-            if (!problem.IsRetriable || problem.Code == ErrorCode.UnknownTopicOrPartition) throw patience.Failure(problem);
-            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+            if (!problem.IsRetriable || problem.Code == ErrorCode.UnknownTopicOrPartition) throw retryDeadline.Failure(problem);
+            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
     /// <summary>
     /// Returns a successful response from any broker. The response must have no bytes fields, because its frame is already released.
     /// </summary>
-    internal async Task<TResponse> ReadAnyAsync<TRequest, TResponse>(Patience patience, TRequest request, Func<TResponse, Problem?> judge, CancellationToken ct)
+    internal async Task<TResponse> ReadAnyAsync<TRequest, TResponse>(RetryDeadline retryDeadline, TRequest request, Func<TResponse, Problem?> judge, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         TResponse? last = null;
-        await AskAnyAsync<TRequest, TResponse>(patience, request, (response, _) => judge(last = response), ct).ConfigureAwait(false);
+        await AskAnyAsync<TRequest, TResponse>(retryDeadline, request, (response, _) => judge(last = response), ct).ConfigureAwait(false);
         return last!; // set on success
     }
 
@@ -90,42 +90,42 @@ internal sealed class AdminCalls(RaftLogClient client)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var patience = Begin(what);
+        var retryDeadline = Begin(what);
         for (var isFirst = true; ; isFirst = false)
         {
             Problem? problem;
             try
             {
-                if (!isFirst || !client.Metadata.View.Brokers.ContainsKey(broker)) await client.Metadata.AskAsync([], mayCreate: false, ct, patience).ConfigureAwait(false);
+                if (!isFirst || !client.Metadata.View.Brokers.ContainsKey(broker)) await client.Metadata.AskAsync([], mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
                 if (!client.Metadata.View.Brokers.TryGetValue(broker, out var address))
                 {
                     // A broker that has just joined takes a moment to appear in other brokers' metadata.
                     problem = new Problem(ErrorCode.BrokerNotAvailable, Detail: $"The cluster has no broker {broker} that runs.");
-                    if (patience.Elapsed > client.Calls.LookTimeout) throw patience.Failure(problem);
+                    if (retryDeadline.Elapsed > client.Calls.LookTimeout) throw retryDeadline.Failure(problem);
                 }
                 else
                 {
                     using var answer = await client.Calls
-                        .AskAsync<TRequest, TResponse>(address, request, client.Options.RequestTimeout, ct, patience).ConfigureAwait(false);
+                        .AskAsync<TRequest, TResponse>(address, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
                     problem = judge(answer.Body);
                     if (problem is null) return answer.Body;
-                    if (!problem.IsRetriable) throw patience.Failure(problem with { Where = address.ToString() });
+                    if (!problem.IsRetriable) throw retryDeadline.Failure(problem with { Where = address.ToString() });
                 }
             }
             catch (CallFailedException e)
             {
                 problem = e.Problem;
-                if (!problem.IsRetriable) throw patience.Failure(problem);
+                if (!problem.IsRetriable) throw retryDeadline.Failure(problem);
             }
 
-            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
     /// <summary>Sends a request to a group or transaction coordinator.</summary>
     /// <inheritdoc cref="AskAnyAsync"/>
     internal async Task AskCoordinatorAsync<TRequest, TResponse>(
-        Patience patience, Coordinator coordinator, TRequest request, Func<TResponse, bool, Problem?> judge, CancellationToken ct)
+        RetryDeadline retryDeadline, Coordinator coordinator, TRequest request, Func<TResponse, bool, Problem?> judge, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
@@ -136,7 +136,7 @@ internal sealed class AdminCalls(RaftLogClient client)
             try
             {
                 using var answer = await coordinator
-                    .AskAsync<TRequest, TResponse>(client.Calls, request, client.Options.RequestTimeout, ct, patience).ConfigureAwait(false);
+                    .AskAsync<TRequest, TResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
                 problem = judge(answer.Body, mayBeDone);
                 if (problem is null) return;
                 coordinator.Judge(problem.Code);
@@ -147,14 +147,14 @@ internal sealed class AdminCalls(RaftLogClient client)
                 mayBeDone |= e.MayHaveArrived;
             }
 
-            if (!problem.IsRetriable || problem.Code == ErrorCode.UnknownTopicOrPartition) throw patience.Failure(problem);
-            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+            if (!problem.IsRetriable || problem.Code == ErrorCode.UnknownTopicOrPartition) throw retryDeadline.Failure(problem);
+            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
     /// <summary>Lists the groups or transactions of every broker, sorted by id.</summary>
     internal async Task<List<TRow>> ListAsync<TRequest, TResponse, TRow>(
-        Patience patience, TRequest request, Func<TResponse, (ErrorCode Code, IEnumerable<TRow> Rows)> read, Func<TRow, string> idOf, CancellationToken ct)
+        RetryDeadline retryDeadline, TRequest request, Func<TResponse, (ErrorCode Code, IEnumerable<TRow> Rows)> read, Func<TRow, string> idOf, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
@@ -164,11 +164,11 @@ internal sealed class AdminCalls(RaftLogClient client)
             Problem? problem = null;
             try
             {
-                await client.Metadata.AskAsync([], mayCreate: false, ct, patience).ConfigureAwait(false);
+                await client.Metadata.AskAsync([], mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
                 foreach (var broker in client.Metadata.View.Brokers.Values)
                 {
                     using var answer = await client.Calls
-                        .AskAsync<TRequest, TResponse>(broker, request, client.Options.RequestTimeout, ct, patience).ConfigureAwait(false);
+                        .AskAsync<TRequest, TResponse>(broker, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
                     var (code, rows) = read(answer.Body);
                     problem ??= ProblemOf(code);
                     found.AddRange(rows);
@@ -181,8 +181,8 @@ internal sealed class AdminCalls(RaftLogClient client)
 
             // Deduplicate, because a coordinator may move to another broker between two responses.
             if (problem is null) return [.. found.DistinctBy(idOf).OrderBy(idOf, StringComparer.Ordinal)];
-            if (!problem.IsRetriable) throw patience.Failure(problem);
-            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+            if (!problem.IsRetriable) throw retryDeadline.Failure(problem);
+            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
         }
     }
 }

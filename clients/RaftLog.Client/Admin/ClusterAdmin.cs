@@ -9,7 +9,7 @@ internal sealed class ClusterAdmin(AdminCalls calls)
 
     internal async Task<ClusterDescription> DescribeAsync(CancellationToken ct)
     {
-        var patience = calls.Begin("Describing the cluster");
+        var retryDeadline = calls.Begin("Describing the cluster");
         DescribeClusterResponse response;
         try
         {
@@ -33,7 +33,7 @@ internal sealed class ClusterAdmin(AdminCalls calls)
         };
 
         Task<DescribeClusterResponse> AskAsync(bool withFenced) => calls.ReadAnyAsync<DescribeClusterRequest, DescribeClusterResponse>(
-            patience, new DescribeClusterRequest { IncludeFencedBrokers = withFenced }, static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage), ct);
+            retryDeadline, new DescribeClusterRequest { IncludeFencedBrokers = withFenced }, static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage), ct);
     }
 
     internal async Task<List<LogDirDescription>> DescribeLogDirsAsync(int broker, CancellationToken ct)
@@ -114,17 +114,17 @@ internal sealed class ClusterAdmin(AdminCalls calls)
 
     internal async Task UpgradeFeaturesAsync(IReadOnlyDictionary<string, short> levels, bool validateOnly, CancellationToken ct)
     {
-        var patience = calls.Begin("Upgrading features");
+        var retryDeadline = calls.Begin("Upgrading features");
 
         // Reject downgrades here, because RaftLog would accept a lower level.
         foreach (var (name, feature) in await DescribeFeaturesAsync(ct).ConfigureAwait(false))
         {
             if (levels.TryGetValue(name, out var level) && level < feature.Level)
-                throw patience.Failure(new Problem(ErrorCode.InvalidUpdateVersion, Detail: $"Feature {name} is at level {feature.Level}, above {level}."));
+                throw retryDeadline.Failure(new Problem(ErrorCode.InvalidUpdateVersion, Detail: $"Feature {name} is at level {feature.Level}, above {level}."));
         }
 
         await calls.AskAnyAsync<UpdateFeaturesRequest, UpdateFeaturesResponse>(
-            patience,
+            retryDeadline,
             new UpdateFeaturesRequest
             {
                 TimeoutMs = calls.TimeoutMs,

@@ -17,11 +17,11 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
     /// <summary>Describes a group, trying the consumer protocol (KIP-848) first and then the classic protocol.</summary>
     internal async Task<GroupDescription> DescribeAsync(string groupId, CancellationToken ct)
     {
-        var patience = calls.Begin($"Describing group {groupId}");
+        var retryDeadline = calls.Begin($"Describing group {groupId}");
         var hasConsumers = true;
         try
         {
-            if (await DescribeConsumersAsync(groupId, patience, ct).ConfigureAwait(false) is { } found) return found;
+            if (await DescribeConsumersAsync(groupId, retryDeadline, ct).ConfigureAwait(false) is { } found) return found;
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnsupportedVersion)
         {
@@ -31,12 +31,12 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
 
         try
         {
-            return await DescribeClassicAsync(groupId, patience, ct).ConfigureAwait(false);
+            return await DescribeClassicAsync(groupId, retryDeadline, ct).ConfigureAwait(false);
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && hasConsumers)
         {
             // A KIP-848 group may have been created between the two requests.
-            if (await DescribeConsumersAsync(groupId, patience, ct).ConfigureAwait(false) is { } made) return made;
+            if (await DescribeConsumersAsync(groupId, retryDeadline, ct).ConfigureAwait(false) is { } made) return made;
             throw;
         }
     }
@@ -139,11 +139,11 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
             ct);
     }
 
-    private async Task<GroupDescription?> DescribeConsumersAsync(string groupId, Patience patience, CancellationToken ct)
+    private async Task<GroupDescription?> DescribeConsumersAsync(string groupId, RetryDeadline retryDeadline, CancellationToken ct)
     {
         GroupDescription? found = null;
         await calls.AskCoordinatorAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
-            patience,
+            retryDeadline,
             new Coordinator(client, groupId),
             new ConsumerGroupDescribeRequest { GroupIds = [groupId] },
             (response, _) =>
@@ -158,11 +158,11 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         return found;
     }
 
-    private async Task<GroupDescription> DescribeClassicAsync(string groupId, Patience patience, CancellationToken ct)
+    private async Task<GroupDescription> DescribeClassicAsync(string groupId, RetryDeadline retryDeadline, CancellationToken ct)
     {
         GroupDescription? found = null;
         await calls.AskCoordinatorAsync<DescribeGroupsRequest, DescribeGroupsResponse>(
-            patience,
+            retryDeadline,
             new Coordinator(client, groupId),
             new DescribeGroupsRequest { Groups = [groupId] },
             (response, _) =>

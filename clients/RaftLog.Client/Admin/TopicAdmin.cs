@@ -37,10 +37,10 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
             ReplicationFactor = topic.ReplicationFactor ?? -1,
         };
         foreach (var (name, value) in topic.Config) row.Configs.Add(new CreateTopicsRequest.CreatableTopicConfig { Name = name, Value = value });
-        var patience = calls.Begin($"Creating topic {topic.Name}");
+        var retryDeadline = calls.Begin($"Creating topic {topic.Name}");
         Problem? refusal = null;
         await calls.AskAnyAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            patience,
+            retryDeadline,
             new CreateTopicsRequest { TimeoutMs = calls.TimeoutMs, Topics = [row] },
             (response, mayBeDone) =>
             {
@@ -51,8 +51,8 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
                 return null;
             },
             ct).ConfigureAwait(false);
-        var view = await WaitAsync(topic.Name, partitions: 1, patience, ct).ConfigureAwait(false);
-        CheckIsDone(refusal, view, topic.Partitions, patience);
+        var view = await WaitAsync(topic.Name, partitions: 1, retryDeadline, ct).ConfigureAwait(false);
+        CheckIsDone(refusal, view, topic.Partitions, retryDeadline);
     }
 
     internal Task DeleteAsync(string topic, CancellationToken ct) => calls.AskAnyAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
@@ -68,16 +68,16 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
     internal async Task<TopicDescription> DescribeAsync(string topic, CancellationToken ct)
     {
         var what = $"Describing topic {topic}";
-        var patience = calls.Begin(what);
+        var retryDeadline = calls.Begin(what);
 
         // Retry briefly, because a new topic may not have propagated to this broker yet.
-        var hearsay = new Patience(what, client.Calls.LookTimeout, client.Options);
-        var (view, code) = await LookAsync(topic, patience, ct).ConfigureAwait(false);
+        var hearsay = new RetryDeadline(what, client.Calls.LookTimeout, client.Options);
+        var (view, code) = await LookAsync(topic, retryDeadline, ct).ConfigureAwait(false);
         while (view is null)
         {
-            if (code == ErrorCode.TopicAuthorizationFailed) throw patience.Failure(new Problem(code));
+            if (code == ErrorCode.TopicAuthorizationFailed) throw retryDeadline.Failure(new Problem(code));
             await hearsay.PauseAsync(ClusterMetadata.NoSuchTopic(topic), ct).ConfigureAwait(false);
-            (view, code) = await LookAsync(topic, patience, ct).ConfigureAwait(false);
+            (view, code) = await LookAsync(topic, retryDeadline, ct).ConfigureAwait(false);
         }
 
         return new TopicDescription
@@ -91,10 +91,10 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
 
     internal async Task AddPartitionsAsync(string topic, int total, CancellationToken ct)
     {
-        var patience = calls.Begin($"Adding partitions to topic {topic}");
+        var retryDeadline = calls.Begin($"Adding partitions to topic {topic}");
         Problem? refusal = null;
         await calls.AskAnyAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
-            patience,
+            retryDeadline,
             new CreatePartitionsRequest
             {
                 TimeoutMs = calls.TimeoutMs,
@@ -109,8 +109,8 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
                 return null;
             },
             ct).ConfigureAwait(false);
-        var view = await WaitAsync(topic, total, patience, ct, refusal).ConfigureAwait(false);
-        CheckIsDone(refusal, view, total, patience);
+        var view = await WaitAsync(topic, total, retryDeadline, ct, refusal).ConfigureAwait(false);
+        CheckIsDone(refusal, view, total, retryDeadline);
     }
 
     internal async Task<Dictionary<int, long>> DeleteRecordsAsync(string topic, Position before, CancellationToken ct)
@@ -118,13 +118,13 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
         var offsets = await OffsetLookup.FindAsync(client, topic, before, ct).ConfigureAwait(false);
         return await client.Leaders.AskEachAsync<long>($"Deleting records of topic {topic}", topic, offsets.Keys, AskAsync, ct).ConfigureAwait(false);
 
-        async Task<Problem?> AskAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> partitions, Dictionary<int, long> done, Patience patience)
+        async Task<Problem?> AskAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> partitions, Dictionary<int, long> done, RetryDeadline retryDeadline)
         {
             var row = new DeleteRecordsRequest.DeleteRecordsTopic { Name = topic };
             foreach (var partition in partitions)
                 row.Partitions.Add(new DeleteRecordsRequest.DeleteRecordsPartition { PartitionIndex = partition.Partition, Offset = offsets[partition.Partition] });
             using var answer = await client.Leaders.AskAsync<DeleteRecordsRequest, DeleteRecordsResponse>(
-                leader, partitions, new DeleteRecordsRequest { TimeoutMs = calls.TimeoutMs, Topics = [row] }, TimeSpan.Zero, ct, patience).ConfigureAwait(false);
+                leader, partitions, new DeleteRecordsRequest { TimeoutMs = calls.TimeoutMs, Topics = [row] }, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
             Problem? problem = null;
             foreach (var result in answer.Body.Topics.SelectMany(static t => t.Partitions))
             {
@@ -140,37 +140,37 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
     /// Decides whether an "already exists" error after a lost response counts as success. This call or another client may have made the change, so it
     /// succeeds if the topic has the requested partition count. Throws the error otherwise, or if the user may not describe the topic.
     /// </summary>
-    private static void CheckIsDone(Problem? refusal, Metadata.TopicView? topic, int? partitions, Patience patience)
+    private static void CheckIsDone(Problem? refusal, Metadata.TopicView? topic, int? partitions, RetryDeadline retryDeadline)
     {
         if (refusal is null || partitions is not { } asked || asked == topic?.Partitions.Length) return;
-        if (topic is null) throw patience.Failure(refusal with { Detail = $"{refusal.Sentence} An attempt of this call whose answer was lost may have done that." });
-        throw patience.Failure(refusal with { Detail = $"{refusal.Sentence} It has {topic.Partitions.Length} partitions, not {asked}." });
+        if (topic is null) throw retryDeadline.Failure(refusal with { Detail = $"{refusal.Sentence} An attempt of this call whose answer was lost may have done that." });
+        throw retryDeadline.Failure(refusal with { Detail = $"{refusal.Sentence} It has {topic.Partitions.Length} partitions, not {asked}." });
     }
 
     /// <summary>Waits until a topic has at least the given number of partitions, each with a leader.</summary>
     /// <returns>Null if the user is not authorized to describe the topic; Create does not imply Describe.</returns>
-    private async Task<Metadata.TopicView?> WaitAsync(string topic, int partitions, Patience patience, CancellationToken ct, Problem? refusal = null)
+    private async Task<Metadata.TopicView?> WaitAsync(string topic, int partitions, RetryDeadline retryDeadline, CancellationToken ct, Problem? refusal = null)
     {
         while (true)
         {
-            var (view, code) = await LookAsync(topic, patience, ct).ConfigureAwait(false);
+            var (view, code) = await LookAsync(topic, retryDeadline, ct).ConfigureAwait(false);
             if (code == ErrorCode.TopicAuthorizationFailed) return null;
             if (view is not null && view.Partitions.Length >= partitions && view.Led.Length == view.Partitions.Length) return view;
-            await patience.PauseAsync(refusal ?? new Problem(ErrorCode.LeaderNotAvailable), ct).ConfigureAwait(false);
+            await retryDeadline.PauseAsync(refusal ?? new Problem(ErrorCode.LeaderNotAvailable), ct).ConfigureAwait(false);
         }
     }
 
-    private async Task<(Metadata.TopicView? Topic, ErrorCode Code)> LookAsync(string topic, Patience patience, CancellationToken ct)
+    private async Task<(Metadata.TopicView? Topic, ErrorCode Code)> LookAsync(string topic, RetryDeadline retryDeadline, CancellationToken ct)
     {
         while (true)
         {
             try
             {
-                return await client.Metadata.AskForAsync(topic, mayCreate: false, ct, patience).ConfigureAwait(false);
+                return await client.Metadata.AskForAsync(topic, mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
             }
             catch (CallFailedException e)
             {
-                await patience.PauseAsync(e.Problem, ct).ConfigureAwait(false);
+                await retryDeadline.PauseAsync(e.Problem, ct).ConfigureAwait(false);
             }
         }
     }

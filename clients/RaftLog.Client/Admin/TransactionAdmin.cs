@@ -47,11 +47,11 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
             $"Describing the producers of topic {topic}", topic, [.. Enumerable.Range(0, view.Partitions.Length)], AskLeaderAsync, ct).ConfigureAwait(false);
 
         async Task<Problem?> AskLeaderAsync(
-            BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, IReadOnlyList<ProducerDescription>> found, Patience patience)
+            BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, IReadOnlyList<ProducerDescription>> found, RetryDeadline retryDeadline)
         {
             var request = new DescribeProducersRequest { Topics = [new() { Name = topic, PartitionIndexes = [.. asked.Select(static p => p.Partition)] }] };
             using var answer = await client.Leaders
-                .AskAsync<DescribeProducersRequest, DescribeProducersResponse>(leader, asked, request, TimeSpan.Zero, ct, patience).ConfigureAwait(false);
+                .AskAsync<DescribeProducersRequest, DescribeProducersResponse>(leader, asked, request, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
             Problem? problem = null;
             foreach (var row in answer.Body.Topics.SelectMany(static t => t.Partitions))
             {
@@ -93,11 +93,11 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
         var attempts = 0;
         await client.Leaders.AskEachAsync<bool>(what, partition.Topic, [partition.Partition], AskLeaderAsync, ct).ConfigureAwait(false);
 
-        async Task<Problem?> AskLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, bool> done, Patience patience)
+        async Task<Problem?> AskLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, bool> done, RetryDeadline retryDeadline)
         {
             var mayBeDone = attempts++ > 0;
             using var answer = await client.Leaders.AskAsync<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
-                leader, asked, new WriteTxnMarkersRequest { Markers = [marker] }, TimeSpan.Zero, ct, patience).ConfigureAwait(false);
+                leader, asked, new WriteTxnMarkersRequest { Markers = [marker] }, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
             var code = answer.Body.Markers[0].Topics[0].Partitions[0].ErrorCode;
             if (code == ErrorCode.None || (code == ErrorCode.InvalidTxnState && mayBeDone))
             {

@@ -3,7 +3,7 @@ using System.Threading.Tasks.Sources;
 namespace RaftLog.Client.Connections;
 
 /// <summary>A request whose response is awaited once. The awaiter releases the frame.</summary>
-internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCall(api, request), ISequel, IValueTaskSource<Payload>, IDisposable
+internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCall(api, request), IContinuation, IValueTaskSource<Payload>, IDisposable
 {
     private ManualResetValueTaskSourceCore<Payload> _result;
     private CancellationTokenRegistration _cancellation;
@@ -21,7 +21,7 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
     }
 
     /// <inheritdoc/>
-    internal override ISequel Take(Payload frame)
+    internal override IContinuation Take(Payload frame)
     {
         _frame = frame;
         return this;
@@ -36,7 +36,7 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
         _cancellation.Dispose();
     }
 
-    void ISequel.Begin(bool mayRunPrograms)
+    void IContinuation.Begin(bool mayRunPrograms)
     {
         var frame = _frame!; // set by Take
         if (Interlocked.Exchange(ref _isOver, 1) != 0)

@@ -17,11 +17,11 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
     /// <param name="request">The request.</param>
     /// <param name="timeout">The per-broker timeout, applied separately to connecting and to the response.</param>
     /// <param name="ct">Cancels the wait.</param>
-    /// <param name="patience">The retry deadline of the enclosing call; null for none.</param>
+    /// <param name="retryDeadline">The retry deadline of the enclosing call; null for none.</param>
     /// <param name="lastTimeout">An optional longer timeout for the last broker, which has no fallback.</param>
     /// <exception cref="CallFailedException">No broker responded. The error is non-retriable only if every broker's error was.</exception>
-    internal async Task<Answer<TResponse>> AskAnyAsync<TRequest, TResponse>(
-        ClusterView view, TRequest request, TimeSpan timeout, CancellationToken ct, Patience? patience = null, TimeSpan lastTimeout = default)
+    internal async Task<PooledResponse<TResponse>> AskAnyAsync<TRequest, TResponse>(
+        ClusterView view, TRequest request, TimeSpan timeout, CancellationToken ct, RetryDeadline? retryDeadline = null, TimeSpan lastTimeout = default)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
@@ -33,13 +33,13 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
             try
             {
                 var limit = broker == brokers[^1] && lastTimeout > timeout ? lastTimeout : timeout;
-                return await AskAsync<TRequest, TResponse>(broker, request, limit, ct, patience).ConfigureAwait(false);
+                return await AskAsync<TRequest, TResponse>(broker, request, limit, ct, retryDeadline).ConfigureAwait(false);
             }
             catch (CallFailedException e)
             {
                 problem = Problem.OfBrokers(problem, e.Problem);
                 mayHaveArrived |= e.MayHaveArrived;
-                if (patience is { HasTime: false }) break;
+                if (retryDeadline is { HasTime: false }) break;
             }
         }
 
@@ -57,24 +57,24 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
     /// <summary>Sends a request to one broker, without retries.</summary>
     /// <inheritdoc cref="AskAnyAsync"/>
     /// <exception cref="CallFailedException">The broker did not respond.</exception>
-    internal async Task<Answer<TResponse>> AskAsync<TRequest, TResponse>(
-        BrokerAddress broker, TRequest request, TimeSpan timeout, CancellationToken ct, Patience? patience = null)
+    internal async Task<PooledResponse<TResponse>> AskAsync<TRequest, TResponse>(
+        BrokerAddress broker, TRequest request, TimeSpan timeout, CancellationToken ct, RetryDeadline? retryDeadline = null)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var connection = await ConnectAsync(broker, timeout, ct, patience).ConfigureAwait(false);
-        return await connection.CallAsync<TRequest, TResponse>(request, patience?.Limit(timeout) ?? timeout, ct).ConfigureAwait(false);
+        var connection = await ConnectAsync(broker, timeout, ct, retryDeadline).ConfigureAwait(false);
+        return await connection.CallAsync<TRequest, TResponse>(request, retryDeadline?.Limit(timeout) ?? timeout, ct).ConfigureAwait(false);
     }
 
     /// <summary>Returns the connection to a broker, opening it if necessary.</summary>
     /// <param name="broker">The broker.</param>
     /// <param name="timeout">The maximum wait. After a timeout, the connection attempt continues for later callers.</param>
     /// <param name="ct">Cancels the wait.</param>
-    /// <param name="patience">The retry deadline of the enclosing call; null for none.</param>
+    /// <param name="retryDeadline">The retry deadline of the enclosing call; null for none.</param>
     /// <exception cref="CallFailedException">The connection attempt failed or timed out.</exception>
-    internal async Task<BrokerConnection> ConnectAsync(BrokerAddress broker, TimeSpan timeout, CancellationToken ct, Patience? patience = null)
+    internal async Task<BrokerConnection> ConnectAsync(BrokerAddress broker, TimeSpan timeout, CancellationToken ct, RetryDeadline? retryDeadline = null)
     {
-        var limit = patience?.Limit(timeout) ?? timeout;
+        var limit = retryDeadline?.Limit(timeout) ?? timeout;
         try
         {
             return await connections.GetAsync(broker, ct).WaitAsync(limit, options.TimeProvider, ct).ConfigureAwait(false);

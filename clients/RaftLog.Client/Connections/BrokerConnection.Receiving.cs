@@ -18,7 +18,7 @@ internal sealed partial class BrokerConnection
 
     private readonly FrameReceiver _frames;
     private readonly ITimer _watch;
-    private readonly Attendance _attendance = new();
+    private readonly ReaderThreadHandoff _handoff = new();
     private bool _isWatched;
 
     private void StartReceiving()
@@ -43,18 +43,18 @@ internal sealed partial class BrokerConnection
                 var frame = _frames.Receive();
                 var call = Match(frame);
                 var isMuch = call.Api == ApiKey.Fetch && frame.Length > FewRecordsBytes;
-                var sequel = call.Take(frame);
+                var continuation = call.Take(frame);
                 if (isMuch || !TryLeave())
                 {
-                    sequel.Begin(mayRunPrograms: false);
+                    continuation.Begin(mayRunPrograms: false);
                     continue;
                 }
 
-                RunProgram(sequel);
+                RunProgram(continuation);
                 if (own is not null) ExecutionContext.Restore(own); // application code may have changed the context
                 lock (_gate)
                 {
-                    if (!_attendance.ComeBack(Environment.CurrentManagedThreadId)) return;
+                    if (!_handoff.ComeBack(Environment.CurrentManagedThreadId)) return;
                 }
             }
         }
@@ -93,17 +93,17 @@ internal sealed partial class BrokerConnection
         lock (_gate)
         {
             if (_end is not null || _isSending || _isLoggingIn || _unanswered.Count + _unsent.Count + _unsentLogin.Count > 0) return false;
-            if (!_attendance.TryLeave(Environment.CurrentManagedThreadId)) return false;
+            if (!_handoff.TryLeave(Environment.CurrentManagedThreadId)) return false;
             if (!_isWatched) _isWatched = _watch.Change(AbsenceMax, Timeout.InfiniteTimeSpan);
             return true;
         }
     }
 
-    private static void RunProgram(ISequel sequel)
+    private static void RunProgram(IContinuation continuation)
     {
         try
         {
-            sequel.Begin(mayRunPrograms: true);
+            continuation.Begin(mayRunPrograms: true);
         }
         catch (Exception e)
         {
@@ -118,7 +118,7 @@ internal sealed partial class BrokerConnection
         lock (_gate)
         {
             if (_end is not null) return;
-            var (isOverdue, lookAgain) = _attendance.LookAround();
+            var (isOverdue, lookAgain) = _handoff.LookAround();
             _isWatched = lookAgain && _watch.Change(AbsenceMax, Timeout.InfiniteTimeSpan);
             if (!isOverdue) return;
         }

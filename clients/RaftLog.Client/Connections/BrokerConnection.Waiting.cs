@@ -53,7 +53,7 @@ internal sealed partial class BrokerConnection
                 return;
             }
 
-            call.LookAt = Math.Min(call.Deadline, now + Ticks(LeaderWatch.Interval));
+            call.LookAt = Math.Min(call.Deadline, now + Ticks(LeaderChangeDetector.Interval));
         }
 
         lock (_gate)

@@ -83,8 +83,8 @@ internal sealed partial class BrokerConnection : IDisposable
     /// <param name="versionMax">See <see cref="PendingCall.VersionMax"/>.</param>
     /// <exception cref="CallFailedException">No response arrived.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled. The broker may still process the request.</exception>
-    internal ValueTask<Answer<TResponse>> CallAsync<TRequest, TResponse>(
-        TRequest request, TimeSpan timeout, CancellationToken ct, LeaderWatch? watch = null, short versionMax = short.MaxValue)
+    internal ValueTask<PooledResponse<TResponse>> CallAsync<TRequest, TResponse>(
+        TRequest request, TimeSpan timeout, CancellationToken ct, LeaderChangeDetector? watch = null, short versionMax = short.MaxValue)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
@@ -170,7 +170,7 @@ internal sealed partial class BrokerConnection : IDisposable
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<Answer<TResponse>> AwaitAsync<TResponse>(AwaitedCall call, CancellationToken ct)
+    private async ValueTask<PooledResponse<TResponse>> AwaitAsync<TResponse>(AwaitedCall call, CancellationToken ct)
         where TResponse : class, IWireMessage
     {
         using (call)
@@ -178,7 +178,7 @@ internal sealed partial class BrokerConnection : IDisposable
             var frame = await call.WaitAsync(ct).ConfigureAwait(false);
             try
             {
-                return new Answer<TResponse>(Decode<TResponse>(frame, call.Api, call.Version), frame);
+                return new PooledResponse<TResponse>(Decode<TResponse>(frame, call.Api, call.Version), frame);
             }
             catch
             {
@@ -195,7 +195,7 @@ internal sealed partial class BrokerConnection : IDisposable
         lock (_gate)
         {
             end = _end;
-            isUnattended = _attendance.Replace(Environment.CurrentManagedThreadId);
+            isUnattended = _handoff.Replace(Environment.CurrentManagedThreadId);
             if (end is null)
             {
                 Limit(call);
@@ -231,7 +231,7 @@ internal sealed partial class BrokerConnection : IDisposable
         var part = 0.8 + (0.1 * Random.Shared.NextDouble());
         var options = _services.Options;
         lock (_gate) _isLoggingIn = true;
-        var lifetime = await SaslLogin.RunAsync(this, _services, ct).ConfigureAwait(false);
+        var lifetime = await SaslClientAuthenticator.RunAsync(this, _services, ct).ConfigureAwait(false);
         lock (_gate)
         {
             _isLoggingIn = false;

@@ -15,17 +15,17 @@ internal sealed class BrokerProbes(RaftLogClientOptions options, BrokerCalls cal
 
     /// <summary>Tries the brokers in turn until one responds.</summary>
     /// <inheritdoc cref="BrokerCalls.AskAnyAsync"/>
-    internal async Task<Answer<TResponse>> AskAnyAsync<TRequest, TResponse>(
-        ClusterView view, TRequest request, CancellationToken ct, Patience? patience = null, TimeSpan lastTimeout = default)
+    internal async Task<PooledResponse<TResponse>> AskAnyAsync<TRequest, TResponse>(
+        ClusterView view, TRequest request, CancellationToken ct, RetryDeadline? retryDeadline = null, TimeSpan lastTimeout = default)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         // A caller that sets lastTimeout is checking reachability and needs a quick result.
-        if (lastTimeout > TimeSpan.Zero) return await calls.AskAnyAsync<TRequest, TResponse>(view, request, calls.LookTimeout, ct, patience, lastTimeout).ConfigureAwait(false);
+        if (lastTimeout > TimeSpan.Zero) return await calls.AskAnyAsync<TRequest, TResponse>(view, request, calls.LookTimeout, ct, retryDeadline, lastTimeout).ConfigureAwait(false);
         var (timeout, start) = (Timeout, options.TimeProvider.GetTimestamp());
         try
         {
-            var answer = await calls.AskAnyAsync<TRequest, TResponse>(view, request, timeout, ct, patience).ConfigureAwait(false);
+            var answer = await calls.AskAnyAsync<TRequest, TResponse>(view, request, timeout, ct, retryDeadline).ConfigureAwait(false);
             NoteResponse(start);
             return answer;
         }

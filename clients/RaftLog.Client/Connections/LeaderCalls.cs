@@ -11,28 +11,28 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
     /// <param name="request">The request.</param>
     /// <param name="waitMax">The time for which the request allows the broker to delay its response.</param>
     /// <param name="ct">Cancels the wait.</param>
-    /// <param name="patience">The retry deadline of the enclosing call; null for none.</param>
+    /// <param name="retryDeadline">The retry deadline of the enclosing call; null for none.</param>
     /// <param name="versionMax">See <see cref="PendingCall.VersionMax"/>.</param>
     /// <exception cref="CallFailedException">The broker did not respond.</exception>
-    internal async Task<Answer<TResponse>> AskAsync<TRequest, TResponse>(
+    internal async Task<PooledResponse<TResponse>> AskAsync<TRequest, TResponse>(
         BrokerAddress leader,
         IEnumerable<TopicPartition> partitions,
         TRequest request,
         TimeSpan waitMax,
         CancellationToken ct,
-        Patience? patience = null,
+        RetryDeadline? retryDeadline = null,
         short versionMax = short.MaxValue)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var watch = new LeaderWatch(metadata, leader, partitions, waitMax);
-        var connection = await ConnectAsync(leader, watch, patience, ct).ConfigureAwait(false);
+        var watch = new LeaderChangeDetector(metadata, leader, partitions, waitMax);
+        var connection = await ConnectAsync(leader, watch, retryDeadline, ct).ConfigureAwait(false);
         var timeout = options.RequestTimeout + waitMax;
-        return await connection.CallAsync<TRequest, TResponse>(request, patience?.Limit(timeout) ?? timeout, ct, watch, versionMax).ConfigureAwait(false);
+        return await connection.CallAsync<TRequest, TResponse>(request, retryDeadline?.Limit(timeout) ?? timeout, ct, watch, versionMax).ConfigureAwait(false);
     }
 
     /// <summary>Queries the leaders of a topic's partitions, retrying until each partition has a result.</summary>
-    /// <param name="what">See <see cref="Patience"/>.</param>
+    /// <param name="what">See <see cref="RetryDeadline"/>.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="partitions">The partition numbers.</param>
     /// <param name="ask">Queries one leader, adds its results to the dictionary, and returns the error of a failed partition, if any.</param>
@@ -42,11 +42,11 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
         string what,
         string topic,
         IReadOnlyCollection<int> partitions,
-        Func<BrokerAddress, IReadOnlyCollection<TopicPartition>, Dictionary<int, TResult>, Patience, Task<Problem?>> ask,
+        Func<BrokerAddress, IReadOnlyCollection<TopicPartition>, Dictionary<int, TResult>, RetryDeadline, Task<Problem?>> ask,
         CancellationToken ct)
     {
         var results = new Dictionary<int, TResult>();
-        var patience = new Patience(what, options.CallTimeout, options);
+        var retryDeadline = new RetryDeadline(what, options.CallTimeout, options);
         while (true)
         {
             Problem? problem = null;
@@ -56,37 +56,37 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
                 if (group.Key is not { } leader) continue;
                 try
                 {
-                    problem = Problem.OfPartitions(problem, await ask(leader, [.. group], results, patience).ConfigureAwait(false));
+                    problem = Problem.OfPartitions(problem, await ask(leader, [.. group], results, retryDeadline).ConfigureAwait(false));
                 }
                 catch (CallFailedException e)
                 {
                     problem = Problem.OfPartitions(problem, e.Problem);
-                    if (!patience.HasTime) break;
+                    if (!retryDeadline.HasTime) break;
                 }
             }
 
             if (results.Count == partitions.Count) return results;
             problem ??= new Problem(ErrorCode.LeaderNotAvailable);
-            if (!problem.MayPass) throw patience.Failure(problem);
-            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
-            await metadata.RenewAsync().WaitAsync(patience.Limit(options.RequestTimeout), options.TimeProvider, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!problem.MayPass) throw retryDeadline.Failure(problem);
+            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
+            await metadata.RenewAsync().WaitAsync(retryDeadline.Limit(options.RequestTimeout), options.TimeProvider, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
         }
     }
 
-    private async Task<BrokerConnection> ConnectAsync(BrokerAddress leader, LeaderWatch watch, Patience? patience, CancellationToken ct)
+    private async Task<BrokerConnection> ConnectAsync(BrokerAddress leader, LeaderChangeDetector watch, RetryDeadline? retryDeadline, CancellationToken ct)
     {
         var opening = connections.GetAsync(leader, ct);
         while (!opening.IsCompleted)
         {
             try
             {
-                return await opening.WaitAsync(LeaderWatch.Interval, options.TimeProvider, ct).ConfigureAwait(false);
+                return await opening.WaitAsync(LeaderChangeDetector.Interval, options.TimeProvider, ct).ConfigureAwait(false);
             }
             catch (TimeoutException e)
             {
                 var hasSuccessor = watch.HasSuccessor();
-                if (!hasSuccessor && patience is not { HasTime: false }) continue;
+                if (!hasSuccessor && retryDeadline is not { HasTime: false }) continue;
                 var detail = $"{connections.DescribeOpening(leader)}{(hasSuccessor ? ", and another broker leads" : "")}.";
                 var problem = new Problem(ErrorCode.NetworkException, leader.ToString(), detail, e);
                 throw new CallFailedException(problem, mayHaveArrived: false);

@@ -21,7 +21,7 @@ internal abstract class PendingCall(ApiKey api, IWireMessage request)
     internal TimeSpan Timeout { get; init; }
 
     /// <summary>Detects a leader change so that the wait can end early; null to wait for the full timeout.</summary>
-    internal LeaderWatch? Watch { get; init; }
+    internal LeaderChangeDetector? Watch { get; init; }
 
     /// <summary>The timestamp at which the call times out. Managed by the connection, like <see cref="LookAt"/>.</summary>
     internal long Deadline { get; set; }
@@ -36,7 +36,7 @@ internal abstract class PendingCall(ApiKey api, IWireMessage request)
     /// Takes ownership of the response frame, which has no size prefix. Blocks the reader, so it must be fast and run no application code.
     /// </summary>
     /// <returns>The continuation for the connection to run.</returns>
-    internal abstract ISequel Take(Payload frame);
+    internal abstract IContinuation Take(Payload frame);
 
     /// <summary>Fails the call because no response will arrive.</summary>
     internal abstract void Fail(Problem problem, bool mayHaveArrived);

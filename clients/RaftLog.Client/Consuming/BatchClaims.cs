@@ -3,10 +3,10 @@ using RaftLog.Client.Transactions;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Ensures that each batch of a <c>Passage</c> belongs to exactly one committed transaction. A transaction can claim only the batch that starts where
+/// Ensures that each batch of a <c>PartitionFetchState</c> belongs to exactly one committed transaction. A transaction can claim only the batch that starts where
 /// the last claim ends. Delivered but unclaimed records are redelivered. Thread-safe.
 /// </summary>
-internal sealed class BatchClaims(Passage passage, long start)
+internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
 {
     private const string GoOn = "Dispose the transaction and read on: the records come again, here or elsewhere.";
 
@@ -21,19 +21,19 @@ internal sealed class BatchClaims(Passage passage, long start)
     private long _handedEnd = start;
     private volatile bool _isInDoubt;
 
-    internal OwnedPartition Partition => passage.Partition;
+    internal OwnedPartition Partition => fetchState.Partition;
 
     /// <summary>True if the claiming transaction ended with an unknown outcome. The group's committed offset resolves it.</summary>
     internal bool IsInDoubt => _isInDoubt;
 
-    private long ClaimedEnd => _holder is null ? passage.Proven : _claimed.End;
+    private long ClaimedEnd => _holder is null ? fetchState.Proven : _claimed.End;
 
     /// <summary>Records the delivery of a batch with the given exclusive end offset.</summary>
     internal BatchOrigin HandOut(ConsumerFlow flow, long end)
     {
         lock (_gate)
         {
-            var batch = new BatchOrigin(flow, this, flow.Offsets.IsTransactional ? _handedEnd : passage.Proven, end);
+            var batch = new BatchOrigin(flow, this, flow.Offsets.IsTransactional ? _handedEnd : fetchState.Proven, end);
             _handedEnd = end;
             return batch;
         }
@@ -45,7 +45,7 @@ internal sealed class BatchClaims(Passage passage, long start)
     {
         lock (_gate)
         {
-            var isOutOfTurn = Partition.Passage != passage || (_holder ?? transaction) != transaction || batch.Start > ClaimedEnd;
+            var isOutOfTurn = Partition.FetchState != fetchState || (_holder ?? transaction) != transaction || batch.Start > ClaimedEnd;
             if (Partition.IsGone || isOutOfTurn)
                 throw new RaftLogException($"Adding the offset of {Partition.Id.Name} to a transaction", Partition.IsGone ? Gone : OutOfTurn, TimeSpan.Zero);
             if (batch.Start < ClaimedEnd)
@@ -84,7 +84,7 @@ internal sealed class BatchClaims(Passage passage, long start)
         lock (_gate)
         {
             var (handed, claimed) = (_handedEnd, ClaimedEnd);
-            if (handed != claimed || isFetchLost) passage.Rewind(claimed);
+            if (handed != claimed || isFetchLost) fetchState.Rewind(claimed);
             _handedEnd = claimed;
             return handed > claimed;
         }
@@ -92,7 +92,7 @@ internal sealed class BatchClaims(Passage passage, long start)
 
     private void Settle(bool isCommitted)
     {
-        if (isCommitted) passage.Prove(_claimed.End);
+        if (isCommitted) fetchState.Prove(_claimed.End);
         (_holder, _isInDoubt) = (null, false);
     }
 }

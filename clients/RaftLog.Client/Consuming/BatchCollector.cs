@@ -8,7 +8,7 @@ namespace RaftLog.Client.Consuming;
 /// </summary>
 internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDecoder<TKey, TValue> decoder, ConsumerTelemetry telemetry, BatchOptions options)
 {
-    private readonly Dictionary<Passage, List<ConsumedRecord<TKey, TValue>>> _collected = [];
+    private readonly Dictionary<PartitionFetchState, List<ConsumedRecord<TKey, TValue>>> _collected = [];
     private readonly bool _isExplicit = flow.Settings.AckMode == AckMode.Explicit;
     private int _count;
 
@@ -18,7 +18,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     private int _taken;
 
     /// <summary>True if a partition of the delivered batch has since been revoked, lost or repositioned by a seek.</summary>
-    internal bool HasEndedPassage => _collected.Keys.Any(static p => p.IsOver);
+    internal bool HasEndedFetchState => _collected.Keys.Any(static p => p.IsOver);
 
     /// <summary>Delivers the next batch. Call <see cref="Complete"/> or <see cref="Redeliver"/> before the next call.</summary>
     internal async ValueTask<ConsumedRecord<TKey, TValue>[]> CollectAsync(CancellationToken ct)
@@ -36,10 +36,10 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     /// <summary>Marks the batch as processed.</summary>
     internal void Complete()
     {
-        foreach (var (passage, records) in _collected)
+        foreach (var (fetchState, records) in _collected)
         {
-            if (!_isExplicit) passage.Prove(records[^1].Offset + 1);
-            passage.IsCollected = false;
+            if (!_isExplicit) fetchState.Prove(records[^1].Offset + 1);
+            fetchState.IsCollected = false;
         }
 
         Clear();
@@ -48,7 +48,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     /// <summary>Rewinds so that the unprocessed batch is redelivered.</summary>
     internal void Redeliver()
     {
-        foreach (var passage in _collected.Keys.Where(static p => !p.IsOver)) passage.Partition.MoveTo(passage.Proven);
+        foreach (var fetchState in _collected.Keys.Where(static p => !p.IsOver)) fetchState.Partition.MoveTo(fetchState.Proven);
         Clear();
     }
 
@@ -56,13 +56,13 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     {
         _collected.Clear();
         _count = 0;
-        flow.Pulse.Beat();
+        flow.PollTimer.Beat();
     }
 
     /// <summary>Collects until the batch is full, MaxWait expires, or the next record cannot be deserialized.</summary>
     private async ValueTask FillAsync(CancellationToken ct)
     {
-        using var due = new CancellationTokenSource(Timeout.InfiniteTimeSpan, flow.Pulse.Time);
+        using var due = new CancellationTokenSource(Timeout.InfiniteTimeSpan, flow.PollTimer.Time);
         using var waking = due.Token.UnsafeRegister(static state => ((ConsumerFlow)state!).Wake(), flow); // the state argument
         var isTimed = false;
         while (true)
@@ -77,7 +77,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
             }
 
             _fetched = await flow.NextAsync(ct, due.Token).ConfigureAwait(false);
-            if (_fetched.Passage is null) return;
+            if (_fetched.FetchState is null) return;
             await decoder.PrepareAsync(_fetched, ct).ConfigureAwait(false);
             (_decoded, _taken) = (decoder.Decode(_fetched, out var failure), 0);
             if (failure is null) continue;
@@ -95,19 +95,19 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
             return;
         }
 
-        if (!_collected.TryGetValue(_fetched.Passage, out var records)) _collected[_fetched.Passage] = records = [];
-        _fetched.Passage.IsCollected = true;
+        if (!_collected.TryGetValue(_fetched.FetchState, out var records)) _collected[_fetched.FetchState] = records = [];
+        _fetched.FetchState.IsCollected = true;
         for (; _taken < _decoded.Count && _count < options.MaxRecords; _count++) records.Add(_decoded[_taken++]);
     }
 
     private void DropUnwanted()
     {
-        foreach (var (passage, records) in _collected)
+        foreach (var (fetchState, records) in _collected)
         {
-            if (!passage.IsOver && !passage.Partition.IsPaused) continue;
-            passage.Rewind(records[0].Offset);
-            passage.IsCollected = false;
-            _collected.Remove(passage);
+            if (!fetchState.IsOver && !fetchState.Partition.IsPaused) continue;
+            fetchState.Rewind(records[0].Offset);
+            fetchState.IsCollected = false;
+            _collected.Remove(fetchState);
             _count -= records.Count;
         }
     }
@@ -116,15 +116,15 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     {
         var batch = new ConsumedRecord<TKey, TValue>[_count];
         var at = 0;
-        foreach (var (passage, records) in _collected)
+        foreach (var (fetchState, records) in _collected)
         {
             if (_isExplicit)
             {
-                foreach (var record in records) passage.Begin(record.Offset);
+                foreach (var record in records) fetchState.Begin(record.Offset);
             }
 
-            passage.Deliver(records[^1].Offset + 1);
-            telemetry.Consumed(passage.Partition.Id.Name, records.Count);
+            fetchState.Deliver(records[^1].Offset + 1);
+            telemetry.Consumed(fetchState.Partition.Id.Name, records.Count);
             records.CopyTo(batch, at);
             at += records.Count;
         }

@@ -72,7 +72,7 @@ public sealed partial class Consumer<TKey, TValue>
             FlushScope.Current = new FlushScope();
             try
             {
-                if (collector.HasEndedPassage)
+                if (collector.HasEndedFetchState)
                 {
                     collector.Redeliver();
                     return;
@@ -83,7 +83,7 @@ public sealed partial class Consumer<TKey, TValue>
                 else await _telemetry.ProcessBatchAsync(handler, batch, ct).ConfigureAwait(false);
                 collector.Complete();
             }
-            catch (OperationCanceledException) when (collector.HasEndedPassage || stop.IsCancellationRequested)
+            catch (OperationCanceledException) when (collector.HasEndedFetchState || stop.IsCancellationRequested)
             {
                 collector.Redeliver();
             }

@@ -11,7 +11,7 @@ public sealed partial class Consumer<TKey, TValue>
     /// </summary>
     /// <returns>Null if the consumer does not own the partition, or has no offset in it yet.</returns>
     public long? GetPosition(TopicPartition partition) =>
-        _flow.Owned.TryGetValue(partition, out var owned) && _flow.HasPosition(owned) ? owned.Passage.Position : null;
+        _flow.Owned.TryGetValue(partition, out var owned) && _flow.HasPosition(owned) ? owned.FetchState.Position : null;
 
     /// <summary>
     /// Returns the position and lag of each owned partition, paused or not. Queries the leaders for end offsets. Empty before the first read.
@@ -38,8 +38,8 @@ public sealed partial class Consumer<TKey, TValue>
                 continue;
             }
 
-            var isInHandler = partition.Passage.HasUnfinished;
-            partition.Passage.Finish(record.Offset);
+            var isInHandler = partition.FetchState.HasUnfinished;
+            partition.FetchState.Finish(record.Offset);
             offsets[name] = Math.Max(offsets.GetValueOrDefault(name), isInHandler ? partition.Committable : record.Offset + 1);
         }
 
@@ -71,7 +71,7 @@ public sealed partial class Consumer<TKey, TValue>
         {
             // Acknowledge through the offset, so that a later CommitAsync does not commit a lower offset.
             var partition = _flow.Owned.GetValueOrDefault(name);
-            partition?.Passage.ProveThrough(offset - 1);
+            partition?.FetchState.ProveThrough(offset - 1);
             if (partition is not null && offset <= partition.Committable) accepted[partition] = offset;
             else skipped.Add(name);
         }

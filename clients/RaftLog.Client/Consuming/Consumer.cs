@@ -67,27 +67,27 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         while (true)
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
-            var passage = batch.Passage;
+            var fetchState = batch.FetchState;
             await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
             var records = decoder.Decode(batch, out var failure);
             if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
             for (var i = 0; i < records.Count && batch.IsWanted; i++)
             {
                 var offset = records[i].Offset;
-                if (passage.Partition.IsPaused)
+                if (fetchState.Partition.IsPaused)
                 {
-                    passage.Rewind(offset);
+                    fetchState.Rewind(offset);
                     break;
                 }
 
-                if (_isExplicit) passage.Begin(offset);
-                else passage.Deliver(offset + 1);
-                _telemetry.Consumed(passage.Partition.Id.Name, records: 1);
+                if (_isExplicit) fetchState.Begin(offset);
+                else fetchState.Deliver(offset + 1);
+                _telemetry.Consumed(fetchState.Partition.Id.Name, records: 1);
                 yield return records[i];
 
                 // The application requested the next record, so this record was processed.
-                if (!_isExplicit) passage.Prove(offset + 1);
-                _flow.Pulse.Beat();
+                if (!_isExplicit) fetchState.Prove(offset + 1);
+                _flow.PollTimer.Beat();
                 ct.ThrowIfCancellationRequested();
                 if (_flow.HasNews) await _flow.TendAsync(ct).ConfigureAwait(false);
             }
@@ -107,7 +107,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         while (true)
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
-            var passage = batch.Passage;
+            var fetchState = batch.FetchState;
             records.Clear();
             RecordFormatException? failure;
             do
@@ -117,18 +117,18 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             }
             while (_flow.TryTakeMore(ref batch));
             if (records.Count == 0 && failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
-            if (records.Count == 0 || passage.IsOver) continue;
+            if (records.Count == 0 || fetchState.IsOver) continue;
             if (_isExplicit)
             {
-                foreach (var record in records) passage.Begin(record.Offset);
+                foreach (var record in records) fetchState.Begin(record.Offset);
             }
 
-            _telemetry.Consumed(passage.Partition.Id.Name, records.Count);
-            var origin = passage.Claims.HandOut(_flow, records[^1].Offset + 1);
-            passage.Deliver(origin.End);
-            yield return new ConsumedBatch<TKey, TValue>(passage.Partition.Id.Topic, passage.Partition.Id.Partition, [.. records], origin);
-            if (!_isExplicit && !_flow.Offsets.IsTransactional) passage.Prove(origin.End);
-            _flow.Pulse.Beat();
+            _telemetry.Consumed(fetchState.Partition.Id.Name, records.Count);
+            var origin = fetchState.Claims.HandOut(_flow, records[^1].Offset + 1);
+            fetchState.Deliver(origin.End);
+            yield return new ConsumedBatch<TKey, TValue>(fetchState.Partition.Id.Topic, fetchState.Partition.Id.Partition, [.. records], origin);
+            if (!_isExplicit && !_flow.Offsets.IsTransactional) fetchState.Prove(origin.End);
+            _flow.PollTimer.Beat();
         }
     }
 
@@ -186,9 +186,9 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     {
         if (_isExplicit || _flow.Offsets.IsTransactional)
             throw new InvalidOperationException("CommitThroughAsync needs AckMode.OnNext or Manual. With Explicit call Acknowledge and CommitAsync; with Transactional call SendOffsetsAsync.");
-        var passage = OwnerOf(record)?.Passage;
-        passage?.Finish(record.Offset);
-        passage?.ProveThrough(record.Offset);
+        var fetchState = OwnerOf(record)?.FetchState;
+        fetchState?.Finish(record.Offset);
+        fetchState?.ProveThrough(record.Offset);
         return CommitAsync(ct);
     }
 
@@ -241,7 +241,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// <summary>Returns a token that is cancelled when the record's partition is revoked or lost.</summary>
     internal CancellationToken EndingOf(in ConsumedRecord<TKey, TValue> record) =>
         _flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition)
-            ? partition.Passage.Ending
+            ? partition.FetchState.Ending
             : new CancellationToken(canceled: true);
 
     /// <summary>Stops without notifying the group, like a process crash.</summary>
@@ -256,8 +256,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
 
         // A hosted handler retries until it succeeds. Cancel it when reading fails, or this run would never end; the next run retries.
         var lanes = _isHosted
-            ? new WorkLanes<TKey, TValue>(handler, options, _flow.Pulse, stop, stop.Token) { OnRoom = _flow.Wake, OnFinished = OnFinished }
-            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, _flow.Pulse, stop, ct)
+            ? new WorkLanes<TKey, TValue>(handler, options, _flow.PollTimer, stop, stop.Token) { OnRoom = _flow.Wake, OnFinished = OnFinished }
+            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, _flow.PollTimer, stop, ct)
             { OnRoom = _flow.Wake, IsExplicit = _isExplicit };
         (_flow.Settle, _flow.OnResumed) = (lanes.SettleAsync, lanes.Wake);
         Exception? failure;
@@ -275,7 +275,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             (_flow.Settle, _flow.OnResumed) = (null, null);
         }
 
-        if (_isExplicit && !_hasAcknowledged && failure is null && _flow.Owned.Values.Any(static p => p.Passage.HasUnfinished))
+        if (_isExplicit && !_hasAcknowledged && failure is null && _flow.Owned.Values.Any(static p => p.FetchState.HasUnfinished))
             ConsumerLog.NothingAcknowledged(_log, _flow.Offsets.GroupId);
         if (failure is not null) ExceptionDispatchInfo.Throw(failure);
         ct.ThrowIfCancellationRequested();
@@ -287,7 +287,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         while (true)
         {
             var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
-            var passage = batch.Passage;
+            var fetchState = batch.FetchState;
             await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
             var records = decoder.Decode(batch, out var failure);
             try
@@ -297,25 +297,25 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             catch (Exception e)
             {
                 // The application may seek past this record, so finish the earlier records first. One of them may fail.
-                await _flow.WaitAsync(lanes.DrainAsync(passage), ct).ConfigureAwait(false);
+                await _flow.WaitAsync(lanes.DrainAsync(fetchState), ct).ConfigureAwait(false);
                 ct.ThrowIfCancellationRequested();
 
                 // A revocation drops the queued records, and a seek past this one would then commit them unprocessed.
-                if (passage.IsOver && e == failure) return;
+                if (fetchState.IsOver && e == failure) return;
                 throw;
             }
 
-            var decoded = decoder.Of(passage.Partition.Id.Topic);
+            var decoded = decoder.Of(fetchState.Partition.Id.Topic);
             var keys = decoded.KeyHashes!; // requested with hashesKeys
 
             // The partitions of a topic get consecutive lanes.
-            var partitionLane = (passage.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue) + passage.Partition.Id.Partition;
+            var partitionLane = (fetchState.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue) + fetchState.Partition.Id.Partition;
             for (var i = 0; i < records.Count && batch.IsWanted; i++)
             {
-                if (passage.Partition.IsPaused || !passage.TryBegin(records[i].Offset, _flow.Wake, alone: IsCrowded?.Invoke() == true))
+                if (fetchState.Partition.IsPaused || !fetchState.TryBegin(records[i].Offset, _flow.Wake, alone: IsCrowded?.Invoke() == true))
                 {
-                    if (_isExplicit && passage.IsFull) ReportStall(passage);
-                    passage.Rewind(records[i].Offset);
+                    if (_isExplicit && fetchState.IsFull) ReportStall(fetchState);
+                    fetchState.Rewind(records[i].Offset);
                     break;
                 }
 
@@ -326,26 +326,26 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
                     _ => null,
                 };
                 var bytes = ordering == Ordering.PerPartition && i == records.Count - 1 ? decoded.Bytes + ((long)records.Count * QueuedRecordBytes) : 0;
-                while (!lanes.TryAdd(records[i], passage, order, bytes) && batch.IsWanted)
+                while (!lanes.TryAdd(records[i], fetchState, order, bytes) && batch.IsWanted)
                 {
                     var room = lanes.NextFinished();
-                    if (lanes.TryAdd(records[i], passage, order, bytes)) break;
+                    if (lanes.TryAdd(records[i], fetchState, order, bytes)) break;
                     await _flow.WaitAsync(room, ct).ConfigureAwait(false);
                 }
 
-                _telemetry.Consumed(passage.Partition.Id.Name, records: 1);
-                _flow.Pulse.Beat();
+                _telemetry.Consumed(fetchState.Partition.Id.Name, records: 1);
+                _flow.PollTimer.Beat();
                 if (_flow.HasNews) await _flow.TendAsync(ct).ConfigureAwait(false);
             }
         }
     }
 
-    /// <summary>Logs once per <c>Passage</c>, because an application that acknowledges slowly hits the limit repeatedly.</summary>
-    private void ReportStall(Passage passage)
+    /// <summary>Logs once per <c>PartitionFetchState</c>, because an application that acknowledges slowly hits the limit repeatedly.</summary>
+    private void ReportStall(PartitionFetchState fetchState)
     {
-        if (passage.IsStallReported) return;
-        passage.IsStallReported = true;
-        ConsumerLog.StalledByUnacknowledged(_log, _flow.Offsets.GroupId, passage.Partition.Id.Name, passage.Proven, OffsetTracker.UnfinishedMax);
+        if (fetchState.IsStallReported) return;
+        fetchState.IsStallReported = true;
+        ConsumerLog.StalledByUnacknowledged(_log, _flow.Offsets.GroupId, fetchState.Partition.Id.Name, fetchState.Proven, OffsetTracker.UnfinishedMax);
     }
 
     private ConsumerDecoder<TKey, TValue> NewDecoder(bool hashesKeys = false) => new(_flow, _keys, _values, hashesKeys);

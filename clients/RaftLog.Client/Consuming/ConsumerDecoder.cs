@@ -13,7 +13,7 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
         if (_decoders.TryGetValue(topic, out var decoder)) return decoder;
 
         // ProcessingTimeMax limits the deserialization of one record, not of a whole batch.
-        return _decoders[topic] = new BatchDecoder<TKey, TValue>(topic, keys, values) { KeyHashes = hashesKeys ? [] : null, OnProgress = flow.Pulse.Beat };
+        return _decoders[topic] = new BatchDecoder<TKey, TValue>(topic, keys, values) { KeyHashes = hashesKeys ? [] : null, OnProgress = flow.PollTimer.Beat };
     }
 
     /// <summary>Awaits async deserializers. <see cref="Decode"/> must follow for the same batch.</summary>
@@ -46,18 +46,18 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
     internal async ValueTask SkipAsync(ReadyBatch batch, RecordFormatException failure, CancellationToken ct)
     {
         if (!batch.IsWanted) return;
-        if (flow.Settings.AckMode == AckMode.Explicit) batch.Passage.UnreadableOffset = failure.Offset;
+        if (flow.Settings.AckMode == AckMode.Explicit) batch.FetchState.UnreadableOffset = failure.Offset;
         if (failure.IsRetriable || flow.Settings.OnDeserializationError is not { } onError) throw failure;
         await onError(failure, ct).ConfigureAwait(false);
-        batch.Passage.UnreadableOffset = null;
+        batch.FetchState.UnreadableOffset = null;
         flow.PutBack(batch, failure.Offset + 1);
         ConsumerLog.RecordSkipped(flow.Log, flow.Offsets.GroupId, failure.Offset, failure.Partition, failure.InnerException?.Message);
     }
 
     private BatchDecoder<TKey, TValue> For(in ReadyBatch batch)
     {
-        var decoder = Of(batch.Passage.Partition.Id.Topic);
-        decoder.Stamp = TopicStamp.Of(batch.Passage.Partition.TopicId);
+        var decoder = Of(batch.FetchState.Partition.Id.Topic);
+        decoder.Stamp = TopicIdHash.Of(batch.FetchState.Partition.TopicId);
         return decoder;
     }
 }

@@ -24,11 +24,11 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private readonly ConnectionSet _connections;
     private readonly IMembership _membership;
     private readonly GroupOffsets _offsets;
-    private readonly PassageFetcher _fetcher;
+    private readonly ConsumerFetcher _fetcher;
 
     /// <summary>Held while the consumer works between records, and released while the application processes them.</summary>
     private readonly SemaphoreSlim _inside = new(1);
-    private readonly SharedEnd _ending;
+    private readonly ConsumerShutdown _ending;
 
     /// <summary>Seeks in manually assigned partitions before the first read. Also the lock under which those partitions become owned.</summary>
     private readonly Dictionary<TopicPartition, long> _earlySeeks = [];
@@ -54,22 +54,22 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <param name="forget">Called when the consumer has closed.</param>
     internal ConsumerFlow(RaftLogClient client, ConsumerSettings settings, Action forget)
     {
-        (_client, _settings, _ending, _log) = (client, settings, new SharedEnd(forget), ConsumerLog.Of(client));
-        Pulse = new Pulse(client.Options.TimeProvider);
+        (_client, _settings, _ending, _log) = (client, settings, new ConsumerShutdown(forget), ConsumerLog.Of(client));
+        PollTimer = new PollTimer(client.Options.TimeProvider);
         var coordinator = new Coordinator(client, settings.Group.GroupId);
         _membership = settings.Partitions is { } partitions
             ? new FixedMembership(partitions)
-            : new GroupMembership(client, settings.Group, coordinator, _news, Pulse);
+            : new GroupMembership(client, settings.Group, coordinator, _news, PollTimer);
         _offsets = new GroupOffsets(client, settings.Group, coordinator, _membership) { IsTransactional = settings.AckMode == AckMode.Transactional };
         _connections = new ConnectionSet(client.Services);
-        _fetcher = new PassageFetcher(client, _connections, settings, _closing.Token);
+        _fetcher = new ConsumerFetcher(client, _connections, settings, _closing.Token);
         Lag = new LagMonitor(client, this);
     }
 
     internal LagMonitor Lag { get; }
 
     /// <summary>Must be notified each time the application requests a record.</summary>
-    internal Pulse Pulse { get; }
+    internal PollTimer PollTimer { get; }
 
     /// <summary>True when <see cref="TendAsync"/> has something to do.</summary>
     internal bool HasNews => !ReferenceEquals(_membership.Target, _reached) || _settling is { IsCompleted: true };
@@ -102,8 +102,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         foreach (var partition in _owned.Values)
         {
             // Keep the current Passage, because an in-flight transaction commit may refer to it.
-            if (_offsets.IsTransactional) partition.Passage.Claims.TakeBack(isFetchLost: true);
-            else partition.MoveTo(partition.Passage.Proven);
+            if (_offsets.IsTransactional) partition.FetchState.Claims.TakeBack(isFetchLost: true);
+            else partition.MoveTo(partition.FetchState.Proven);
         }
 
         _timers ??= Task.WhenAll(_settings.AckMode == AckMode.Manual ? Task.CompletedTask : CommitNowAndThenAsync(), Lag.RunAsync(_end.Token));
@@ -246,7 +246,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _news.Set();
     }
 
-    /// <inheritdoc cref="SharedEnd.BeginCall"/>
+    /// <inheritdoc cref="ConsumerShutdown.BeginCall"/>
     internal IDisposable BeginCall() => _ending.BeginCall();
 
     /// <summary>Revokes all partitions, commits the acknowledged offsets, and leaves the group.</summary>
@@ -313,35 +313,35 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         foreach (var partition in _owned.Values)
         {
-            var passage = partition.Passage;
+            var fetchState = partition.FetchState;
             if (partition.IsRevoking) continue;
             if (_settings.FailOnMissingOffset && !partition.HasStart) throw new InvalidOffsetException(partition.Id.Name, offset: null);
 
             // Advance past trailing skipped offsets, such as transaction markers.
-            if (passage.HasUnfinished || passage.IsCollected) continue;
-            if (_offsets.IsTransactional) passage.Deliver(passage.Cursor.Next);
-            else passage.Prove(passage.Cursor.Next);
+            if (fetchState.HasUnfinished || fetchState.IsCollected) continue;
+            if (_offsets.IsTransactional) fetchState.Deliver(fetchState.Cursor.Next);
+            else fetchState.Prove(fetchState.Cursor.Next);
         }
     }
 
     private bool TryTakeRest(out ReadyBatch batch)
     {
         (batch, _rest) = (_rest.GetValueOrDefault(), null);
-        if (batch.Passage is null || !batch.IsWanted) return false;
-        if (!batch.Passage.Partition.IsPaused) return true;
-        batch.Passage.Rewind(batch.Batch.From);
+        if (batch.FetchState is null || !batch.IsWanted) return false;
+        if (!batch.FetchState.Partition.IsPaused) return true;
+        batch.FetchState.Rewind(batch.Batch.From);
         return false;
     }
 
     private async ValueTask EnterAsync(CancellationToken ct)
     {
         await _inside.WaitAsync(ct).ConfigureAwait(false);
-        Pulse.SetWaiting(true);
+        PollTimer.SetWaiting(true);
     }
 
     private void Leave()
     {
-        Pulse.SetWaiting(false);
+        PollTimer.SetWaiting(false);
         _inside.Release();
     }
 
@@ -350,15 +350,15 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         foreach (var partition in _owned.Values)
         {
-            var passage = partition.Passage;
-            if (passage.Claims.IsInDoubt)
+            var fetchState = partition.FetchState;
+            if (fetchState.Claims.IsInDoubt)
             {
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(reader, _closing.Token);
                 var committed = await _offsets.FetchAsync([partition.Id], either.Token).ConfigureAwait(false);
-                passage.Claims.Resolve(committed.GetValueOrDefault(partition.Id.Name, -1));
+                fetchState.Claims.Resolve(committed.GetValueOrDefault(partition.Id.Name, -1));
             }
 
-            if (passage.Claims.TakeBack()) ConsumerLog.ComesAgain(_log, _settings.Group.GroupId, partition.Id.Name, passage.Cursor.Next);
+            if (fetchState.Claims.TakeBack()) ConsumerLog.ComesAgain(_log, _settings.Group.GroupId, partition.Id.Name, fetchState.Cursor.Next);
         }
     }
 
@@ -417,7 +417,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         foreach (var partition in partitions)
         {
             partition.IsRevoking = true;
-            partition.Passage.End();
+            partition.FetchState.End();
         }
 
         if (Settle?.Invoke(partitions) is not { IsCompleted: false } settling) return true;
@@ -431,7 +431,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private async Task GiveUpAsync(OwnedPartition[] partitions, CancellationToken ct)
     {
         if (partitions.Length == 0) return;
-        foreach (var partition in partitions) partition.Passage.End();
+        foreach (var partition in partitions) partition.FetchState.End();
         if (Settle is { } settle) await settle(partitions).ConfigureAwait(false);
         try
         {
@@ -450,7 +450,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         OwnedPartition[] partitions = [.. _owned.Values];
         if (partitions.Length == 0) return;
-        foreach (var partition in partitions) partition.Passage.End();
+        foreach (var partition in partitions) partition.FetchState.End();
 
         // An application that is stuck on a record gets no new partitions until it finishes.
         if (Settle is { } settle) await settle(partitions).WaitAsync(ct).ConfigureAwait(false);

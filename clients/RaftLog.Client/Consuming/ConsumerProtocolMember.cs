@@ -22,7 +22,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
     private static readonly TimeSpan MissingInterval = TimeSpan.FromMilliseconds(500);
 
     private TimeSpan _interval = TimeSpan.FromSeconds(5);
-    private readonly Holdings _holdings = new();
+    private readonly OwnershipTracker _ownership = new();
     private IReadOnlyList<string> _topics = settings.Topics;
     private IReadOnlyList<string> _missing = settings.Topics;
     private int _epoch = JoinEpoch;
@@ -42,7 +42,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
 
     public GroupTarget Target { get; private set; } = GroupTarget.Nothing();
 
-    public MemberStamp? Stamp => _epoch > JoinEpoch ? new MemberStamp(memberId, _epoch) : null;
+    public CommitIdentity? Stamp => _epoch > JoinEpoch ? new CommitIdentity(memberId, _epoch) : null;
 
     public TimeSpan Interval => _missing.Count == 0 || _interval < MissingInterval ? _interval : MissingInterval;
 
@@ -65,7 +65,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
 
         // After losing its partitions, the member rejoins only once the consumer has stopped reading them.
         if (Target.IsLost) return null;
-        _telling = _holdings.With(Target);
+        _telling = _ownership.With(Target);
         var isNews = !_telling.SetEquals(_told);
         var isUrgent = _epoch == JoinEpoch || isNews || (_saysAll && _missing.Count == 0);
         if (!isDue && !isUrgent) return null;
@@ -125,7 +125,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
 
     public GroupTarget Pursue()
     {
-        _holdings.Pursue(Target);
+        _ownership.Pursue(Target);
         return Target;
     }
 
@@ -138,7 +138,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
             Target = GroupTarget.Nothing();
         }
 
-        _holdings.Held = held;
+        _ownership.Held = held;
     }
 
     public void Leave(bool isForGood)
@@ -160,7 +160,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
     private void Lose()
     {
         (_epoch, _saysAll, _mayBeMember, _told, _missing) = (JoinEpoch, true, false, [], []);
-        _holdings.Clear();
+        _ownership.Clear();
         Target = GroupTarget.Lost();
     }
 

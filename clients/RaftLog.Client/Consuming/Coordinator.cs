@@ -15,12 +15,12 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
 
     /// <summary>Returns the coordinator's address, making one lookup if it is not cached.</summary>
     /// <exception cref="CallFailedException">The lookup failed.</exception>
-    internal async ValueTask<BrokerAddress> FindAsync(CancellationToken ct, Patience? patience = null)
+    internal async ValueTask<BrokerAddress> FindAsync(CancellationToken ct, RetryDeadline? retryDeadline = null)
     {
         if (_found is { } known) return known.Address;
         var request = new FindCoordinatorRequest { Key = key, KeyType = keyType };
         using var answer = await client.Calls
-            .AskAnyAsync<FindCoordinatorRequest, FindCoordinatorResponse>(client.Metadata.View, request, _findTimeout, ct, patience).ConfigureAwait(false);
+            .AskAnyAsync<FindCoordinatorRequest, FindCoordinatorResponse>(client.Metadata.View, request, _findTimeout, ct, retryDeadline).ConfigureAwait(false);
         var body = answer.Body;
         if (body.ErrorCode != ErrorCode.None) throw new CallFailedException(new Problem(body.ErrorCode, null, body.ErrorMessage), mayHaveArrived: false);
         var address = new BrokerAddress(body.Host, body.Port);
@@ -31,12 +31,12 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
     /// <summary>Returns the connection to the coordinator.</summary>
     /// <inheritdoc cref="BrokerCalls.ConnectAsync"/>
     /// <exception cref="CallFailedException">The coordinator is unknown or unreachable.</exception>
-    internal async Task<BrokerConnection> ConnectAsync(BrokerCalls calls, TimeSpan timeout, Patience patience, CancellationToken ct)
+    internal async Task<BrokerConnection> ConnectAsync(BrokerCalls calls, TimeSpan timeout, RetryDeadline retryDeadline, CancellationToken ct)
     {
-        var address = await FindAsync(ct, patience).ConfigureAwait(false);
+        var address = await FindAsync(ct, retryDeadline).ConfigureAwait(false);
         try
         {
-            return await calls.ConnectAsync(address, timeout, ct, patience).ConfigureAwait(false);
+            return await calls.ConnectAsync(address, timeout, ct, retryDeadline).ConfigureAwait(false);
         }
         catch (CallFailedException)
         {
@@ -50,17 +50,17 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
     /// <param name="request">The request.</param>
     /// <param name="timeout">The request timeout.</param>
     /// <param name="ct">Cancels the wait.</param>
-    /// <param name="patience">The retry deadline of the enclosing call; null for none.</param>
+    /// <param name="retryDeadline">The retry deadline of the enclosing call; null for none.</param>
     /// <exception cref="CallFailedException">The coordinator is unknown or did not respond.</exception>
-    internal async Task<Answer<TResponse>> AskAsync<TRequest, TResponse>(
-        BrokerCalls calls, TRequest request, TimeSpan timeout, CancellationToken ct, Patience? patience = null)
+    internal async Task<PooledResponse<TResponse>> AskAsync<TRequest, TResponse>(
+        BrokerCalls calls, TRequest request, TimeSpan timeout, CancellationToken ct, RetryDeadline? retryDeadline = null)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var address = await FindAsync(ct, patience).ConfigureAwait(false);
+        var address = await FindAsync(ct, retryDeadline).ConfigureAwait(false);
         try
         {
-            return await calls.AskAsync<TRequest, TResponse>(address, request, timeout, ct, patience).ConfigureAwait(false);
+            return await calls.AskAsync<TRequest, TResponse>(address, request, timeout, ct, retryDeadline).ConfigureAwait(false);
         }
         catch (CallFailedException)
         {

@@ -5,7 +5,7 @@ internal sealed class FixedMembership(IEnumerable<TopicPartition> partitions) : 
 {
     public GroupTarget Target { get; } = new(partitions.Select(static p => new GroupPartition(Guid.Empty, p.Topic, p.Partition)).ToHashSet());
 
-    public MemberStamp? Stamp => MemberStamp.NoMember;
+    public CommitIdentity? Stamp => CommitIdentity.NoMember;
 
     public void Resume()
     {

@@ -25,15 +25,15 @@ internal sealed class GroupMembership : IMembership
     private readonly ConnectionSet _connections;
     private readonly BrokerCalls _calls;
     private readonly AsyncSignal _news;
-    private readonly Pulse _pulse;
+    private readonly PollTimer _pollTimer;
     private readonly ILogger _log;
     private readonly TopicCheck _topics;
     private readonly ITimer _sessionTimer;
-    private readonly PatternWatch? _pattern;
+    private readonly TopicPatternMonitor? _pattern;
     private GroupSettings _settings;
     private IGroupMember _member;
     private volatile GroupTarget _target;
-    private volatile MemberStamp? _stamp;
+    private volatile CommitIdentity? _stamp;
     private RaftLogException? _failure;
     private Task? _running;
     private bool _isEnding;
@@ -51,17 +51,17 @@ internal sealed class GroupMembership : IMembership
     /// <param name="settings">The group settings.</param>
     /// <param name="coordinator">Finds the coordinator.</param>
     /// <param name="news">Signaled on each new target assignment and on failure.</param>
-    /// <param name="pulse">Detects that the application has stopped requesting records, so that the member leaves the group.</param>
-    internal GroupMembership(RaftLogClient client, GroupSettings settings, Coordinator coordinator, AsyncSignal news, Pulse pulse)
+    /// <param name="pollTimer">Detects that the application has stopped requesting records, so that the member leaves the group.</param>
+    internal GroupMembership(RaftLogClient client, GroupSettings settings, Coordinator coordinator, AsyncSignal news, PollTimer pollTimer)
     {
-        (_client, _settings, _coordinator, _news, _pulse) = (client, settings, coordinator, news, pulse);
+        (_client, _settings, _coordinator, _news, _pollTimer) = (client, settings, coordinator, news, pollTimer);
         _log = ConsumerLog.Of(client);
         _connections = new ConnectionSet(client.Services);
         _calls = new BrokerCalls(client.Options, _connections);
 
         // A hosted handler reports missing topics itself.
         _topics = new TopicCheck(settings.IsHosted ? [] : settings.Topics, client.Calls.LookTimeout, client.Options.TimeProvider);
-        _pattern = settings.Pattern is { } pattern ? new PatternWatch(client, settings, pattern) : null;
+        _pattern = settings.Pattern is { } pattern ? new TopicPatternMonitor(client, settings, pattern) : null;
         _member = settings.IsClassic
             ? new ClassicProtocolMember(settings, () => client.Metadata.View)
             : new ConsumerProtocolMember(settings, Guid.NewGuid().ToString(), () => client.Metadata.View);
@@ -72,7 +72,7 @@ internal sealed class GroupMembership : IMembership
 
     public GroupTarget Target => _target;
 
-    public MemberStamp? Stamp => _stamp;
+    public CommitIdentity? Stamp => _stamp;
 
     public void Resume()
     {
@@ -149,13 +149,13 @@ internal sealed class GroupMembership : IMembership
     {
         var time = _client.Options.TimeProvider;
         var answeredAt = time.GetTimestamp();
-        Patience? patience = null;
+        RetryDeadline? retryDeadline = null;
         while (true)
         {
             var woken = _wake.Next;
 
             // Only joining has a deadline, because an application call is waiting for it.
-            var joining = _stamp is null ? patience ??= NewPatience() : null;
+            var joining = _stamp is null ? retryDeadline ??= NewRetryDeadline() : null;
             await LookForTopicsAsync(joining).ConfigureAwait(false);
             IWireMessage? request;
             TimeSpan rest;
@@ -174,7 +174,7 @@ internal sealed class GroupMembership : IMembership
             Publish();
             if (request is null)
             {
-                if (joining is not null) patience = null;
+                if (joining is not null) retryDeadline = null;
                 await AsyncSignal.WaitAsync(woken, rest, time).ConfigureAwait(false);
                 continue;
             }
@@ -184,28 +184,28 @@ internal sealed class GroupMembership : IMembership
             answeredAt = time.GetTimestamp();
             if (problem is null)
             {
-                patience = null;
+                retryDeadline = null;
                 continue;
             }
 
             if (_isEnding) return;
-            patience ??= NewPatience();
-            if (await PauseAsync(patience, problem, woken).ConfigureAwait(false)) continue;
-            patience = null;
+            retryDeadline ??= NewRetryDeadline();
+            if (await PauseAsync(retryDeadline, problem, woken).ConfigureAwait(false)) continue;
+            retryDeadline = null;
         }
     }
 
-    private Patience NewPatience() => new($"Joining group {_settings.GroupId}", _client.Options.CallTimeout, _client.Options);
+    private RetryDeadline NewRetryDeadline() => new($"Joining group {_settings.GroupId}", _client.Options.CallTimeout, _client.Options);
 
     /// <summary>Refreshes the metadata of the subscribed topics and logs those that do not exist.</summary>
-    private async Task LookForTopicsAsync(Patience? patience)
+    private async Task LookForTopicsAsync(RetryDeadline? retryDeadline)
     {
         foreach (var topic in _settings.Topics) _client.Metadata.TryGetTopic(topic, out _);
         try
         {
             // A classic leader assigns the topics that a join names, so a join must not name a deleted one.
             var isJoining = _member is ClassicProtocolMember { IsAboutToJoin: true };
-            if (_pattern is not null && !_isEnding && await _pattern.RefreshAsync(isJoining, patience, _end.Token).ConfigureAwait(false) is { } topics)
+            if (_pattern is not null && !_isEnding && await _pattern.RefreshAsync(isJoining, retryDeadline, _end.Token).ConfigureAwait(false) is { } topics)
             {
                 _settings = _settings with { Topics = topics };
                 lock (_gate) _member.Subscribe(topics);
@@ -213,7 +213,7 @@ internal sealed class GroupMembership : IMembership
 
             string[] wanted = [.. _member.MissingTopics.Union(_topics.Unseen)];
             if (wanted.Length == 0) return;
-            var answer = await _client.Metadata.AskAsync(wanted, mayCreate: false, _end.Token, patience).ConfigureAwait(false);
+            var answer = await _client.Metadata.AskAsync(wanted, mayCreate: false, _end.Token, retryDeadline).ConfigureAwait(false);
             foreach (var topic in _topics.Take(answer)) ConsumerLog.NoTopic(_log, _settings.GroupId, topic);
         }
         catch (CallFailedException)
@@ -225,7 +225,7 @@ internal sealed class GroupMembership : IMembership
     /// <summary>Leaves the group if the application is stuck or has abandoned the consumer, so that other members get its partitions.</summary>
     private void LeaveIfSilent()
     {
-        var silence = _pulse.Look();
+        var silence = _pollTimer.Look();
         if (_settings.IsHosted || silence <= _settings.RebalanceTimeout || _member.Stamp is null || _isEnding) return;
         ConsumerLog.LeavesBecauseSilent(_log, _settings.GroupId, silence);
         _member.Leave(isForGood: false);
@@ -234,7 +234,7 @@ internal sealed class GroupMembership : IMembership
     /// <summary>Sends a request and passes the response to the member.</summary>
     /// <param name="request">The request.</param>
     /// <param name="joining">The deadline for joining; null if already a member.</param>
-    private async Task<Problem?> TryExchangeAsync(IWireMessage request, Patience? joining)
+    private async Task<Problem?> TryExchangeAsync(IWireMessage request, RetryDeadline? joining)
     {
         var timeout = _client.Options.RequestTimeout < HeartbeatTimeMax ? _client.Options.RequestTimeout : HeartbeatTimeMax;
         try
@@ -362,13 +362,13 @@ internal sealed class GroupMembership : IMembership
     }
 
     /// <summary>Backs off before a retry. Returns false once retries are exhausted and the failure is logged or passed to the consumer.</summary>
-    private async ValueTask<bool> PauseAsync(Patience patience, Problem problem, Task woken)
+    private async ValueTask<bool> PauseAsync(RetryDeadline retryDeadline, Problem problem, Task woken)
     {
         try
         {
             // A crashed static member's instance id is released when its session expires.
-            if (!problem.IsRetriable && problem.Code != ErrorCode.UnreleasedInstanceId) throw patience.Failure(problem);
-            await patience.PauseAsync(problem, _end.Token).ConfigureAwait(false);
+            if (!problem.IsRetriable && problem.Code != ErrorCode.UnreleasedInstanceId) throw retryDeadline.Failure(problem);
+            await retryDeadline.PauseAsync(problem, _end.Token).ConfigureAwait(false);
             return true;
         }
         catch (RaftLogException e)

@@ -84,21 +84,21 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the time limit.</exception>
     internal async Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct, bool isRequested = false)
     {
-        var patience = new Patience($"Committing offsets of group {settings.GroupId}", limit, client.Options);
+        var retryDeadline = new RetryDeadline($"Committing offsets of group {settings.GroupId}", limit, client.Options);
         await _turn.WaitAsync(ct).ConfigureAwait(false);
         try
         {
             var time = client.Options.TimeProvider;
-            var unchanged = membership.Stamp == MemberStamp.NoMember && !IsTransactional
+            var unchanged = membership.Stamp == CommitIdentity.NoMember && !IsTransactional
                 ? partitions.Where(p => MayCommit(p) && p.Committed >= 0 && p.Committable == p.Committed).ToList()
                 : [];
-            var hasSent = await SendAsync(partitions, static p => p.Committable, isRenewal: false, patience, ct).ConfigureAwait(false);
+            var hasSent = await SendAsync(partitions, static p => p.Committable, isRenewal: false, retryDeadline, ct).ConfigureAwait(false);
             if (unchanged.Count == 0 || ((hasSent || !isRequested) && time.GetElapsedTime(_renewedAt) < RenewalInterval)) return;
 
             // An offset that differs was committed by another client, such as an operator's reset.
-            var stored = await FetchStableAsync([.. unchanged.Select(static p => p.Id)], ct, patience).ConfigureAwait(false);
+            var stored = await FetchStableAsync([.. unchanged.Select(static p => p.Id)], ct, retryDeadline).ConfigureAwait(false);
             unchanged.RemoveAll(p => stored.TryGetValue(p.Id.Name, out var offset) && offset >= 0 && offset != p.Committed);
-            await SendAsync(unchanged, static p => p.Committable, isRenewal: true, patience, ct).ConfigureAwait(false);
+            await SendAsync(unchanged, static p => p.Committable, isRenewal: true, retryDeadline, ct).ConfigureAwait(false);
             _renewedAt = time.GetTimestamp();
         }
         finally
@@ -111,11 +111,11 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     /// <exception cref="RaftLogException">The coordinator rejected the commit, or was unreachable until the call timed out.</exception>
     internal async Task CommitExactlyAsync(Dictionary<OwnedPartition, long> offsets, CancellationToken ct)
     {
-        var patience = new Patience($"Committing offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
+        var retryDeadline = new RetryDeadline($"Committing offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
         await _turn.WaitAsync(ct).ConfigureAwait(false);
         try
         {
-            await SendAsync(offsets.Keys, p => Math.Max(offsets[p], p.Committed), isRenewal: false, patience, ct).ConfigureAwait(false);
+            await SendAsync(offsets.Keys, p => Math.Max(offsets[p], p.Committed), isRenewal: false, retryDeadline, ct).ConfigureAwait(false);
         }
         finally
         {
@@ -148,14 +148,14 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     /// <summary>A commit by name would store the offset of a deleted topic for its successor, whose first records would then be skipped.</summary>
     private bool MayCommit(OwnedPartition partition) => !partition.IsGone && !client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
 
-    private bool IsTooLate(ErrorCode code, MemberStamp? stamp) =>
+    private bool IsTooLate(ErrorCode code, CommitIdentity? stamp) =>
         code is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId
-        || (stamp != MemberStamp.NoMember && code is ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch or ErrorCode.FencedInstanceId)
+        || (stamp != CommitIdentity.NoMember && code is ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch or ErrorCode.FencedInstanceId)
         || (code == ErrorCode.IllegalGeneration && stamp == membership.Stamp);
 
     /// <summary>Commits the offsets that have changed; for a renewal, the others too. False if there were none.</summary>
     private async Task<bool> SendAsync(
-        IReadOnlyCollection<OwnedPartition> partitions, Func<OwnedPartition, long> offsetOf, bool isRenewal, Patience patience, CancellationToken ct)
+        IReadOnlyCollection<OwnedPartition> partitions, Func<OwnedPartition, long> offsetOf, bool isRenewal, RetryDeadline retryDeadline, CancellationToken ct)
     {
         while (true)
         {
@@ -163,7 +163,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
                 .Where(p => isRenewal || p.Offset != p.Partition.Committed).ToList();
             if (due.Count == 0) return false;
             var stamp = membership.Stamp;
-            var problem = stamp is null ? new Problem(ErrorCode.UnknownMemberId) : await TryCommitAsync(due, stamp, patience, ct).ConfigureAwait(false);
+            var problem = stamp is null ? new Problem(ErrorCode.UnknownMemberId) : await TryCommitAsync(due, stamp, retryDeadline, ct).ConfigureAwait(false);
             if (problem is null) return true;
             if (IsTooLate(problem.Code, stamp))
             {
@@ -172,12 +172,12 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             }
 
             if (problem.Code == ErrorCode.UnknownMemberId) problem = problem with { Remedy = SharedGroupRemedy };
-            if (!problem.IsRetriable && !IsBetweenEpochs(problem.Code)) throw patience.Failure(problem);
-            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+            if (!problem.IsRetriable && !IsBetweenEpochs(problem.Code)) throw retryDeadline.Failure(problem);
+            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
-    private async Task<Problem?> TryCommitAsync(List<(OwnedPartition Partition, long Offset)> due, MemberStamp stamp, Patience patience, CancellationToken ct)
+    private async Task<Problem?> TryCommitAsync(List<(OwnedPartition Partition, long Offset)> due, CommitIdentity stamp, RetryDeadline retryDeadline, CancellationToken ct)
     {
         var request = new OffsetCommitRequest
         {
@@ -197,7 +197,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         };
         try
         {
-            using var answer = await coordinator.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(client.Calls, request, client.Options.RequestTimeout, ct, patience).ConfigureAwait(false);
+            using var answer = await coordinator.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
             Problem? problem = null;
             foreach (var topic in answer.Body.Topics)
             {
@@ -239,7 +239,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         }
     }
 
-    private async Task<Dictionary<TopicPartition, long>> FetchStableAsync(IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct, Patience? patience = null)
+    private async Task<Dictionary<TopicPartition, long>> FetchStableAsync(IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct, RetryDeadline? retryDeadline = null)
     {
         var request = new OffsetFetchRequest
         {
@@ -250,15 +250,15 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
                     .Select(static t => new OffsetFetchRequest.Topic { Name = t.Key, PartitionIndexes = [.. t] }),
             ],
         };
-        patience ??= new Patience($"Looking up offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
+        retryDeadline ??= new RetryDeadline($"Looking up offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
         while (true)
         {
             Problem problem;
             try
             {
-                var connection = await coordinator.ConnectAsync(client.Calls, client.Options.RequestTimeout, patience, ct).ConfigureAwait(false);
+                var connection = await coordinator.ConnectAsync(client.Calls, client.Options.RequestTimeout, retryDeadline, ct).ConfigureAwait(false);
                 request.RequireStable = connection.Versions.TryChoose(ApiKey.OffsetFetch, out var version, out _) && version >= FirstStableVersion;
-                using var answer = await coordinator.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(client.Calls, request, client.Options.RequestTimeout, ct, patience).ConfigureAwait(false);
+                using var answer = await coordinator.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
                 var rows = answer.Body.Topics.SelectMany(static t => t.Partitions, static (t, p) => (Partition: new TopicPartition(t.Name, p.PartitionIndex), Row: p)).ToList();
                 var code = answer.Body.ErrorCode != ErrorCode.None
                     ? answer.Body.ErrorCode
@@ -272,8 +272,8 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
                 problem = e.Problem;
             }
 
-            if (!problem.IsRetriable) throw patience.Failure(problem);
-            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+            if (!problem.IsRetriable) throw retryDeadline.Failure(problem);
+            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
         }
     }
 }

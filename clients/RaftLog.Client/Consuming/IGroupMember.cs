@@ -10,7 +10,7 @@ internal interface IGroupMember
     GroupTarget Target { get; }
 
     /// <summary>The member id and epoch for commits; null while not a member.</summary>
-    MemberStamp? Stamp { get; }
+    CommitIdentity? Stamp { get; }
 
     /// <summary>The delay between a response and the next heartbeat.</summary>
     TimeSpan Interval { get; }

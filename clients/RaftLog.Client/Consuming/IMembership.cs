@@ -7,7 +7,7 @@ internal interface IMembership : IAsyncDisposable
     GroupTarget Target { get; }
 
     /// <summary>The member id and epoch for commits; null while commits are not allowed.</summary>
-    MemberStamp? Stamp { get; }
+    CommitIdentity? Stamp { get; }
 
     /// <summary>Starts the membership, or resumes it after a failure.</summary>
     /// <exception cref="RaftLogException">The membership has failed since the last call.</exception>

@@ -9,10 +9,10 @@ internal sealed class OwnedPartition
     internal const long UnknownOffset = -1;
 
     private readonly FetchRotation _rotation = new();
-    private volatile Passage _passage;
+    private volatile PartitionFetchState _fetchState;
 
-    /// <summary>Earlier <c>Passage</c> objects that ended at an undeserializable record with records still unacknowledged, oldest first.</summary>
-    private volatile Passage[] _unacknowledged = [];
+    /// <summary>Earlier <c>PartitionFetchState</c> objects that ended at an undeserializable record with records still unacknowledged, oldest first.</summary>
+    private volatile PartitionFetchState[] _unacknowledged = [];
     private volatile bool _isPaused;
     private volatile bool _isGone;
     private long _endOffset = UnknownOffset;
@@ -20,7 +20,7 @@ internal sealed class OwnedPartition
     internal OwnedPartition(GroupPartition id, Guid topicId, long start, long committed)
     {
         (Id, TopicId, Committed) = (id, topicId, committed);
-        _passage = new Passage(this, start);
+        _fetchState = new PartitionFetchState(this, start);
     }
 
     internal GroupPartition Id { get; }
@@ -28,10 +28,10 @@ internal sealed class OwnedPartition
     /// <summary>The topic that the offsets belong to, also where the group assigns by name. Zero if the brokers have no topic ids.</summary>
     internal Guid TopicId { get; }
 
-    internal Passage Passage => _passage;
+    internal PartitionFetchState FetchState => _fetchState;
 
-    /// <summary>True once delivery has stopped because the partition is revoked or lost. A seek ends a <see cref="Passage"/> too, but replaces it first.</summary>
-    internal bool IsEnding => _passage is { IsOver: true } ended && ended == _passage;
+    /// <summary>True once delivery has stopped because the partition is revoked or lost. A seek ends a <see cref="FetchState"/> too, but replaces it first.</summary>
+    internal bool IsEnding => _fetchState is { IsOver: true } ended && ended == _fetchState;
 
     /// <summary>True if the application has paused the partition.</summary>
     internal bool IsPaused
@@ -53,7 +53,7 @@ internal sealed class OwnedPartition
     /// <summary>
     /// True once its start offset is known. Before that, the application could produce records that the lookup of the start would skip.
     /// </summary>
-    internal bool HasStart => _passage.Proven != UnknownOffset;
+    internal bool HasStart => _fetchState.Proven != UnknownOffset;
 
     /// <summary>
     /// True once <c>OnPartitionsAssigned</c> is invoked, even if it throws. Until then the partition is hidden from the application.
@@ -79,7 +79,7 @@ internal sealed class OwnedPartition
         get
         {
             // Read the two fields in the reverse of the order in which Seek writes them.
-            var proven = _passage.Proven;
+            var proven = _fetchState.Proven;
             return Array.Find(_unacknowledged, static p => p.HasUnfinished) is { } earlier ? Math.Min(earlier.Proven, proven) : proven;
         }
     }
@@ -87,7 +87,7 @@ internal sealed class OwnedPartition
     /// <summary>Acknowledges a delivered record.</summary>
     internal void Acknowledge(long offset)
     {
-        _passage.Finish(offset);
+        _fetchState.Finish(offset);
         foreach (var earlier in _unacknowledged) earlier.Finish(offset);
     }
 
@@ -98,7 +98,7 @@ internal sealed class OwnedPartition
     /// <param name="isExact">True if the application named the offset, and not a position such as the end.</param>
     internal void Seek(long offset, bool isExact)
     {
-        var last = _passage;
+        var last = _fetchState;
         _unacknowledged = isExact && last.UnreadableOffset + 1 == offset ? [.. _unacknowledged.Append(last).Where(static p => p.HasUnfinished)] : [];
         MoveTo(offset);
     }
@@ -111,8 +111,8 @@ internal sealed class OwnedPartition
     /// <summary>Continues reading at the given offset.</summary>
     internal void MoveTo(long offset)
     {
-        var last = _passage;
-        _passage = new Passage(this, offset);
+        var last = _fetchState;
+        _fetchState = new PartitionFetchState(this, offset);
         last.End();
     }
 }

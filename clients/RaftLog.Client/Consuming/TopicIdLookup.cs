@@ -14,7 +14,7 @@ internal static class TopicIdLookup
     internal static async Task<Dictionary<string, Guid>> FindAsync(
         RaftLogClient client, Coordinator coordinator, IReadOnlyCollection<GroupPartition> partitions, CancellationToken ct)
     {
-        var deadline = new Patience("Looking up topic ids at the group coordinator", client.Options.CallTimeout, client.Options);
+        var deadline = new RetryDeadline("Looking up topic ids at the group coordinator", client.Options.CallTimeout, client.Options);
         while (true)
         {
             var ids = new Dictionary<string, Guid>();

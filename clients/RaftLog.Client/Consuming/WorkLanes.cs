@@ -19,7 +19,7 @@ internal sealed class WorkLanes<TKey, TValue>
     private readonly Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> _handler;
     private readonly CancellationTokenSource _stop;
     private readonly CancellationToken _ct;
-    private readonly Pulse _pulse;
+    private readonly PollTimer _pollTimer;
     private readonly bool _hasLongLanes;
     private readonly Lane[] _lanes;
     private readonly Task[] _workers;
@@ -27,25 +27,25 @@ internal sealed class WorkLanes<TKey, TValue>
     private readonly QueuedBytes _queued = new(QueuedBytesMax);
     private Exception? _failure;
     private volatile bool _isAwaited;
-    private volatile Passage? _mustFinish;
+    private volatile PartitionFetchState? _mustFinish;
     private int _next;
 
     /// <param name="handler">The application's record handler.</param>
     /// <param name="options">Order and number of lanes.</param>
-    /// <param name="pulse">Tracks the progress of the handlers.</param>
+    /// <param name="pollTimer">Tracks the progress of the handlers.</param>
     /// <param name="stop">Cancelled when a record fails.</param>
     /// <param name="ct">Passed to the handler.</param>
     internal WorkLanes(
-        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, Pulse pulse, CancellationTokenSource stop, CancellationToken ct)
+        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, PollTimer pollTimer, CancellationTokenSource stop, CancellationToken ct)
     {
-        (_handler, _pulse, _stop, _ct) = (handler, pulse, stop, ct);
+        (_handler, _pollTimer, _stop, _ct) = (handler, pollTimer, stop, ct);
         _hasLongLanes = options.Ordering == Ordering.PerPartition;
         _lanes = [.. Enumerable.Range(0, options.MaxConcurrency).Select(_ => new Lane(_hasLongLanes ? int.MaxValue : LaneRecordsMax))];
-        if (_hasLongLanes) pulse.BlockedTime = BlockedTime;
+        if (_hasLongLanes) pollTimer.BlockedTime = BlockedTime;
         _workers = [.. _lanes.Select(lane => Task.Run(() => WorkAsync(lane), CancellationToken.None))];
     }
 
-    /// <summary>Called after a record is processed and its <c>Passage</c> is updated.</summary>
+    /// <summary>Called after a record is processed and its <c>PartitionFetchState</c> is updated.</summary>
     internal Action? OnFinished { get; init; }
 
     /// <summary>Called when a partition that had too many records waiting can be fetched again.</summary>
@@ -56,20 +56,20 @@ internal sealed class WorkLanes<TKey, TValue>
 
     /// <summary>Puts a record in its lane; false when there is no room.</summary>
     /// <param name="record">The record.</param>
-    /// <param name="passage">The partition's fetch state.</param>
+    /// <param name="fetchState">The partition's fetch state.</param>
     /// <param name="order">The ordering key. Records with equal keys are processed in order; null for an unordered record.</param>
     /// <param name="batchBytes">For the last record of a batch in a long lane, the memory of the batch; otherwise 0.</param>
-    internal bool TryAdd(in ConsumedRecord<TKey, TValue> record, Passage passage, int? order, long batchBytes)
+    internal bool TryAdd(in ConsumedRecord<TKey, TValue> record, PartitionFetchState fetchState, int? order, long batchBytes)
     {
         if (_queued.IsFull) return false;
         if (batchBytes > 0)
         {
             // A long lane always accepts the record.
             _queued.Add(batchBytes);
-            passage.Queued.Add(batchBytes);
+            fetchState.Queued.Add(batchBytes);
         }
 
-        var work = new Work(record, passage, batchBytes);
+        var work = new Work(record, fetchState, batchBytes);
         if (order is { } lane) return _lanes[(uint)lane % _lanes.Length].Queue.Writer.TryWrite(work);
         for (var i = 0; i < _lanes.Length; i++)
         {
@@ -99,7 +99,7 @@ internal sealed class WorkLanes<TKey, TValue>
         while (true)
         {
             var finished = NextFinished();
-            if (!Array.Exists(_lanes, lane => lane.Current is { IsOver: true } passage && partitions.Contains(passage.Partition))) return;
+            if (!Array.Exists(_lanes, lane => lane.Current is { IsOver: true } fetchState && partitions.Contains(fetchState.Partition))) return;
             await finished.ConfigureAwait(false);
         }
     }
@@ -115,7 +115,7 @@ internal sealed class WorkLanes<TKey, TValue>
     /// <param name="mustFinish">
     /// A partition whose records are processed even if it is paused, because the application may seek past them next.
     /// </param>
-    internal Task DrainAsync(Passage? mustFinish = null)
+    internal Task DrainAsync(PartitionFetchState? mustFinish = null)
     {
         _mustFinish = mustFinish;
         if (mustFinish is not null) Wake();
@@ -129,16 +129,16 @@ internal sealed class WorkLanes<TKey, TValue>
     {
         await _stop.CancelAsync().ConfigureAwait(false);
         await DrainAsync().ConfigureAwait(false);
-        _pulse.BlockedTime = null;
+        _pollTimer.BlockedTime = null;
         return _failure;
     }
 
     /// <summary>
     /// Returns the age of the oldest running handler that has a backlog. Only long lanes need this: a full short lane blocks the read loop, which
-    /// <c>Pulse</c> detects.
+    /// <c>PollTimer</c> detects.
     /// </summary>
     private TimeSpan BlockedTime() => _lanes.Max(lane =>
-        lane.Current is { } passage && (lane.Queue.Reader.Count > LaneRecordsMax || passage.Queued.IsFull) ? _pulse.Time.GetElapsedTime(lane.BeganAt) : TimeSpan.Zero);
+        lane.Current is { } fetchState && (lane.Queue.Reader.Count > LaneRecordsMax || fetchState.Queued.IsFull) ? _pollTimer.Time.GetElapsedTime(lane.BeganAt) : TimeSpan.Zero);
 
     private async Task WorkAsync(Lane lane)
     {
@@ -148,11 +148,11 @@ internal sealed class WorkLanes<TKey, TValue>
         {
             while (TryTake(lane, out var work))
             {
-                if (_hasLongLanes) lane.BeganAt = _pulse.Time.GetTimestamp();
-                lane.Begin(work.Passage);
-                if (!work.Passage.IsOver && !_stop.IsCancellationRequested) await HandleAsync(work).ConfigureAwait(false);
+                if (_hasLongLanes) lane.BeganAt = _pollTimer.Time.GetTimestamp();
+                lane.Begin(work.FetchState);
+                if (!work.FetchState.IsOver && !_stop.IsCancellationRequested) await HandleAsync(work).ConfigureAwait(false);
                 lane.End();
-                _pulse.Beat();
+                _pollTimer.Beat();
                 SignalFinished();
             }
         }
@@ -165,7 +165,7 @@ internal sealed class WorkLanes<TKey, TValue>
         {
             if (!lane.Queue.Reader.TryRead(out work)) return false;
             if (work.BatchBytes > 0) Release(work);
-            if (work.Passage is not null && !lane.TrySetAside(work)) break;
+            if (work.FetchState is not null && !lane.TrySetAside(work)) break;
             SignalFinished(); // there is room in the lane
         }
 
@@ -182,7 +182,7 @@ internal sealed class WorkLanes<TKey, TValue>
     private void Release(in Work work)
     {
         if (_queued.Remove(work.BatchBytes)) _finished.Set();
-        if (work.Passage.Queued.Remove(work.BatchBytes)) OnRoom();
+        if (work.FetchState.Queued.Remove(work.BatchBytes)) OnRoom();
     }
 
     private async ValueTask HandleAsync(Work work)
@@ -190,10 +190,10 @@ internal sealed class WorkLanes<TKey, TValue>
         try
         {
             await _handler(work.Record, _ct).ConfigureAwait(false);
-            if (!IsExplicit) work.Passage.Finish(work.Record.Offset);
+            if (!IsExplicit) work.FetchState.Finish(work.Record.Offset);
             OnFinished?.Invoke();
         }
-        catch (OperationCanceledException) when (work.Passage.IsOver)
+        catch (OperationCanceledException) when (work.FetchState.IsOver)
         {
             // The partition was revoked during a retry backoff. Its next owner receives the record.
         }
@@ -206,16 +206,16 @@ internal sealed class WorkLanes<TKey, TValue>
     }
 
     /// <summary>A record in a lane. The default value only wakes the lane.</summary>
-    private readonly record struct Work(ConsumedRecord<TKey, TValue> Record, Passage Passage, long BatchBytes);
+    private readonly record struct Work(ConsumedRecord<TKey, TValue> Record, PartitionFetchState FetchState, long BatchBytes);
 
     private sealed class Lane(int capacity)
     {
-        private readonly Dictionary<Passage, Queue<Work>> _paused = [];
-        private Passage? _current;
+        private readonly Dictionary<PartitionFetchState, Queue<Work>> _paused = [];
+        private PartitionFetchState? _current;
 
         internal Channel<Work> Queue { get; } = Channel.CreateBounded<Work>(new BoundedChannelOptions(capacity) { SingleReader = true });
 
-        internal Passage? Current => Volatile.Read(ref _current);
+        internal PartitionFetchState? Current => Volatile.Read(ref _current);
 
         /// <summary>In a long lane, the timestamp at which the current record began. Set before <see cref="Begin"/>.</summary>
         internal long BeganAt { get; set; }
@@ -223,32 +223,32 @@ internal sealed class WorkLanes<TKey, TValue>
         /// <summary>Keeps a record if its partition is paused, or if earlier records of that partition are still set aside.</summary>
         internal bool TrySetAside(in Work work)
         {
-            if (_paused.Count == 0 || !_paused.TryGetValue(work.Passage, out var queue))
+            if (_paused.Count == 0 || !_paused.TryGetValue(work.FetchState, out var queue))
             {
-                if (!work.Passage.Partition.IsPaused) return false;
-                _paused[work.Passage] = queue = new Queue<Work>();
+                if (!work.FetchState.Partition.IsPaused) return false;
+                _paused[work.FetchState] = queue = new Queue<Work>();
             }
 
             queue.Enqueue(work);
             return true;
         }
 
-        internal bool TryTakeResumed(Passage? mustFinish, out Work work)
+        internal bool TryTakeResumed(PartitionFetchState? mustFinish, out Work work)
         {
             work = default;
             if (_paused.Count == 0) return false;
-            foreach (var (passage, queue) in _paused)
+            foreach (var (fetchState, queue) in _paused)
             {
-                if (passage.Partition.IsPaused && !passage.IsOver && passage != mustFinish) continue;
+                if (fetchState.Partition.IsPaused && !fetchState.IsOver && fetchState != mustFinish) continue;
                 work = queue.Dequeue();
-                if (queue.Count == 0) _paused.Remove(passage);
+                if (queue.Count == 0) _paused.Remove(fetchState);
                 return true;
             }
 
             return false;
         }
 
-        internal void Begin(Passage passage) => Interlocked.Exchange(ref _current, passage);
+        internal void Begin(PartitionFetchState fetchState) => Interlocked.Exchange(ref _current, fetchState);
 
         internal void End() => Interlocked.Exchange(ref _current, null);
     }

@@ -70,17 +70,17 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     internal async ValueTask<TopicView> GetCurrentTopicAsync(string name, bool mayCreate, CancellationToken ct, TimeSpan? limit = null)
     {
         var lookup = new Lookup(name, mayCreate, WaitsForCreation: false, options.WithinCall(limit ?? options.CallTimeout));
-        var patience = new Patience($"Looking up topic {name}", lookup.Limit, options);
+        var retryDeadline = new RetryDeadline($"Looking up topic {name}", lookup.Limit, options);
         while (TryGetTopic(name, out _))
         {
             try
             {
-                await AskAsync([name], mayCreate, ct, patience).ConfigureAwait(false);
+                await AskAsync([name], mayCreate, ct, retryDeadline).ConfigureAwait(false);
                 break;
             }
             catch (CallFailedException e)
             {
-                await patience.PauseAsync(e.Problem, ct).ConfigureAwait(false);
+                await retryDeadline.PauseAsync(e.Problem, ct).ConfigureAwait(false);
             }
         }
 
@@ -122,10 +122,10 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     /// <summary>Requests metadata from any broker and updates the cache.</summary>
     /// <exception cref="CallFailedException">No broker responds.</exception>
     internal async Task<MetadataResponse> AskAsync(
-        IEnumerable<string> topics, bool mayCreate, CancellationToken ct, Patience? patience = null, TimeSpan lastTimeout = default)
+        IEnumerable<string> topics, bool mayCreate, CancellationToken ct, RetryDeadline? retryDeadline = null, TimeSpan lastTimeout = default)
     {
         using var answer = await probes.AskAnyAsync<MetadataRequest, MetadataResponse>(
-            _view, RequestFor(topics, mayCreate), ct, patience, lastTimeout).ConfigureAwait(false);
+            _view, RequestFor(topics, mayCreate), ct, retryDeadline, lastTimeout).ConfigureAwait(false);
         Take(answer.Body);
         return answer.Body;
     }
@@ -133,9 +133,9 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     /// <summary>Requests one topic's metadata from any broker.</summary>
     /// <returns>The topic, or null if the broker's metadata for it is missing or incomplete, and the error code.</returns>
     /// <exception cref="CallFailedException">No broker responds.</exception>
-    internal async Task<(TopicView? Topic, ErrorCode Code)> AskForAsync(string name, bool mayCreate, CancellationToken ct, Patience? patience = null)
+    internal async Task<(TopicView? Topic, ErrorCode Code)> AskForAsync(string name, bool mayCreate, CancellationToken ct, RetryDeadline? retryDeadline = null)
     {
-        var response = await AskAsync([name], mayCreate, ct, patience).ConfigureAwait(false);
+        var response = await AskAsync([name], mayCreate, ct, retryDeadline).ConfigureAwait(false);
         var code = response.Topics.Find(t => t.Name == name)?.ErrorCode ?? ErrorCode.UnknownTopicOrPartition;
         return (code == ErrorCode.None ? _view.Topics.GetValueOrDefault(name) : null, code);
     }
@@ -152,23 +152,23 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     {
         var (name, mayCreate, waitsForCreation, limit) = lookup;
         var what = $"Looking up topic {name}";
-        var patience = new Patience(what, limit, options);
-        Patience? hearsay = null;
+        var retryDeadline = new RetryDeadline(what, limit, options);
+        RetryDeadline? hearsay = null;
         while (true)
         {
             Problem problem;
             try
             {
-                var (found, code) = await AskForAsync(name, mayCreate, CancellationToken.None, patience).ConfigureAwait(false);
+                var (found, code) = await AskForAsync(name, mayCreate, CancellationToken.None, retryDeadline).ConfigureAwait(false);
                 if (found is not null) return found;
                 problem = code is ErrorCode.None or ErrorCode.UnknownTopicOrPartition ? NoSuchTopic(name) : new Problem(code);
-                if (!problem.IsRetriable) throw patience.Failure(problem);
+                if (!problem.IsRetriable) throw retryDeadline.Failure(problem);
 
                 // One response proves nothing: the broker's metadata may lag behind a creation. Each attempt picks a broker at random.
                 if (!waitsForCreation && problem.Code == ErrorCode.UnknownTopicOrPartition)
                 {
-                    hearsay ??= new Patience(what, MissingMax, options);
-                    if (!hearsay.HasTime) throw patience.Failure(problem);
+                    hearsay ??= new RetryDeadline(what, MissingMax, options);
+                    if (!hearsay.HasTime) throw retryDeadline.Failure(problem);
                 }
             }
             catch (CallFailedException e)
@@ -177,7 +177,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
                 (problem, hearsay) = (e.Problem, null);
             }
 
-            await patience.PauseAsync(problem, CancellationToken.None).ConfigureAwait(false);
+            await retryDeadline.PauseAsync(problem, CancellationToken.None).ConfigureAwait(false);
         }
     }
 

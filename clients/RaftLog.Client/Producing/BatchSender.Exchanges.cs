@@ -60,14 +60,14 @@ internal sealed partial class BatchSender
         });
     }
 
-    private void Connect(BrokerLane lane)
+    private void Connect(BrokerSendQueue lane)
     {
         if (lane.IsConnecting) return;
         lane.IsConnecting = true;
         _ = ConnectAsync(lane);
     }
 
-    private async Task ConnectAsync(BrokerLane lane)
+    private async Task ConnectAsync(BrokerSendQueue lane)
     {
         BrokerConnection? connection = null;
         Problem? problem = null;
@@ -115,10 +115,10 @@ internal sealed partial class BatchSender
             var (problem, baseOffset) = exchange.ResultOf(i);
 
             // An authentication failure closes the connection, but reveals nothing about the batch's outcome.
-            var verdict = problem.Remedy is null ? Judgement.Of(problem.Code) : Verdict.Unknown;
-            if (verdict == Verdict.Unknown && !exchange.MayHaveArrived) verdict = Verdict.NotNow;
-            if (verdict == Verdict.OutOfOrder && exchange.Transaction is not null) verdict = Verdict.Refused;
-            if (verdict == Verdict.Written)
+            var verdict = problem.Remedy is null ? ProduceErrorClassifier.Of(problem.Code) : BatchAttemptOutcome.Unknown;
+            if (verdict == BatchAttemptOutcome.Unknown && !exchange.MayHaveArrived) verdict = BatchAttemptOutcome.NotNow;
+            if (verdict == BatchAttemptOutcome.OutOfOrder && exchange.Transaction is not null) verdict = BatchAttemptOutcome.Refused;
+            if (verdict == BatchAttemptOutcome.Written)
             {
                 if (!batch.IsOver) ProducerTelemetry.Ended(line.Partition, batch.Count, _time.GetElapsedTime(batch.OpenedAt, now), ErrorCode.None);
                 line.Written(batch, baseOffset, now);
@@ -130,36 +130,36 @@ internal sealed partial class BatchSender
 
         if (isOutdated) _ = _client.Metadata.RenewAsync();
 
-        // Do not reuse a slow request, because its LeaderWatch may still be enumerating its partitions.
+        // Do not reuse a slow request, because its LeaderChanges may still be enumerating its partitions.
         if (exchange.IsAnswered && _time.GetTimestamp() - exchange.SentAt < _graceTicks) lane.Put(exchange);
     }
 
     /// <summary>
     /// Returns true if a batch fits the request size limit. Otherwise rejects it, or requeues it until the leader's limit is known.
     /// </summary>
-    private bool CheckSize(BrokerLane lane, PartitionLine line, ProducerBatch batch, long now)
+    private bool CheckSize(BrokerSendQueue lane, PartitionBatchQueue line, ProducerBatch batch, long now)
     {
         if (batch.SealedBytes <= (_settings.RequestBytesMax ?? _settings.UncheckedBytesMax)) return true;
         var limit = _settings.RequestBytesMax ?? lane.RequestLimit.Find(_client, lane.Connection);
         if (batch.SealedBytes <= limit) return true;
         var name = _settings.RequestBytesMax is null ? $"the broker's {RequestLimit.ConfigName}" : "RequestBytesMax";
         var (verdict, problem) = limit is null
-            ? (Verdict.NotNow, new Problem(ErrorCode.RequestTimedOut, lane.Address.ToString(), $"The batch waits for the value of {name}."))
-            : (Verdict.Refused, new Problem(ErrorCode.MessageTooLarge, Detail: $"The batch has {batch.SealedBytes} bytes, and {name} is {limit}."));
+            ? (BatchAttemptOutcome.NotNow, new Problem(ErrorCode.RequestTimedOut, lane.Address.ToString(), $"The batch waits for the value of {name}."))
+            : (BatchAttemptOutcome.Refused, new Problem(ErrorCode.MessageTooLarge, Detail: $"The batch has {batch.SealedBytes} bytes, and {name} is {limit}."));
         if (line.NotWritten(batch, verdict, problem, now)) Refuse(line, batch, problem, now);
         return false;
     }
 
     /// <summary>Handles a rejected batch. Splits it on record-level errors, so that only the offending record fails.</summary>
-    private void Refuse(PartitionLine line, ProducerBatch batch, Problem problem, long now)
+    private void Refuse(PartitionBatchQueue line, ProducerBatch batch, Problem problem, long now)
     {
-        if (batch.Count > 1 && Judgement.IsAboutRecords(problem.Code))
+        if (batch.Count > 1 && ProduceErrorClassifier.IsAboutRecords(problem.Code))
         {
             line.Replace(batch, batch.Halve(_settings.Batches, _client.Services.Frames), now);
             return;
         }
 
-        if (batch.IsPartInDoubt && problem.Code == ErrorCode.OutOfOrderSequenceNumber) problem = PartitionLine.InDoubt;
+        if (batch.IsPartInDoubt && problem.Code == ErrorCode.OutOfOrderSequenceNumber) problem = PartitionBatchQueue.InDoubt;
         var elapsed = _time.GetElapsedTime(batch.OpenedAt, now);
         var failure = new RaftLogException($"Sending to {line.Partition}", problem, elapsed);
         if (!batch.IsOver)

@@ -15,7 +15,7 @@ internal sealed partial class BatchSender
     internal void Enter(TransactionWork transaction) => _transaction = transaction;
 
     /// <summary>Enlists a broker's ready partitions in the transaction. Returns false if they cannot send yet.</summary>
-    private bool TryEnlist(BrokerLane lane, TransactionWork transaction)
+    private bool TryEnlist(BrokerSendQueue lane, TransactionWork transaction)
     {
         if (transaction.Failure is not null) return false;
         var identity = transaction.Identity;

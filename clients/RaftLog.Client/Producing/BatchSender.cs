@@ -8,7 +8,7 @@ namespace RaftLog.Client.Producing;
 /// Sends one producer's batches to the partition leaders and applies the responses to the partition queues. All decisions are made in
 /// <see cref="Pump"/>, which never runs concurrently; other threads post messages and wake it. Uses no thread while idle.
 /// </summary>
-internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDisposable
+internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, IDisposable
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(500);
 
@@ -26,12 +26,12 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     private readonly PendingSends _sends;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
-    private readonly ConcurrentQueue<PartitionLine> _noticed = new();
+    private readonly ConcurrentQueue<PartitionBatchQueue> _noticed = new();
     private readonly ConcurrentQueue<ProduceExchange> _settled = new();
     private readonly ConcurrentQueue<Action<long>> _mail = new();
-    private readonly List<BrokerLane> _lanes = [];
-    private readonly PriorityQueue<PartitionLine, long> _due = new();
-    private readonly HashSet<PartitionLine> _lines = [];
+    private readonly List<BrokerSendQueue> _lanes = [];
+    private readonly PriorityQueue<PartitionBatchQueue, long> _due = new();
+    private readonly HashSet<PartitionBatchQueue> _lines = [];
     private readonly HashSet<string> _missingTopics = [];
     private readonly long _graceTicks;
     private readonly long _sweepTicks;
@@ -54,14 +54,14 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         (_client, _settings, _connections, _builders, _report, _sends) = (client, settings, connections, builders, report, sends);
         _time = client.Options.TimeProvider;
         _sweepTicks = (long)(SweepInterval.TotalSeconds * _time.TimestampFrequency);
-        var unseen = Math.Min(LeaderWatch.Interval.TotalSeconds, client.Options.RequestTimeout.TotalSeconds);
+        var unseen = Math.Min(LeaderChangeDetector.Interval.TotalSeconds, client.Options.RequestTimeout.TotalSeconds);
         _graceTicks = (long)(unseen * _time.TimestampFrequency);
         _pauseTicks = (long)(client.Options.RetryBackoff.TotalSeconds * _time.TimestampFrequency);
         _timer = _time.CreateTimer(static state => ((BatchSender)state!).Ring(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Notifies the sender that a partition has a new, full, sealed or urgent batch. Thread-safe.</summary>
-    internal void Notice(PartitionLine line)
+    internal void Notice(PartitionBatchQueue line)
     {
         _noticed.Enqueue(line);
         Wake();
@@ -70,7 +70,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     /// <summary>
     /// Like <c>Notice</c>, for a caller that awaits the response. Runs an idle pump on the calling thread, which is cheaper than a thread handoff.
     /// </summary>
-    internal void Serve(PartitionLine line)
+    internal void Serve(PartitionBatchQueue line)
     {
         _noticed.Enqueue(line);
         if (_ownContext is null) Wake();
@@ -190,18 +190,18 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     }
 
     /// <summary>Schedules a partition queue: either on its leader's ready list, or for a later check.</summary>
-    private void Look(PartitionLine line, long now)
+    private void Look(PartitionBatchQueue line, long now)
     {
         if (_lines.Add(line) || _sweepAt == long.MaxValue) _sweepAt = Math.Min(_sweepAt, now + _sweepTicks);
         if (line.IsInLane) return;
         var (state, lookAgainAt) = line.Look(_producerId, now);
-        if (state == LineState.Waits)
+        if (state == BatchQueueState.Waits)
         {
             LookAgain(line, lookAgainAt);
             return;
         }
 
-        if (state == LineState.NeedsProducer) _producerId = -1;
+        if (state == BatchQueueState.NeedsProducer) _producerId = -1;
         if (!_client.Metadata.View.TryGetLeader(line.Partition, out var leader))
         {
             _ = _client.Metadata.RenewAsync();
@@ -213,19 +213,19 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         line.IsInLane = true;
     }
 
-    private BrokerLane LaneOf(BrokerAddress broker)
+    private BrokerSendQueue LaneOf(BrokerAddress broker)
     {
         foreach (var known in _lanes)
         {
             if (known.Address == broker) return known;
         }
 
-        var lane = new BrokerLane(broker);
+        var lane = new BrokerSendQueue(broker);
         _lanes.Add(lane);
         return lane;
     }
 
-    private void LookAgain(PartitionLine line, long at)
+    private void LookAgain(PartitionBatchQueue line, long at)
     {
         if (at >= line.LookAgainAt) return;
         line.LookAgainAt = at;
@@ -233,9 +233,9 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     }
 
     /// <summary>Sends requests to a broker until no batch is ready or the in-flight limit is reached.</summary>
-    private void Fill(BrokerLane lane, long now)
+    private void Fill(BrokerSendQueue lane, long now)
     {
-        while (lane.Lines.Count > 0 && lane.UnderWay < BrokerLane.UnderWayMax)
+        while (lane.Lines.Count > 0 && lane.UnderWay < BrokerSendQueue.UnderWayMax)
         {
             var transaction = _transaction;
             if (transaction is not null && !TryEnlist(lane, transaction)) return;
@@ -267,7 +267,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
     /// <summary>
     /// Builds a request with one batch per ready partition, round-robin. A partition with more batches goes to the back of the list.
     /// </summary>
-    private ProduceExchange Collect(BrokerLane lane, long now)
+    private ProduceExchange Collect(BrokerSendQueue lane, long now)
     {
         var exchange = lane.Take() ?? new ProduceExchange(lane, _client, this);
         for (var lines = lane.Lines.Count; lines > 0 && !exchange.IsFull && _producerId >= 0; lines--) // a partition may exhaust the id's epochs
@@ -313,7 +313,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, ISequel, IDispo
         _sweepAt = isBusy ? now + _sweepTicks : long.MaxValue;
     }
 
-    private void Reroute(BrokerLane lane, long now)
+    private void Reroute(BrokerSendQueue lane, long now)
     {
         _ = _client.Metadata.RenewAsync();
         for (var lines = lane.Lines.Count; lines > 0; lines--)

@@ -26,22 +26,22 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     /// <param name="lane">The broker.</param>
     /// <param name="client">The client.</param>
     /// <param name="sender">Notified when the request completes or fails.</param>
-    internal ProduceExchange(BrokerLane lane, RaftLogClient client, BatchSender sender)
+    internal ProduceExchange(BrokerSendQueue lane, RaftLogClient client, BatchSender sender)
         : this(lane, client, sender, new ProduceRequest { Acks = -1, TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout) })
     {
     }
 
-    private ProduceExchange(BrokerLane lane, RaftLogClient client, BatchSender sender, ProduceRequest request)
+    private ProduceExchange(BrokerSendQueue lane, RaftLogClient client, BatchSender sender, ProduceRequest request)
         : base(ApiKey.Produce, request)
     {
         (Lane, _sender, _request) = (lane, sender, request);
         Timeout = client.Options.RequestTimeout;
-        Watch = new LeaderWatch(client.Metadata, lane.Address, this);
+        Watch = new LeaderChangeDetector(client.Metadata, lane.Address, this);
     }
 
-    internal BrokerLane Lane { get; }
+    internal BrokerSendQueue Lane { get; }
 
-    internal List<(PartitionLine Line, ProducerBatch Batch)> Batches { get; } = [];
+    internal List<(PartitionBatchQueue Line, ProducerBatch Batch)> Batches { get; } = [];
 
     internal bool IsFull => _bytes >= BytesMax;
 
@@ -68,7 +68,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     }
 
     /// <summary>Adds a sealed and stamped batch; a request has one for each partition at most.</summary>
-    internal void Add(PartitionLine line, ProducerBatch batch)
+    internal void Add(PartitionBatchQueue line, ProducerBatch batch)
     {
         Batches.Add((line, batch));
         _bytes += batch.SealedBytes;
@@ -85,12 +85,12 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     }
 
     /// <inheritdoc/>
-    internal override ISequel Take(Payload frame)
+    internal override IContinuation Take(Payload frame)
     {
         try
         {
             // Send has set _connection.
-            if (!ProduceAnswer.TryRead(frame.Memory, Version, Batches, _baseOffsets)) _response = _connection!.Decode<ProduceResponse>(frame, Api, Version);
+            if (!ProduceResponseReader.TryRead(frame.Memory, Version, Batches, _baseOffsets)) _response = _connection!.Decode<ProduceResponse>(frame, Api, Version);
             IsAnswered = true;
         }
         catch (Exception e)
@@ -130,7 +130,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         return (new Problem(Problem.ByName(result.ErrorCode), Lane.Address.ToString(), detail ?? result.ErrorMessage), -1);
     }
 
-    /// <summary>Resets the request for reuse. Call only after a response, and only if its <c>LeaderWatch</c> cannot be running.</summary>
+    /// <summary>Resets the request for reuse. Call only after a response, and only if its <c>LeaderChanges</c> cannot be running.</summary>
     internal void Clear()
     {
         foreach (var topic in _request.TopicData)

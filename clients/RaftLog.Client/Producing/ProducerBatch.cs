@@ -3,7 +3,7 @@ using RaftLog.Records;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Records for one partition that are sequenced, sent and acknowledged together. Owned by a <see cref="PartitionLine"/>, whose lock guards everything
+/// Records for one partition that are sequenced, sent and acknowledged together. Owned by a <see cref="PartitionBatchQueue"/>, whose lock guards everything
 /// except the bytes. The bytes belong to the thread that closes the batch, and then to the sender.
 /// </summary>
 internal sealed class ProducerBatch
@@ -20,14 +20,14 @@ internal sealed class ProducerBatch
 
     /// <summary>Creates an empty batch. Call <c>Open</c> before use.</summary>
     internal ProducerBatch(TopicPartition partition)
-        : this(partition, new Receipt(partition), first: 0, runs: [])
+        : this(partition, new BatchCompletion(partition), first: 0, runs: [])
     {
     }
 
-    private ProducerBatch(TopicPartition partition, Receipt receipt, int first, List<(int Index, FlushScope? Scope)> runs) =>
+    private ProducerBatch(TopicPartition partition, BatchCompletion receipt, int first, List<(int Index, FlushScope? Scope)> runs) =>
         (_partition, Receipt, _first, _runs) = (partition, receipt, first, runs);
 
-    internal Receipt Receipt { get; private set; }
+    internal BatchCompletion Receipt { get; private set; }
 
     /// <summary>A timestamp of the client's clock.</summary>
     internal long OpenedAt { get; private set; }
@@ -41,7 +41,7 @@ internal sealed class ProducerBatch
     internal bool IsUrgent { get; set; }
 
     /// <summary>The producer id, epoch and base sequence; null until assigned.</summary>
-    internal BatchNumber? Number { get; set; }
+    internal BatchSequence? Number { get; set; }
 
     /// <summary>True if an attempt ended with an unknown outcome.</summary>
     internal bool MayBeWritten { get; set; }
@@ -143,7 +143,7 @@ internal sealed class ProducerBatch
         IsOver = true;
         Receipt.Written(_first, Count, baseOffset);
         if (_isHalf) return false;
-        if (!Receipt.TryReset()) Receipt = new Receipt(_partition);
+        if (!Receipt.TryReset()) Receipt = new BatchCompletion(_partition);
         return true;
     }
 

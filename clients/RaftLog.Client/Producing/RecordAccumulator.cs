@@ -22,14 +22,14 @@ internal sealed class RecordAccumulator : IAsyncDisposable
 
     private readonly RaftLogClient _client;
     private readonly ProducerSettings _settings;
-    private readonly ConcurrentDictionary<string, TopicLines> _topics = new();
+    private readonly ConcurrentDictionary<string, TopicQueues> _topics = new();
     private readonly ConcurrentQueue<SerializedRecord> _idle = new();
     private readonly FlushReport _report = new();
     private readonly BuilderPool _builders;
     private readonly AdmissionQueues _waiting;
     private readonly BatchSender _sender;
-    private readonly LineTimes _times;
-    private readonly Func<string, TopicLines> _createLines;
+    private readonly ProducerTimeouts _times;
+    private readonly Func<string, TopicQueues> _createLines;
     private readonly Lazy<Task> _disposal;
     private TimeSpan _disposeTimeout;
     private int _idleBytes;
@@ -43,10 +43,10 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         _builders = new BuilderPool(settings);
         _waiting = new AdmissionQueues(client, settings, this);
         _sender = new BatchSender(client, settings, connections, _builders, _report, Sends);
-        _times = LineTimes.Of(settings, client.Options);
+        _times = ProducerTimeouts.Of(settings, client.Options);
         _disposeTimeout = settings.DisposeTimeout;
         _disposal = new Lazy<Task>(DisposeOnceAsync);
-        _createLines = _ => new TopicLines(settings.BatchBytes, CreateLine);
+        _createLines = _ => new TopicQueues(settings.BatchBytes, CreateLine);
     }
 
     internal string ClientId => _client.Options.ClientId;
@@ -243,7 +243,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         _client.Forget(this);
     }
 
-    private int PartitionOf(TopicView topic, TopicLines lines, SerializedRecord record, in RecordOptions options, int bytes)
+    private int PartitionOf(TopicView topic, TopicQueues lines, SerializedRecord record, in RecordOptions options, int bytes)
     {
         if (options.Partition is { } chosen)
         {
@@ -256,5 +256,5 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         return (options.Partitioner ?? _settings.Partitioner).PartitionOf(topic.Name, record.Key, topic.Partitions.Length) ?? lines.Sticky.Next(topic, bytes);
     }
 
-    private PartitionLine CreateLine(TopicPartition partition) => new(partition, _times, _settings.BatchBytes, Time, _client.Memory);
+    private PartitionBatchQueue CreateLine(TopicPartition partition) => new(partition, _times, _settings.BatchBytes, Time, _client.Memory);
 }

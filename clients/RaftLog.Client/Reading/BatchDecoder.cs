@@ -26,7 +26,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     internal Action? OnProgress { get; init; }
 
     /// <summary>The stamp for the records of the next batch.</summary>
-    internal TopicStamp Stamp { get; set; }
+    internal TopicIdHash Stamp { get; set; }
 
     /// <summary>The uncompressed size of the last batch.</summary>
     internal int Bytes { get; private set; }

@@ -8,12 +8,12 @@ namespace RaftLog.Client.Reading;
 /// <param name="Cursors">The partitions.</param>
 /// <param name="Answer">The pending response.</param>
 /// <param name="Rows">The response's rows once it has arrived; valid until the next fetch from this leader starts.</param>
-internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, Task<Answer<FetchResponse>> Answer, List<FetchRow> Rows)
+internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, Task<PooledResponse<FetchResponse>> Answer, List<FetchRow> Rows)
 {
     internal Problem? Problem { get; private set; }
 
     /// <summary>Returns the response. On failure or cancellation, sets <c>Problem</c> and returns null.</summary>
-    internal async ValueTask<Answer<FetchResponse>?> TryGetAsync()
+    internal async ValueTask<PooledResponse<FetchResponse>?> TryGetAsync()
     {
         try
         {

@@ -49,7 +49,7 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
         return this;
     }
 
-    private async Task<Answer<FetchResponse>> FetchAsync(
+    private async Task<PooledResponse<FetchResponse>> FetchAsync(
         BrokerAddress leader, FetchSession session, Task lastFetch, FetchPosition[] positions, FetchLimits limits, List<FetchRow> rows, CancellationToken ct)
     {
         // An abandoned fetch may still be in flight. Waiting for it costs no time, because a broker responds in order.

@@ -39,7 +39,7 @@ internal static class OffsetLookup
     {
         if (partition < topic.Partitions.Length) return;
         var problem = new Problem(ErrorCode.UnknownTopicOrPartition, null, $"The topic has {topic.Partitions.Length} partitions, so there is no {partition}.");
-        throw new Patience($"Reading topic {topic.Name}", client.Options.CallTimeout, client.Options).Failure(problem);
+        throw new RetryDeadline($"Reading topic {topic.Name}", client.Options.CallTimeout, client.Options).Failure(problem);
     }
 
     private static Task<Dictionary<int, long>> AskAsync(
@@ -47,7 +47,7 @@ internal static class OffsetLookup
     {
         return client.Leaders.AskEachAsync<long>($"Looking up offsets of topic {topic}", topic, partitions, AskLeaderAsync, ct);
 
-        async Task<Problem?> AskLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, long> found, Patience patience)
+        async Task<Problem?> AskLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, long> found, RetryDeadline retryDeadline)
         {
             var row = new ListOffsetsRequest.ListOffsetsTopic { Name = topic };
             foreach (var partition in asked)
@@ -55,7 +55,7 @@ internal static class OffsetLookup
             var request = new ListOffsetsRequest { ReplicaId = -1, TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout), Topics = [row] };
             request.IsolationLevel = isolation.Level();
             using var answer = await client.Leaders
-                .AskAsync<ListOffsetsRequest, ListOffsetsResponse>(leader, asked, request, TimeSpan.Zero, ct, patience).ConfigureAwait(false);
+                .AskAsync<ListOffsetsRequest, ListOffsetsResponse>(leader, asked, request, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
             Problem? problem = null;
             foreach (var partition in answer.Body.Topics.SelectMany(static t => t.Partitions))
             {

@@ -13,7 +13,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     private readonly FetchSessions _sessions = new(client, connections);
     private readonly List<Fetch<PartitionCursor>> _fetches = [];
     private readonly List<FetchedBatch> _batches = [];
-    private Patience? _searchPauses;
+    private RetryDeadline? _searchPauses;
     private Task? _search;
     private PartitionCursor[] _cursors = [];
     private Guid _topicId;
@@ -37,7 +37,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         _from = from;
         if (ends is not null) await CheckStartsAsync(ends, ct).ConfigureAwait(false);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Patience? patience = null;
+        RetryDeadline? retryDeadline = null;
         try
         {
             while (!Array.TrueForAll(_cursors, static c => c.IsAtEnd))
@@ -62,14 +62,14 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
 
                 if (problem is null)
                 {
-                    patience = null;
+                    retryDeadline = null;
                     continue;
                 }
 
                 if (problem.Code == ErrorCode.UnknownTopicOrPartition && client.Metadata.View.IsMissing(topic)) problem = ClusterMetadata.NoSuchTopic(topic);
-                patience ??= new Patience($"Reading topic {topic}", client.Options.CallTimeout, client.Options);
-                if (!problem.MayPass) throw patience.Failure(problem);
-                await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+                retryDeadline ??= new RetryDeadline($"Reading topic {topic}", client.Options.CallTimeout, client.Options);
+                if (!problem.MayPass) throw retryDeadline.Failure(problem);
+                await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
                 await client.Metadata.RenewAsync().WaitAsync(ct).ConfigureAwait(false);
             }
         }
@@ -92,7 +92,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         if (behind.Count == 0) return;
         var logEnds = await OffsetLookup.FindAsync(client, topic, Position.End, ct, behind).ConfigureAwait(false);
         if (Array.Find(_cursors, c => logEnds.TryGetValue(c.Partition, out var end) && c.Next > end) is not { } lost) return;
-        throw new Patience($"Reading topic {topic}", client.Options.CallTimeout, client.Options)
+        throw new RetryDeadline($"Reading topic {topic}", client.Options.CallTimeout, client.Options)
             .Failure(new Problem(ErrorCode.OffsetOutOfRange, null, Describe(lost, ErrorCode.OffsetOutOfRange)));
     }
 
@@ -143,7 +143,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     /// <summary>Refreshes the metadata for leaderless partitions after a backoff, while the other partitions are read.</summary>
     private async Task SearchAsync(CancellationToken ct)
     {
-        _searchPauses ??= new Patience($"Reading topic {topic}", TimeSpan.MaxValue, client.Options);
+        _searchPauses ??= new RetryDeadline($"Reading topic {topic}", TimeSpan.MaxValue, client.Options);
         await _searchPauses.PauseAsync(new Problem(ErrorCode.LeaderNotAvailable), ct).ConfigureAwait(false);
         await client.Metadata.RenewAsync().WaitAsync(ct).ConfigureAwait(false);
     }

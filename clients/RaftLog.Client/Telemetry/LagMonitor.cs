@@ -55,7 +55,7 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
         }
     }
 
-    private static PartitionLag LagOf(OwnedPartition partition) => new(partition.Passage.Position, partition.EndOffset);
+    private static PartitionLag LagOf(OwnedPartition partition) => new(partition.FetchState.Position, partition.EndOffset);
 
     private IEnumerable<Measurement<long>> Measure(Func<PartitionLag, long?> measure)
     {
@@ -83,7 +83,7 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     {
         while (topic.Where(static p => !p.IsEnding).ToList() is { Count: > 0 } owned)
         {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource([ct, .. owned.Select(static p => p.Passage.Ending)]);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource([ct, .. owned.Select(static p => p.FetchState.Ending)]);
             try
             {
                 List<int> numbers = [.. owned.Select(static p => p.Id.Partition)];

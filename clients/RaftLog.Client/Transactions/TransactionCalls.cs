@@ -68,11 +68,11 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
     internal async Task CommitOffsetsAsync(
         TransactionWork work, GroupOffsets group, IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets, CancellationToken ct)
     {
-        var patience = Begin($"Adding offsets of group {group.GroupId} to a transaction of {Id}");
+        var retryDeadline = Begin($"Adding offsets of group {group.GroupId} to a transaction of {Id}");
         if (group.ClusterId is { } theirs && client.ClusterId is { } ours && theirs != ours)
             throw new InvalidOperationException($"Group {group.GroupId} reads from cluster {theirs}, and {Id} writes to {ours}. A transaction stays within one cluster.");
-        if (!work.Identity.IsV2) await AddGroupAsync(work, group.GroupId, patience, ct).ConfigureAwait(false);
-        await InsistAsync(patience, group.Coordinator, work, async (connection, timeout) =>
+        if (!work.Identity.IsV2) await AddGroupAsync(work, group.GroupId, retryDeadline, ct).ConfigureAwait(false);
+        await InsistAsync(retryDeadline, group.Coordinator, work, async (connection, timeout) =>
         {
             if (group.RequestFor(offsets) is not { } request) return BatchClaims.Gone;
             (request.TransactionalId, request.ProducerId, request.ProducerEpoch) = (Id, work.Identity.Id, work.Identity.Epoch);
@@ -92,9 +92,9 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
     internal async Task<ProducerIdentity> EndAsync(ProducerIdentity identity, bool commits, Action? doubt = null)
     {
         var request = new EndTxnRequest { TransactionalId = Id, ProducerId = identity.Id, ProducerEpoch = identity.Epoch, Committed = commits };
-        var patience = new Patience($"{(commits ? "Committing" : "Aborting")} a transaction of {Id}", TimeSpan.MaxValue, client.Options);
+        var retryDeadline = new RetryDeadline($"{(commits ? "Committing" : "Aborting")} a transaction of {Id}", TimeSpan.MaxValue, client.Options);
         var next = identity;
-        await InsistAsync(patience, _coordinator, work: null, async (connection, timeout) =>
+        await InsistAsync(retryDeadline, _coordinator, work: null, async (connection, timeout) =>
         {
             Problem? problem = null;
             try
@@ -114,17 +114,17 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
         return next;
     }
 
-    private Task AddGroupAsync(TransactionWork work, string groupId, Patience patience, CancellationToken ct)
+    private Task AddGroupAsync(TransactionWork work, string groupId, RetryDeadline retryDeadline, CancellationToken ct)
     {
         var request = new AddOffsetsToTxnRequest { TransactionalId = Id, ProducerId = work.Identity.Id, ProducerEpoch = work.Identity.Epoch, GroupId = groupId };
-        return InsistAsync(patience, _coordinator, work, async (connection, timeout) =>
+        return InsistAsync(retryDeadline, _coordinator, work, async (connection, timeout) =>
         {
             using var answer = await connection.CallAsync<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(request, timeout, ct).ConfigureAwait(false);
             return new Problem(answer.Body.ErrorCode);
         }, ct);
     }
 
-    private Patience Begin(string what) => new(what, client.Options.CallTimeout, client.Options);
+    private RetryDeadline Begin(string what) => new(what, client.Options.CallTimeout, client.Options);
 
     /// <summary>Returns the error of the partition at fault. The other partitions only report OPERATION_NOT_ATTEMPTED.</summary>
     private static Problem Worst(BrokerConnection connection, IEnumerable<(TopicPartition Partition, ErrorCode Code)> results) => results
@@ -135,7 +135,7 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
 
     /// <summary>Retries until success, a non-retriable error, the deadline, or a failure of the transaction.</summary>
     private async Task InsistAsync(
-        Patience patience, Coordinator coordinator, TransactionWork? work, Func<BrokerConnection, TimeSpan, Task<Problem>> attempt, CancellationToken ct)
+        RetryDeadline retryDeadline, Coordinator coordinator, TransactionWork? work, Func<BrokerConnection, TimeSpan, Task<Problem>> attempt, CancellationToken ct)
     {
         while (true)
         {
@@ -143,8 +143,8 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
             Problem problem;
             try
             {
-                var connection = await coordinator.ConnectAsync(_calls, _timeout, patience, ct).ConfigureAwait(false);
-                problem = await attempt(connection, patience.Limit(_timeout)).ConfigureAwait(false);
+                var connection = await coordinator.ConnectAsync(_calls, _timeout, retryDeadline, ct).ConfigureAwait(false);
+                problem = await attempt(connection, retryDeadline.Limit(_timeout)).ConfigureAwait(false);
                 _lastProblem = null;
                 if (problem.Code == ErrorCode.None) return;
                 problem = problem with { Where = connection.Address.ToString() };
@@ -157,9 +157,9 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
                 coordinator.Forget();
             }
 
-            if (!problem.MayPass && !GroupOffsets.IsBetweenEpochs(problem.Code)) throw patience.Failure(problem);
+            if (!problem.MayPass && !GroupOffsets.IsBetweenEpochs(problem.Code)) throw retryDeadline.Failure(problem);
             _lastProblem = problem;
-            await patience.PauseAsync(problem, ct).ConfigureAwait(false);
+            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
         }
     }
 }

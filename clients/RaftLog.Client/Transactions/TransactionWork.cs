@@ -40,10 +40,10 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     internal bool HasSent => _hasSent;
 
     /// <summary>Counts submitted records that are not in a batch yet.</summary>
-    internal Tally Admissions { get; } = new();
+    internal PendingCounter Admissions { get; } = new();
 
     /// <summary>Counts in-flight requests.</summary>
-    internal Tally Requests { get; } = new();
+    internal PendingCounter Requests { get; } = new();
 
     /// <summary>The partitions added to the transaction at the coordinator. Accessed only by the sender.</summary>
     internal HashSet<TopicPartition> Joined { get; } = [];
@@ -157,7 +157,7 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     /// <summary>Completes <see cref="Ended"/>.</summary>
     internal void Finish() => _ended.SetResult();
 
-    private void Enter(Tally tally)
+    private void Enter(PendingCounter tally)
     {
         lock (_gate)
         {

@@ -115,7 +115,7 @@ internal sealed class MemoryPeers
             if (network.Reach(this, to, isCall: false) is { } port) Enqueue(port, () => port._receiver!.HeartbeatReceived(Self.Node, Self.Incarnation, digest));
         }
 
-        public void SendSleep(NodeId to, SleepStep step, in SleepTie tie)
+        public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie)
         {
             var said = tie;
             if (network.Reach(this, to, isCall: false) is { } port) Enqueue(port, () => port._receiver!.SleepReceived(Self.Node, Self.Incarnation, step, said));

@@ -85,7 +85,7 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
         if (TopicNames.Check(resource.Name) is { } wrong) return Failed(resource, ErrorCode.InvalidTopicException, wrong);
         if (!image.TryGetTopic(resource.Name, out var topic))
         {
-            return Failed(resource, ErrorCode.UnknownTopicOrPartition, MetadataTexts.UnknownTopicOrPartition);
+            return Failed(resource, ErrorCode.UnknownTopicOrPartition, MetadataErrorMessages.UnknownTopicOrPartition);
         }
 
         return new() { Resource = resource, Configs = TopicEntries(image, topic, wanted, synonyms, documentation) };

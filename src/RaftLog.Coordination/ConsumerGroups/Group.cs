@@ -58,5 +58,5 @@ public abstract class Group(string id)
     internal abstract IEnumerable<GroupRecord> Stored();
 
     /// <summary>Removes and returns all pending requests.</summary>
-    internal abstract IEnumerable<ITicket> TakeWaiting();
+    internal abstract IEnumerable<IRequestHandle> TakeWaiting();
 }

@@ -5,4 +5,4 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// <param name="Version">The request's API version.</param>
 /// <param name="ClientId">The client id.</param>
 /// <param name="ClientHost">The client's address, in Kafka's format: <c>/10.0.0.7</c>.</param>
-public readonly record struct GroupCaller(ITicket Ticket, short Version, string ClientId, string ClientHost);
+public readonly record struct GroupCaller(IRequestHandle Ticket, short Version, string ClientId, string ClientHost);

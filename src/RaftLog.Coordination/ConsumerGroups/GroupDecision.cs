@@ -10,13 +10,13 @@ namespace RaftLog.Coordination.ConsumerGroups;
 public sealed class GroupDecision
 {
     private readonly List<GroupRecord> _records = [];
-    private readonly List<TicketAnswer> _answers = [];
+    private readonly List<CoordinatorResponse> _answers = [];
 
     /// <summary>The records to append and replay.</summary>
     public IReadOnlyList<GroupRecord> Records => _records;
 
     /// <summary>The responses and their recipients.</summary>
-    public IReadOnlyList<TicketAnswer> Answers => _answers;
+    public IReadOnlyList<CoordinatorResponse> Answers => _answers;
 
     /// <summary>
     /// True if the responses reveal no state that a failover could roll back, as with heartbeats. They need not wait for earlier records to commit.
@@ -36,7 +36,7 @@ public sealed class GroupDecision
     /// <summary>Discards this decision's records for a group that is changing type. Tombstones are kept.</summary>
     internal void Retract(string groupId) => _records.RemoveAll(record => record.GroupId == groupId && !record.IsEnd);
 
-    internal void Answer(ITicket ticket, object response) => _answers.Add(new TicketAnswer(ticket, response));
+    internal void Answer(IRequestHandle ticket, object response) => _answers.Add(new CoordinatorResponse(ticket, response));
 
     internal void NeedNotWait() => AnswersAtOnce = true;
 }

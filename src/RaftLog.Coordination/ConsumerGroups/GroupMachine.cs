@@ -126,7 +126,7 @@ public sealed class GroupMachine
     public void ReplayTransactionEnd(long producerId, bool isCommitted) => _context.Offsets.ReplayTransactionEnd(producerId, isCommitted);
 
     /// <summary>Restarts the members' session timers. Call after the log has been replayed and before the first decision.</summary>
-    public void BeginLeading(in Moment now)
+    public void BeginLeading(in DecisionTime now)
     {
         foreach (var group in _context.Groups.Values.OfType<ClassicGroup>())
         {
@@ -145,7 +145,7 @@ public sealed class GroupMachine
     /// <param name="request">The request.</param>
     /// <param name="lookup">Null at first. If the response is a <see cref="PatternLookup"/>, the host calls again with that lookup and its result.</param>
     /// <param name="now">The time.</param>
-    public GroupDecision DecideConsumerHeartbeat(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in Moment now)
+    public GroupDecision DecideConsumerHeartbeat(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
         _consumers.Heartbeats.Decide(caller, request, lookup, now);
@@ -162,7 +162,7 @@ public sealed class GroupMachine
 
     /// <summary>Handles JoinGroup. The response may come in a later decision, once the other members have joined.</summary>
     /// <remarks>The request's metadata is retained, so it must not reference a reused buffer.</remarks>
-    public GroupDecision DecideJoin(in GroupCaller caller, JoinGroupRequest request, in Moment now)
+    public GroupDecision DecideJoin(in GroupCaller caller, JoinGroupRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
         if (_consumers.FindJoinable(request) is { } group) _consumers.ClassicMembers.DecideJoin(caller, group, request, now);
@@ -172,7 +172,7 @@ public sealed class GroupMachine
 
     /// <summary>Handles SyncGroup. Followers get their responses once the group leader's assignment is stored.</summary>
     /// <remarks>The request's assignments are retained, so they must not reference a reused buffer.</remarks>
-    public GroupDecision DecideSync(in GroupCaller caller, SyncGroupRequest request, in Moment now)
+    public GroupDecision DecideSync(in GroupCaller caller, SyncGroupRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
         if (_context.FindConsumer(request.GroupId) is { } group) _consumers.ClassicMembers.DecideSync(caller, group, request, now);
@@ -181,7 +181,7 @@ public sealed class GroupMachine
     }
 
     /// <summary>Handles Heartbeat.</summary>
-    public GroupDecision DecideHeartbeat(in GroupCaller caller, HeartbeatRequest request, in Moment now)
+    public GroupDecision DecideHeartbeat(in GroupCaller caller, HeartbeatRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
         if (_context.FindConsumer(request.GroupId) is { } group) _consumers.ClassicMembers.DecideHeartbeat(caller, group, request, now);
@@ -190,7 +190,7 @@ public sealed class GroupMachine
     }
 
     /// <summary>Handles LeaveGroup.</summary>
-    public GroupDecision DecideLeave(in GroupCaller caller, LeaveGroupRequest request, in Moment now)
+    public GroupDecision DecideLeave(in GroupCaller caller, LeaveGroupRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
         if (_context.FindConsumer(request.GroupId) is { } group) _consumers.ClassicMembers.DecideLeave(caller, group, request, now);
@@ -199,7 +199,7 @@ public sealed class GroupMachine
     }
 
     /// <summary>Handles OffsetCommit. The topics must exist and have both name and id set, regardless of the request version.</summary>
-    public GroupDecision DecideOffsetCommit(in GroupCaller caller, OffsetCommitRequest request, in Moment now)
+    public GroupDecision DecideOffsetCommit(in GroupCaller caller, OffsetCommitRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
         _offsets.DecideCommit(caller, request, isTransactional: false, now);
@@ -210,7 +210,7 @@ public sealed class GroupMachine
     /// Handles TxnOffsetCommit, using the request and response types of <see cref="DecideOffsetCommit"/>. Append its records in a transactional
     /// batch, and replay them with <see cref="ReplayInTransaction"/>.
     /// </summary>
-    public GroupDecision DecideTransactionalCommit(in GroupCaller caller, OffsetCommitRequest request, in Moment now)
+    public GroupDecision DecideTransactionalCommit(in GroupCaller caller, OffsetCommitRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
         _offsets.DecideCommit(caller, request, isTransactional: true, now);
@@ -281,7 +281,7 @@ public sealed class GroupMachine
     }
 
     /// <summary>Fires the next due timer. The decision is empty if no timer is due or the timer is obsolete.</summary>
-    public GroupDecision DecideNextTimer(in Moment now)
+    public GroupDecision DecideNextTimer(in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
         if (_toExpire.TryDequeue(out var groupId))
@@ -297,7 +297,7 @@ public sealed class GroupMachine
     }
 
     /// <summary>Removes and returns all pending requests when leadership is lost. The caller must complete them.</summary>
-    public IReadOnlyList<ITicket> TakeWaiting() => [.. _context.Groups.Values.SelectMany(static group => group.TakeWaiting())];
+    public IReadOnlyList<IRequestHandle> TakeWaiting() => [.. _context.Groups.Values.SelectMany(static group => group.TakeWaiting())];
 
     /// <summary>The records that recreate the durable state, without open transactions. Tests use them to compare states.</summary>
     internal IEnumerable<GroupRecord> StoredRecords() => _context.Groups.Values.SelectMany(group => group.Stored()
@@ -306,7 +306,7 @@ public sealed class GroupMachine
     /// <summary>A group, for tests.</summary>
     internal Group? Find(string groupId) => _context.Groups.GetValueOrDefault(groupId);
 
-    private void Fire(in GroupTimer timer, in Moment now)
+    private void Fire(in GroupTimer timer, in DecisionTime now)
     {
         if (timer.Kind == GroupTimerKind.Retention)
         {

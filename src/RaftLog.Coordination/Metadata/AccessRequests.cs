@@ -13,7 +13,7 @@ namespace RaftLog.Coordination.Metadata;
 /// <param name="Host">The host, matched exactly; null for all.</param>
 /// <param name="Operation">The operation, matched exactly; <see cref="AclOperation.Any"/> for all.</param>
 /// <param name="Permission">The permission; <see cref="AclPermission.Any"/> for both.</param>
-public sealed record AccessRuleFilter(
+public sealed record StandardAclFilter(
     AclResource Resource, AclPattern Pattern, string? Name, string? Principal, string? Host, AclOperation Operation, AclPermission Permission)
 {
     /// <summary>Kafka's error message for an invalid filter; null if the filter is valid.</summary>
@@ -29,7 +29,7 @@ public sealed record AccessRuleFilter(
     }
 
     /// <summary>True if the filter matches the ACL.</summary>
-    public bool Includes(AccessRule rule) =>
+    public bool Includes(StandardAcl rule) =>
         (Resource == AclResource.Any || Resource == rule.Resource)
         && IncludesName(rule)
         && (Principal is null || Principal == rule.Principal)
@@ -37,22 +37,22 @@ public sealed record AccessRuleFilter(
         && (Operation == AclOperation.Any || Operation == rule.Operation)
         && (Permission == AclPermission.Any || Permission == rule.Permission);
 
-    private bool IncludesName(AccessRule rule)
+    private bool IncludesName(StandardAcl rule)
     {
         if (Pattern is not (AclPattern.Any or AclPattern.Match) && Pattern != rule.Pattern) return false;
         if (Name is null || Name == rule.Name) return true;
         if (Pattern != AclPattern.Match) return false;
-        return rule.Pattern == AclPattern.Prefixed ? Name.StartsWith(rule.Name, StringComparison.Ordinal) : rule.Name == AccessRule.AnyName;
+        return rule.Pattern == AclPattern.Prefixed ? Name.StartsWith(rule.Name, StringComparison.Ordinal) : rule.Name == StandardAcl.AnyName;
     }
 }
 
 /// <summary>The result of creating one ACL.</summary>
 /// <param name="Error">The error code; <see cref="ErrorCode.None"/> if the ACL was created or already existed.</param>
 /// <param name="Message">Kafka's error message; null on success.</param>
-public sealed record CreateRuleResult(ErrorCode Error = ErrorCode.None, string? Message = null);
+public sealed record AclCreateResult(ErrorCode Error = ErrorCode.None, string? Message = null);
 
 /// <summary>The result of one DeleteAcls filter.</summary>
 /// <param name="Deleted">The deleted ACLs.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why nothing was deleted.</param>
 /// <param name="Message">Kafka's error message; null on success.</param>
-public sealed record DeleteRulesResult(ImmutableArray<AccessRule> Deleted, ErrorCode Error = ErrorCode.None, string? Message = null);
+public sealed record AclDeleteResult(ImmutableArray<StandardAcl> Deleted, ErrorCode Error = ErrorCode.None, string? Message = null);

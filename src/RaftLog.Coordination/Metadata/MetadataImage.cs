@@ -76,8 +76,8 @@ public sealed record MetadataImage
     public ImmutableSortedDictionary<string, UserImage> Users { get; internal init; } =
         ImmutableSortedDictionary.Create<string, UserImage>(StringComparer.Ordinal);
 
-    /// <summary>The ACLs, sorted by <see cref="AccessRule.Order"/>. Remains the same instance until an ACL changes.</summary>
-    public ImmutableSortedSet<AccessRule> AccessRules { get; internal init; } = ImmutableSortedSet.Create(AccessRule.Order);
+    /// <summary>The ACLs, sorted by <see cref="StandardAcl.Order"/>. Remains the same instance until an ACL changes.</summary>
+    public ImmutableSortedSet<StandardAcl> AccessRules { get; internal init; } = ImmutableSortedSet.Create(StandardAcl.Order);
 
     /// <summary>The client quotas by entity, then by name (<see cref="QuotaKeys"/>).</summary>
     public ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> Quotas { get; internal init; } =

@@ -107,7 +107,7 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// CreateTopics. Returns one result per distinct name, in request order. Error codes and messages are Kafka's, plus a suggestion for an unknown
     /// config.
     /// </summary>
-    public Decision<ImmutableArray<CreateTopicResult>> DecideCreateTopics(ImmutableArray<NewTopic> topics, bool validateOnly, TopicVeto? veto = null) =>
+    public Decision<ImmutableArray<CreateTopicResult>> DecideCreateTopics(ImmutableArray<NewTopic> topics, bool validateOnly, TopicMutationCheck? veto = null) =>
         new TopicCreation(Image, lookup, new ReplicaLimit(Image, ReplicasPerBrokerMax), veto).Decide(topics, validateOnly);
 
     /// <summary>
@@ -127,12 +127,12 @@ public sealed class MetadataMachine(ConfigLookup lookup)
         AutoCreation.DecideInternal(Image, lookup, name, id, seedBrokers);
 
     /// <summary>DeleteTopics. Returns one result per distinct entry, in request order. Internal topics cannot be deleted.</summary>
-    public Decision<ImmutableArray<DeleteTopicResult>> DecideDeleteTopics(ImmutableArray<TopicToDelete> topics, TopicVeto? veto = null) =>
+    public Decision<ImmutableArray<DeleteTopicResult>> DecideDeleteTopics(ImmutableArray<TopicToDelete> topics, TopicMutationCheck? veto = null) =>
         TopicDeletion.Decide(Image, topics, lookup.BrokerSettings(Image), veto);
 
     /// <summary>CreatePartitions. One result per distinct topic, in the order of the request.</summary>
     public Decision<ImmutableArray<CreatePartitionsResult>> DecideCreatePartitions(
-        ImmutableArray<PartitionGrowth> topics, bool validateOnly, TopicVeto? veto = null) =>
+        ImmutableArray<NewPartitionsSpec> topics, bool validateOnly, TopicMutationCheck? veto = null) =>
         PartitionAddition.Decide(Image, topics, validateOnly, new ReplicaLimit(Image, ReplicasPerBrokerMax), veto);
 
     /// <summary>
@@ -154,7 +154,7 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// their assignment.
     /// </summary>
     /// <param name="image">The state machine's image to make the decision, or the committed image to check whether one is needed.</param>
-    public static Decision<MetadataResult> DecideKeepWitnesses(MetadataImage image) => new(new Reassignment(image).KeepWitnesses(), MetadataResult.Done);
+    public static Decision<MetadataResult> DecideReconcileWitnesses(MetadataImage image) => new(new Reassignment(image).ReconcileWitnesses(), MetadataResult.Done);
 
     /// <summary>Preferred ElectLeaders. Writes no records; returns leadership transfers for the current leaders to execute.</summary>
     /// <param name="partitions">The partitions, or null for all that need an election.</param>
@@ -192,10 +192,10 @@ public sealed class MetadataMachine(ConfigLookup lookup)
         ScramAlterations.Decide(Image, alterations);
 
     /// <summary>CreateAcls. Returns one result per ACL, in request order. An ACL that already exists succeeds without a record.</summary>
-    public Decision<ImmutableArray<CreateRuleResult>> DecideCreateRules(ImmutableArray<AccessRule> rules) => AccessRuleChanges.Create(Image, rules);
+    public Decision<ImmutableArray<AclCreateResult>> DecideCreateRules(ImmutableArray<StandardAcl> rules) => AclChanges.Create(Image, rules);
 
     /// <summary>DeleteAcls. One result per filter, in the order of the request.</summary>
-    public Decision<ImmutableArray<DeleteRulesResult>> DecideDeleteRules(ImmutableArray<AccessRuleFilter> filters) => AccessRuleChanges.Delete(Image, filters);
+    public Decision<ImmutableArray<AclDeleteResult>> DecideDeleteRules(ImmutableArray<StandardAclFilter> filters) => AclChanges.Delete(Image, filters);
 
     /// <summary>AlterClientQuotas. One result per distinct entity, in the order of the request.</summary>
     public Decision<ImmutableArray<QuotaAlterationResult>> DecideAlterQuotas(ImmutableArray<QuotaAlteration> alterations, bool validateOnly) =>

@@ -34,8 +34,8 @@ internal static class MetadataReplay
             MetadataVotersRecord r => image with { MetadataVoters = r.Nodes },
             SetScramCredentialRecord r => SetCredential(image, r),
             DeleteScramCredentialRecord r => DeleteCredential(image, r),
-            AddAccessRuleRecord r => Add(image, r),
-            DeleteAccessRuleRecord r => Delete(image, r),
+            AddAclRecord r => Add(image, r),
+            DeleteAclRecord r => Delete(image, r),
             SetQuotasRecord r => SetQuotas(image, r),
             _ => throw new InvariantBrokenException($"No replay for {record.Type}"),
         };
@@ -182,13 +182,13 @@ internal static class MetadataReplay
         return image with { Users = left.Credentials.Any() ? image.Users.SetItem(record.User, left) : image.Users.Remove(record.User) };
     }
 
-    private static MetadataImage Add(MetadataImage image, AddAccessRuleRecord record)
+    private static MetadataImage Add(MetadataImage image, AddAclRecord record)
     {
         Invariant.Check(!image.AccessRules.Contains(record.Rule));
         return image with { AccessRules = image.AccessRules.Add(record.Rule) };
     }
 
-    private static MetadataImage Delete(MetadataImage image, DeleteAccessRuleRecord record)
+    private static MetadataImage Delete(MetadataImage image, DeleteAclRecord record)
     {
         Invariant.Check(image.AccessRules.Contains(record.Rule));
         return image with { AccessRules = image.AccessRules.Remove(record.Rule) };

@@ -25,7 +25,7 @@ internal static class MetadataSnapshot
             records.AddRange(user.Credentials.Select(row => new SetScramCredentialRecord(user.Name, row.Mechanism, row.Credential)));
         }
 
-        records.AddRange(image.AccessRules.Select(static rule => new AddAccessRuleRecord(rule)));
+        records.AddRange(image.AccessRules.Select(static rule => new AddAclRecord(rule)));
         foreach (var (entity, quotas) in image.Quotas)
         {
             records.Add(new SetQuotasRecord(entity, [.. quotas.Select(static quota => new QuotaChange(quota.Key, quota.Value))]));
@@ -57,7 +57,7 @@ internal static class MetadataSnapshot
         if (moved.Count > 0)
         {
             records.Add(new SetTargetsRecord([.. moved.Select(p => new PartitionTarget(topic.GroupOf(p.Index), p.Assignment))]));
-            records.Add(new ClearTargetsRecord([.. moved.Select(p => new EndedMove(topic.GroupOf(p.Index), IsReached: true))]));
+            records.Add(new ClearTargetsRecord([.. moved.Select(p => new EndedReassignment(topic.GroupOf(p.Index), IsReached: true))]));
         }
 
         var moving = topic.Partitions.Where(static p => p.IsMoving).ToList();

@@ -81,7 +81,7 @@ public readonly record struct TopicToDelete(string? Name, Guid Id)
 public sealed record DeleteTopicResult(string? Name, Guid Id, ErrorCode Error = ErrorCode.None, string? Message = null);
 
 /// <summary>One topic of a CreatePartitions request.</summary>
-public sealed record PartitionGrowth
+public sealed record NewPartitionsSpec
 {
     /// <summary>The topic.</summary>
     public required string Topic { get; init; }

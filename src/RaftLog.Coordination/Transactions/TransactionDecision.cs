@@ -5,8 +5,8 @@ namespace RaftLog.Coordination.Transactions;
 public sealed class TransactionDecision
 {
     private readonly List<TransactionRecord> _records = [];
-    private readonly List<TicketAnswer> _answers = [];
-    private readonly List<MarkerOrder> _markers = [];
+    private readonly List<CoordinatorResponse> _answers = [];
+    private readonly List<MarkerWriteRequest> _markers = [];
 
     /// <summary>
     /// The records to append, in order. The state machine has already replayed them, because each step of a decision builds on the previous one.
@@ -14,12 +14,12 @@ public sealed class TransactionDecision
     public IReadOnlyList<TransactionRecord> Records => _records;
 
     /// <summary>
-    /// A <see cref="TransactionAnswer"/> for the current request, unless it must wait, and for each waiting request that has now completed.
+    /// A <see cref="TransactionResponse"/> for the current request, unless it must wait, and for each waiting request that has now completed.
     /// </summary>
-    public IReadOnlyList<TicketAnswer> Answers => _answers;
+    public IReadOnlyList<CoordinatorResponse> Answers => _answers;
 
     /// <summary>The markers to write. Report each with <see cref="TransactionMachine.DecideMarkersWritten"/> when it is done.</summary>
-    public IReadOnlyList<MarkerOrder> Markers => _markers;
+    public IReadOnlyList<MarkerWriteRequest> Markers => _markers;
 
     internal void Begin()
     {
@@ -30,7 +30,7 @@ public sealed class TransactionDecision
 
     internal void Append(in TransactionRecord record) => _records.Add(record);
 
-    internal void Answer(ITicket ticket, TransactionAnswer answer) => _answers.Add(new TicketAnswer(ticket, answer));
+    internal void Answer(IRequestHandle ticket, TransactionResponse answer) => _answers.Add(new CoordinatorResponse(ticket, answer));
 
-    internal void Order(MarkerOrder order) => _markers.Add(order);
+    internal void Order(MarkerWriteRequest order) => _markers.Add(order);
 }

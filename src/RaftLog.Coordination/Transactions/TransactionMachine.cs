@@ -24,17 +24,17 @@ public sealed class TransactionMachine
 
     private const int ExpiryPauseMs = 100;
 
-    private static readonly Alarm ExpiryAlarm = new(AlarmKind.Expiry, "");
+    private static readonly TransactionTimer ExpiryAlarm = new(TransactionTimerKind.Expiry, "");
 
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredTransaction> _open = new(StringComparer.Ordinal);
     private readonly TransactionDecision _decision = new();
 
     // Timers are rescheduled, never cancelled, so the heap holds one element per producer instead of one per transaction.
-    private readonly Timers<Alarm> _alarms = new();
+    private readonly Timers<TransactionTimer> _alarms = new();
     private Term _coordinatorEpoch;
 
-    private enum AlarmKind
+    private enum TransactionTimerKind
     {
         Timeout,
         Wait,
@@ -74,7 +74,7 @@ public sealed class TransactionMachine
     /// <summary>Resumes the transactions that previous coordinators left open.</summary>
     /// <param name="coordinatorEpoch">The partition leader's term.</param>
     /// <param name="now">The time.</param>
-    public TransactionDecision BeginLeading(Term coordinatorEpoch, in Moment now)
+    public TransactionDecision BeginLeading(Term coordinatorEpoch, in DecisionTime now)
     {
         _decision.Begin();
         _coordinatorEpoch = coordinatorEpoch;
@@ -89,7 +89,7 @@ public sealed class TransactionMachine
     }
 
     /// <summary>Handles a request. If the previous transaction must complete first, the response comes in a later decision.</summary>
-    public TransactionDecision Decide(ITicket ticket, TransactionRequest request, in Moment now)
+    public TransactionDecision Decide(IRequestHandle ticket, TransactionRequest request, in DecisionTime now)
     {
         ArgumentNullException.ThrowIfNull(request);
         _decision.Begin();
@@ -98,7 +98,7 @@ public sealed class TransactionMachine
     }
 
     /// <summary>Completes a transaction whose partitions all have committed their marker, and serves the requests that waited for it.</summary>
-    public TransactionDecision DecideMarkersWritten(MarkerOrder order, in Moment now)
+    public TransactionDecision DecideMarkersWritten(MarkerWriteRequest order, in DecisionTime now)
     {
         ArgumentNullException.ThrowIfNull(order);
         _decision.Begin();
@@ -110,21 +110,21 @@ public sealed class TransactionMachine
     }
 
     /// <summary>Fires the earliest timer, if it is due.</summary>
-    public TransactionDecision DecideNextTimer(in Moment now)
+    public TransactionDecision DecideNextTimer(in DecisionTime now)
     {
         _decision.Begin();
         if (!_alarms.TryTakeDue(now.UptimeMs, out var due)) return _decision;
         var (kind, id) = due;
         switch (kind)
         {
-            case AlarmKind.Timeout when Find(id) is { Status: TransactionStatus.Ongoing } ongoing:
+            case TransactionTimerKind.Timeout when Find(id) is { Status: TransactionStatus.Ongoing } ongoing:
                 Write(id, TransactionRules.Fence(ongoing), now);
                 OrderMarkers(id, TransactionEndCause.TimedOut);
                 break;
-            case AlarmKind.Wait when _entries.TryGetValue(id, out var entry):
-                foreach (var (ticket, _) in entry.TakeWaiting()) _decision.Answer(ticket, TransactionAnswer.Refused(ErrorCode.ConcurrentTransactions));
+            case TransactionTimerKind.Wait when _entries.TryGetValue(id, out var entry):
+                foreach (var (ticket, _) in entry.TakeWaiting()) _decision.Answer(ticket, TransactionResponse.Refused(ErrorCode.ConcurrentTransactions));
                 break;
-            case AlarmKind.Expiry:
+            case TransactionTimerKind.Expiry:
                 ForgetUnused(now);
                 break;
         }
@@ -133,9 +133,9 @@ public sealed class TransactionMachine
     }
 
     /// <summary>Removes and returns all waiting requests when leadership ends.</summary>
-    public IReadOnlyList<ITicket> TakeWaiting() => [.. _entries.Values.SelectMany(static entry => entry.TakeWaiting(), static (_, waiting) => waiting.Ticket)];
+    public IReadOnlyList<IRequestHandle> TakeWaiting() => [.. _entries.Values.SelectMany(static entry => entry.TakeWaiting(), static (_, waiting) => waiting.Ticket)];
 
-    private void Serve(ITicket ticket, TransactionRequest request, in Moment now)
+    private void Serve(IRequestHandle ticket, TransactionRequest request, in DecisionTime now)
     {
         var id = request.TransactionalId;
         var before = Find(id);
@@ -148,7 +148,7 @@ public sealed class TransactionMachine
 
         if (step.Cause is { } cause) OrderMarkers(id, cause);
         if (step.Answer is { } answer) _decision.Answer(ticket, answer);
-        else if (_entries[id].Hold(ticket, request)) _alarms.Set(new Alarm(AlarmKind.Wait, id), now.UptimeMs + WaitMsMax);
+        else if (_entries[id].Hold(ticket, request)) _alarms.Set(new TransactionTimer(TransactionTimerKind.Wait, id), now.UptimeMs + WaitMsMax);
     }
 
     private TransactionStep StepOf(StoredTransaction? stored, TransactionRequest request, long nowMs) => request switch
@@ -162,7 +162,7 @@ public sealed class TransactionMachine
         _ => throw new InvariantBrokenException($"No rule for {request}."),
     };
 
-    private void Write(string id, StoredTransaction? stored, in Moment now)
+    private void Write(string id, StoredTransaction? stored, in DecisionTime now)
     {
         var record = new TransactionRecord(id, stored is null ? null : stored with { UpdatedMs = TransactionRules.TimeOf(Find(id), stored, now.UnixMs) });
         _decision.Append(record);
@@ -170,18 +170,18 @@ public sealed class TransactionMachine
     }
 
     /// <summary>The start time may come from another broker's clock, so the remaining time is clamped to at most one full timeout.</summary>
-    private void SetTimeout(string id, StoredTransaction ongoing, in Moment now) =>
-        _alarms.Set(new Alarm(AlarmKind.Timeout, id), now.UptimeMs + ongoing.TimeoutMs - Math.Clamp(now.UnixMs - ongoing.StartedMs, 0, ongoing.TimeoutMs));
+    private void SetTimeout(string id, StoredTransaction ongoing, in DecisionTime now) =>
+        _alarms.Set(new TransactionTimer(TransactionTimerKind.Timeout, id), now.UptimeMs + ongoing.TimeoutMs - Math.Clamp(now.UnixMs - ongoing.StartedMs, 0, ongoing.TimeoutMs));
 
     private void OrderMarkers(string id, TransactionEndCause cause)
     {
         var stored = _entries[id].Stored;
         var type = stored.IsCommitted ? ControlRecordType.Commit : ControlRecordType.Abort;
         var marker = new TransactionMarker(type, stored.Producer.Id, stored.Producer.Epoch, _coordinatorEpoch.Value, stored.UpdatedMs);
-        _decision.Order(new MarkerOrder(id, stored, marker, cause));
+        _decision.Order(new MarkerWriteRequest(id, stored, marker, cause));
     }
 
-    private void ForgetUnused(in Moment now)
+    private void ForgetUnused(in DecisionTime now)
     {
         var horizonMs = now.IsDateTrusted ? now.UnixMs - Settings.IdExpirationMs : long.MinValue;
         var unused = All.Where(row => !row.Stored.IsOpen && row.Stored.UpdatedMs <= horizonMs).Take(ExpiriesMax).ToList();
@@ -189,22 +189,22 @@ public sealed class TransactionMachine
         _alarms.Set(ExpiryAlarm, now.UptimeMs + (unused.Count == ExpiriesMax ? ExpiryPauseMs : Settings.ExpiryCheckMs));
     }
 
-    private readonly record struct Alarm(AlarmKind Kind, string TransactionalId);
+    private readonly record struct TransactionTimer(TransactionTimerKind Kind, string TransactionalId);
 
     private sealed class Entry(StoredTransaction stored)
     {
-        private List<(ITicket Ticket, TransactionRequest Request)>? _waiting;
+        private List<(IRequestHandle Ticket, TransactionRequest Request)>? _waiting;
 
         internal StoredTransaction Stored { get; set; } = stored;
 
         /// <returns>True if this is the first waiting request.</returns>
-        internal bool Hold(ITicket ticket, TransactionRequest request)
+        internal bool Hold(IRequestHandle ticket, TransactionRequest request)
         {
             (_waiting ??= []).Add((ticket, request));
             return _waiting.Count == 1;
         }
 
-        internal List<(ITicket Ticket, TransactionRequest Request)> TakeWaiting()
+        internal List<(IRequestHandle Ticket, TransactionRequest Request)> TakeWaiting()
         {
             (var waiting, _waiting) = (_waiting, null);
             return waiting ?? [];

@@ -3,7 +3,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Transactions;
 
-/// <summary>A producer's request to its transaction coordinator. The response is a <see cref="TransactionAnswer"/>.</summary>
+/// <summary>A producer's request to its transaction coordinator. The response is a <see cref="TransactionResponse"/>.</summary>
 /// <param name="TransactionalId">The transactional id.</param>
 /// <param name="Producer">The producer id and epoch in the request.</param>
 public abstract record TransactionRequest(string TransactionalId, ProducerIdentity Producer)
@@ -26,8 +26,8 @@ public sealed record EndTransaction(string TransactionalId, ProducerIdentity Pro
     : TransactionRequest(TransactionalId, Producer);
 
 /// <summary>The result of a <see cref="TransactionRequest"/>, with the producer id and epoch to use next; none on error.</summary>
-public sealed record TransactionAnswer(ErrorCode Error, ProducerIdentity Producer)
+public sealed record TransactionResponse(ErrorCode Error, ProducerIdentity Producer)
 {
     /// <summary>Creates an error response.</summary>
-    public static TransactionAnswer Refused(ErrorCode error) => new(error, ProducerIdentity.None);
+    public static TransactionResponse Refused(ErrorCode error) => new(error, ProducerIdentity.None);
 }

@@ -20,7 +20,7 @@ internal interface IFrameSenderOwner
 /// <param name="ControlBytesMax">The maximum queued bytes of control messages, such as votes and heartbeats.</param>
 /// <param name="DataBytesMax">The maximum queued bytes of entries, chunks and requests.</param>
 /// <param name="FrameBytesMax">The longest frame.</param>
-/// <param name="InFlightBytesMax">The maximum data bytes written but not yet read by the peer; see <see cref="FlightWindow"/>.</param>
+/// <param name="InFlightBytesMax">The maximum data bytes written but not yet read by the peer; see <see cref="InFlightWindow"/>.</param>
 internal readonly record struct SenderLimits(long ControlBytesMax, long DataBytesMax, int FrameBytesMax, long InFlightBytesMax = long.MaxValue);
 
 /// <summary>
@@ -50,7 +50,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     private readonly List<FrameBuffer> _round = [];
     private readonly List<ArraySegment<byte>> _segments = [];
     private readonly BeatCodec _beatCodec = new();
-    private FlightWindow _window;
+    private InFlightWindow _window;
     private BeatTable _beats = new();
     private BeatTable _roundBeats = new();
     private FrameBuffer? _control;
@@ -66,7 +66,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     internal FrameSender(SenderLimits limits, FrameBufferPool buffers, IPeerOutput output, IFrameSenderOwner owner, PeerCounters counters)
     {
         _limits = limits;
-        _window = new FlightWindow(limits.InFlightBytesMax);
+        _window = new InFlightWindow(limits.InFlightBytesMax);
         _buffers = buffers;
         _output = output;
         _owner = owner;
@@ -190,7 +190,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         return true;
     }
 
-    internal bool TrySendSleep(SleepStep step, in SleepTie tie)
+    internal bool TrySendSleep(QuiesceStep step, in SleepTie tie)
     {
         bool isFirst;
         lock (_gate)

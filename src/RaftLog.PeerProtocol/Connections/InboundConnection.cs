@@ -120,7 +120,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         _context.Receiver.HeartbeatReceived(Peer.Node, Peer.Incarnation, digest);
     }
 
-    void IFrameSink.OnSleep(SleepStep step, in SleepTie tie)
+    void IFrameSink.OnSleep(QuiesceStep step, in SleepTie tie)
     {
         if (Handshake.IsCallsOnly) throw CallsOnly();
         _context.Receiver.SleepReceived(Peer.Node, Peer.Incarnation, step, tie);

@@ -178,7 +178,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
     void IFrameSink.OnNodeHeartbeat(SleepDigest digest) => throw Unexpected("a heartbeat");
 
-    void IFrameSink.OnSleep(SleepStep step, in SleepTie tie) => throw Unexpected("a step towards sleep");
+    void IFrameSink.OnSleep(QuiesceStep step, in SleepTie tie) => throw Unexpected("a step towards sleep");
 
     void IFrameSink.OnCallRequest(ulong id, byte kind, in ReadOnlySequence<byte> request) => throw Unexpected("a request");
 

@@ -133,7 +133,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         {
             return await _dialler.DialAsync(this, _link.Address, _link.Node, _stop.Token);
         }
-        catch (HandshakeRefusedException refused)
+        catch (HandshakeRejectedException refused)
         {
             failure = LinkFailure.Of(refused);
             LogRefusal(refused);
@@ -246,7 +246,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         await awake.CancelAsync();
     }
 
-    private void LogRefusal(HandshakeRefusedException refused)
+    private void LogRefusal(HandshakeRejectedException refused)
     {
         if (refused.IsFromPeer) Log.RefusedByPeer(_context.Logger, _link.Node, _link.Address, refused.Code, refused.Message);
         else Log.PeerRefused(_context.Logger, _link.Node, _link.Address, refused.Code, refused.Message);

@@ -118,11 +118,11 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         try
         {
             if (isAdmitted) return await handshake.AcceptAsync(stream, cancellationToken);
-            var busy = new HandshakeRefusedException(RefusalCode.Busy, "too many connections are in their handshake: try again later");
+            var busy = new HandshakeRejectedException(HandshakeRejectionCode.Busy, "too many connections are in their handshake: try again later");
             await handshake.RefuseAsync(stream, busy, cancellationToken);
             throw busy;
         }
-        catch (HandshakeRefusedException refused)
+        catch (HandshakeRejectedException refused)
         {
             Log.RefusedInbound(context.Logger, transport.RemoteEndPoint, refused.Code, refused.Message);
             return null;

@@ -18,7 +18,7 @@ internal sealed class PeerDialler(TransportContext context)
     private const int NotSentBytesMax = 256 * 1024;
 
     /// <summary>Connects to a peer, or throws.</summary>
-    /// <exception cref="HandshakeRefusedException">Either side rejected the handshake.</exception>
+    /// <exception cref="HandshakeRejectedException">Either side rejected the handshake.</exception>
     /// <exception cref="IOException">The peer is unreachable, or the attempt timed out.</exception>
     internal async Task<OutboundConnection> DialAsync(OutboundLane lane, PeerAddress address, NodeId peer, CancellationToken stopping)
     {

@@ -74,7 +74,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         if (Urgent.ForRaft is not { } urgent || !urgent.Sender.TrySendHeartbeat(digest)) CountDropped(1);
     }
 
-    internal void SendSleep(SleepStep step, in SleepTie tie)
+    internal void SendSleep(QuiesceStep step, in SleepTie tie)
     {
         if (Urgent.ForRaft is not { } urgent) CountDropped(1);
         else if (!urgent.Sender.TrySendSleep(step, tie)) OnDropped();

@@ -70,7 +70,7 @@ internal static class HandshakeCodec
 
     internal static byte[] EncodeWelcome(ReadOnlySpan<byte> proof) => EncodeProof(WelcomeType, proof);
 
-    internal static byte[] Encode(Refusal refusal)
+    internal static byte[] Encode(HandshakeRejection refusal)
     {
         var text = Encoding.UTF8.GetBytes(refusal.Text).AsSpan();
         if (text.Length > TextBytesMax) text = text[..TextBytesMax];
@@ -123,13 +123,13 @@ internal static class HandshakeCodec
     internal static bool TryReadProof(ReadOnlySpan<byte> message, out ReadOnlySpan<byte> proof) =>
         new Reader(message[(PrefixBytes + 1)..]).Bytes(ProofBytes, out proof);
 
-    internal static bool TryReadRefusal(ReadOnlySpan<byte> message, out Refusal? refusal)
+    internal static bool TryReadRefusal(ReadOnlySpan<byte> message, out HandshakeRejection? refusal)
     {
         refusal = null;
         var reader = new Reader(message[(PrefixBytes + 1)..]);
         if (!reader.Byte(out var code) || !reader.UInt16(out var min) || !reader.UInt16(out var max)) return false;
         if (!reader.UInt16(out var length) || !reader.Bytes(length, out var text)) return false;
-        refusal = new Refusal((RefusalCode)code, new PeerVersionRange(min, max), Encoding.UTF8.GetString(text));
+        refusal = new HandshakeRejection((HandshakeRejectionCode)code, new PeerVersionRange(min, max), Encoding.UTF8.GetString(text));
         return true;
     }
 

@@ -19,4 +19,4 @@ internal sealed record Hello(
 internal sealed record Challenge(ushort Version, bool HasSecret, HandshakeIdentity Self, byte[] Nonce, long RememberedAge = 0);
 
 /// <summary>A message that rejects the handshake and gives the reason.</summary>
-internal sealed record Refusal(RefusalCode Code, PeerVersionRange Versions, string Text);
+internal sealed record HandshakeRejection(HandshakeRejectionCode Code, PeerVersionRange Versions, string Text);

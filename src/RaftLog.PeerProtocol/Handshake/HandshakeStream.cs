@@ -9,7 +9,7 @@ namespace RaftLog.PeerProtocol.Handshake;
 internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
 {
     /// <summary>Reads a message of the given type.</summary>
-    /// <exception cref="HandshakeRefusedException">The message is malformed or unexpected, or the peer rejected the handshake.</exception>
+    /// <exception cref="HandshakeRejectedException">The message is malformed or unexpected, or the peer rejected the handshake.</exception>
     /// <exception cref="IOException">The connection ended.</exception>
     internal async Task<byte[]> ReadAsync(byte type, CancellationToken cancellationToken)
     {
@@ -42,7 +42,7 @@ internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
         var length = HandshakeCodec.PrefixBytes + bodyBytes;
         if (buffer.Length < length) return null;
         var message = buffer.Slice(0, length).ToArray();
-        if (!HandshakeCodec.IsIntact(message)) throw new HandshakeRefusedException(RefusalCode.Malformed, "a handshake message is damaged");
+        if (!HandshakeCodec.IsIntact(message)) throw new HandshakeRejectedException(HandshakeRejectionCode.Malformed, "a handshake message is damaged");
         return message;
     }
 
@@ -51,11 +51,11 @@ internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
         var actual = HandshakeCodec.TypeOf(message);
         if (actual == type) return message;
         if (actual == HandshakeCodec.RefusalType && HandshakeCodec.TryReadRefusal(message, out var refusal))
-            throw new HandshakeRefusedException(refusal!.Code, refusal.Text) { IsFromPeer = true };
-        throw new HandshakeRefusedException(RefusalCode.Malformed, "a handshake message is out of turn");
+            throw new HandshakeRejectedException(refusal!.Code, refusal.Text) { IsFromPeer = true };
+        throw new HandshakeRejectedException(HandshakeRejectionCode.Malformed, "a handshake message is out of turn");
     }
 
-    private static HandshakeRefusedException Foreign(ReadOnlySpan<byte> start)
+    private static HandshakeRejectedException Foreign(ReadOnlySpan<byte> start)
     {
         var what = ForeignProtocol.Recognise(start) switch
         {
@@ -63,6 +63,6 @@ internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
             "HTTP" => "it speaks HTTP: this port is for brokers only",
             _ => "it does not speak RaftLog's peer protocol: check that address and port are those of a broker's peer listener",
         };
-        return new HandshakeRefusedException(RefusalCode.Malformed, what);
+        return new HandshakeRejectedException(HandshakeRejectionCode.Malformed, what);
     }
 }

@@ -24,10 +24,10 @@ internal sealed record HandshakeResult(
 /// <param name="versions">The protocol versions that this node supports.</param>
 /// <param name="secret">The shared secret; null for none.</param>
 /// <param name="ages">Detects rolled-back data directories; null disables the detection.</param>
-internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange versions, byte[]? secret, IDirectoryAges? ages = null)
+internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange versions, byte[]? secret, IDirectoryGenerations? ages = null)
 {
     /// <summary>Runs the dialler's side of the handshake.</summary>
-    /// <exception cref="HandshakeRefusedException">Either side rejected the handshake.</exception>
+    /// <exception cref="HandshakeRejectedException">Either side rejected the handshake.</exception>
     internal async Task<HandshakeResult> DialAsync(HandshakeStream stream, NodeId expected, PeerLane lane, CancellationToken cancellationToken)
     {
         var age = ages?.Own ?? 0;
@@ -44,7 +44,7 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
     }
 
     /// <summary>Runs the acceptor's side of the handshake. A rejection is reported to the dialler.</summary>
-    /// <exception cref="HandshakeRefusedException">Either side rejected the handshake.</exception>
+    /// <exception cref="HandshakeRejectedException">Either side rejected the handshake.</exception>
     internal async Task<HandshakeResult> AcceptAsync(HandshakeStream stream, CancellationToken cancellationToken)
     {
         try
@@ -65,7 +65,7 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
             await stream.WriteAsync(HandshakeCodec.EncodeWelcome(own), cancellationToken);
             return Result(hello.Self, hello.Lane, version, hello.Age, remembered);
         }
-        catch (HandshakeRefusedException refused) when (!refused.IsFromPeer)
+        catch (HandshakeRejectedException refused) when (!refused.IsFromPeer)
         {
             await RefuseAsync(stream, refused, cancellationToken);
             throw;
@@ -73,8 +73,8 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
     }
 
     /// <summary>Sends the rejection to the peer. The caller then closes the connection.</summary>
-    internal async Task RefuseAsync(HandshakeStream stream, HandshakeRefusedException refused, CancellationToken cancellationToken) =>
-        await stream.WriteAsync(HandshakeCodec.Encode(new Refusal(refused.Code, versions, refused.Message)), cancellationToken);
+    internal async Task RefuseAsync(HandshakeStream stream, HandshakeRejectedException refused, CancellationToken cancellationToken) =>
+        await stream.WriteAsync(HandshakeCodec.Encode(new HandshakeRejection(refused.Code, versions, refused.Message)), cancellationToken);
 
     private HandshakeResult Result(HandshakeIdentity peer, PeerLane lane, ushort version, long age, long remembered)
     {
@@ -88,14 +88,14 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         var version = versions.Negotiate(hello.Versions);
         if (version == 0)
         {
-            throw new HandshakeRefusedException(RefusalCode.Version, Text(
+            throw new HandshakeRejectedException(HandshakeRejectionCode.Version, Text(
                 $"node {self.Node} speaks versions {versions} of the peer protocol and node {hello.Self.Node} versions {hello.Versions}: upgrade the older one, one release at a time"));
         }
 
         JudgeIdentity(hello.Self);
         if (hello.Expected != self.Node)
         {
-            throw new HandshakeRefusedException(RefusalCode.WrongNode, Text(
+            throw new HandshakeRejectedException(HandshakeRejectionCode.WrongNode, Text(
                 $"this address is node {self.Node}'s, not node {hello.Expected}'s: correct the addresses of the brokers"));
         }
 
@@ -109,7 +109,7 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         JudgeIdentity(challenge.Self);
         if (challenge.Self.Node != expected)
         {
-            throw new HandshakeRefusedException(RefusalCode.WrongNode, Text(
+            throw new HandshakeRejectedException(HandshakeRejectionCode.WrongNode, Text(
                 $"node {challenge.Self.Node} answers where node {expected} should: correct the addresses of the brokers"));
         }
 
@@ -120,14 +120,14 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
     {
         if (peer.Node == self.Node || peer.NodeUuid == self.NodeUuid)
         {
-            throw new HandshakeRefusedException(RefusalCode.Self, peer.Incarnation == self.Incarnation
+            throw new HandshakeRejectedException(HandshakeRejectionCode.Self, peer.Incarnation == self.Incarnation
                 ? Text($"node {self.Node} dialled itself: correct the addresses of the brokers")
                 : Text($"both ends say they are node {self.Node}: give every broker a node.id and a data directory of its own"));
         }
 
         if (peer.ClusterId is not null && self.ClusterId is not null && !string.Equals(peer.ClusterId, self.ClusterId, StringComparison.Ordinal))
         {
-            throw new HandshakeRefusedException(RefusalCode.Cluster, Text(
+            throw new HandshakeRejectedException(HandshakeRejectionCode.Cluster, Text(
                 $"node {self.Node} belongs to cluster {self.ClusterId} and node {peer.Node} to cluster {peer.ClusterId}: correct the addresses, or give one of them an empty data directory"));
         }
     }
@@ -135,7 +135,7 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
     private void JudgeSecret(bool hasSecret, NodeId peer)
     {
         if (hasSecret == secret is not null) return;
-        throw new HandshakeRefusedException(RefusalCode.Secret, Text(
+        throw new HandshakeRejectedException(HandshakeRejectionCode.Secret, Text(
             $"node {(hasSecret ? self.Node : peer)} has no shared secret and node {(hasSecret ? peer : self.Node)} has one: configure the same on every broker"));
     }
 
@@ -143,14 +143,14 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
     {
         if (!HandshakeCodec.TryReadProof(message, out var given) || !SecretProof.AreEqual(given, proof))
         {
-            throw new HandshakeRefusedException(
-                RefusalCode.Secret, "the shared secrets of the two brokers differ: configure the same on every broker");
+            throw new HandshakeRejectedException(
+                HandshakeRejectionCode.Secret, "the shared secrets of the two brokers differ: configure the same on every broker");
         }
     }
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
-    private static HandshakeRefusedException Malformed() => new(RefusalCode.Malformed, "a handshake message makes no sense");
+    private static HandshakeRejectedException Malformed() => new(HandshakeRejectionCode.Malformed, "a handshake message makes no sense");
 
     private static byte[] NewNonce() => RandomNumberGenerator.GetBytes(HandshakeCodec.NonceBytes);
 }

@@ -11,7 +11,7 @@ internal enum PeerLane : byte
 }
 
 /// <summary>The reason for rejecting a connection. The values are part of the wire format and are never reused.</summary>
-internal enum RefusalCode : byte
+internal enum HandshakeRejectionCode : byte
 {
     None = 0,
 

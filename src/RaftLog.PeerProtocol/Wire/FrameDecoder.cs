@@ -103,7 +103,7 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
     {
         if (!reader.TryByte(out var step) || !reader.TryGuid(out var topic) || !reader.TryInt32(out var partition)) return false;
         if (!reader.TryInt32(out var term) || !reader.TryUInt64(out var lastIndex)) return false;
-        sink.OnSleep((SleepStep)step, new SleepTie(new RaftGroupId(topic, partition), new Term(term), new LogIndex((long)lastIndex)));
+        sink.OnSleep((QuiesceStep)step, new SleepTie(new RaftGroupId(topic, partition), new Term(term), new LogIndex((long)lastIndex)));
         return true;
     }
 

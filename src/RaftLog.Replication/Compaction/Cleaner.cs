@@ -78,8 +78,8 @@ public sealed class Cleaner : IIoJob
         Schedule();
     }
 
-    /// <summary>Called in each <see cref="BrokerCare"/> round.</summary>
-    internal void Care()
+    /// <summary>Called in each <see cref="MaintenanceScheduler"/> round.</summary>
+    internal void RunMaintenance()
     {
         var isDue = Calendar.GetElapsedTime(_lastLook) >= _options.Interval;
         if (isDue) _lastLook = Calendar.GetTimestamp();
@@ -197,11 +197,11 @@ public sealed class Cleaner : IIoJob
     private void Finish(Work work)
     {
         var (owner, pass, keyMapBytes, began) = work;
-        var (sieve, duration) = (pass.Sieve, _environment.Time.GetElapsedTime(began));
-        var outcome = sieve.Outcome;
+        var (filter, duration) = (pass.Filter, _environment.Time.GetElapsedTime(began));
+        var outcome = filter.Outcome;
         EndWork();
-        _environment.Observer?.Compacted(new CompactionReport(pass.BytesRead, pass.BytesWritten, sieve.BytesRemoved, sieve.RecordsRemoved, keyMapBytes, duration));
-        Log.Compacted(_logger, owner.Partition.Name, outcome.End, sieve.RecordsRemoved, sieve.BytesRemoved, (long)duration.TotalMilliseconds);
+        _environment.Observer?.Compacted(new CompactionReport(pass.BytesRead, pass.BytesWritten, filter.BytesRemoved, filter.RecordsRemoved, keyMapBytes, duration));
+        Log.Compacted(_logger, owner.Partition.Name, outcome.End, filter.RecordsRemoved, filter.BytesRemoved, (long)duration.TotalMilliseconds);
         owner.PassEnded(outcome);
         owner.Failures = default;
     }

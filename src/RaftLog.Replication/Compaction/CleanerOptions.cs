@@ -4,7 +4,7 @@ namespace RaftLog.Replication.Compaction;
 public sealed record CleanerOptions
 {
     /// <summary>
-    /// The interval at which leaders check for compaction work; effectively at least <see cref="ReplicationOptions.CareInterval"/>.
+    /// The interval at which leaders check for compaction work; effectively at least <see cref="ReplicationOptions.MaintenanceInterval"/>.
     /// </summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(15);
 

@@ -3,21 +3,21 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Compaction;
 
-/// <summary>Runs a <see cref="Sieve"/> over a log's segments, step by step. Blocks.</summary>
+/// <summary>Runs a <see cref="Filter"/> over a log's segments, step by step. Blocks.</summary>
 /// <param name="log">The log.</param>
-/// <param name="sieve">Decides which records to keep.</param>
+/// <param name="filter">Decides which records to keep.</param>
 /// <param name="rewritableEnd">All entries before this index are committed, and durable in closed segments.</param>
 /// <param name="generation">The log generation when <c>rewritableEnd</c> was computed.</param>
 /// <param name="mergeSpanMs">The maximum time span of the records in a merged segment.</param>
 /// <param name="corruptionFound">Receives the corruption that the pass skips.</param>
-internal sealed class CompactionPass(PartitionLog log, Sieve sieve, LogIndex rewritableEnd, long generation, long mergeSpanMs, Action<LogDamage> corruptionFound)
+internal sealed class CompactionPass(PartitionLog log, CompactionFilter filter, LogIndex rewritableEnd, long generation, long mergeSpanMs, Action<LogCorruption> corruptionFound)
     : IDisposable
 {
-    private LogIndex _next = sieve.EndIndex;
+    private LogIndex _next = filter.EndIndex;
     private LogRewrite? _rewrite;
     private long _bytesLearned;
 
-    internal Sieve Sieve => sieve;
+    internal CompactionFilter Filter => filter;
 
     internal long BytesRead => _bytesLearned + (_rewrite?.BytesRead ?? 0);
 
@@ -31,33 +31,33 @@ internal sealed class CompactionPass(PartitionLog log, Sieve sieve, LogIndex rew
         if (_rewrite is not null)
         {
             var status = _rewrite.Step(bytesMax);
-            if (status == RewriteStatus.Done) log.Rewriter.SaveNote(sieve.Outcome.Complete.ToBytes(), generation);
+            if (status == RewriteStatus.Done) log.Rewriter.SaveNote(filter.Outcome.Complete.ToBytes(), generation);
             return status;
         }
 
-        _next = log.Rewriter.Scan(_next, rewritableEnd, bytesMax, Learn, sieve.LearnCorrupt);
-        if (sieve.WantsMore && _next < rewritableEnd) return RewriteStatus.More;
-        sieve.EndLearning();
+        _next = log.Rewriter.Scan(_next, rewritableEnd, bytesMax, Learn, filter.LearnCorrupt);
+        if (filter.WantsMore && _next < rewritableEnd) return RewriteStatus.More;
+        filter.EndLearning();
 
         // An empty scan means that the range was trimmed, which fulfills the order, or that the log was closed, which does not.
         var first = log.SegmentBoundaries[0];
-        if (sieve.EndIndex <= first.FirstIndex && sieve.Outcome.End > first.BaseOffset) return RewriteStatus.Overtaken;
-        _rewrite = log.Rewriter.Begin(first.FirstIndex, sieve.EndIndex, sieve.Judge, mergeSpanMs, SkipSegment);
+        if (filter.EndIndex <= first.FirstIndex && filter.Outcome.End > first.BaseOffset) return RewriteStatus.Overtaken;
+        _rewrite = log.Rewriter.Begin(first.FirstIndex, filter.EndIndex, filter.Judge, mergeSpanMs, SkipSegment);
         return RewriteStatus.More;
     }
 
     /// <summary>Deletes incomplete output files.</summary>
     public void Dispose() => _rewrite?.Dispose();
 
-    private void SkipSegment(LogDamage damage)
+    private void SkipSegment(LogCorruption damage)
     {
-        sieve.SkipSegment();
+        filter.SkipSegment();
         corruptionFound(damage);
     }
 
     private bool Learn(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         _bytesLearned += PartitionLog.EntryHeaderBytes + payload.Length;
-        return sieve.Learn(entry, payload);
+        return filter.Learn(entry, payload);
     }
 }

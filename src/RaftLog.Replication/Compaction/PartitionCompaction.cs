@@ -70,8 +70,8 @@ internal sealed class PartitionCompaction : IDeferred
         keys.Reset(before.End, order.End, keyMapBytes);
         var settings = Partition.Settings;
         var mergeSpanMs = settings is { DeletesOldSegments: true, RetentionMs: >= 0 } ? settings.RetentionMs / RetentionParts : long.MaxValue;
-        var sieve = new Sieve(order, before, Partition.AbortedBetween(before.End, order.End), keys) { Undecided = Partition.Status.Undecided ?? [] };
-        return new CompactionPass(_log, sieve, rewritableEnd, generation, mergeSpanMs, _replica.DamageFound);
+        var filter = new CompactionFilter(order, before, Partition.AbortedBetween(before.End, order.End), keys) { Undecided = Partition.Status.Undecided ?? [] };
+        return new CompactionPass(_log, filter, rewritableEnd, generation, mergeSpanMs, _replica.DamageFound);
     }
 
     /// <summary>Called by the cleaner when the result of a pass is durable.</summary>

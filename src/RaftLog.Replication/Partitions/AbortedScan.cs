@@ -47,9 +47,9 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
     };
 
     /// <summary>Reports missing offsets as corruption. Returns null if compaction accounts for them.</summary>
-    private LogDamage? FindLoss(Offset from, Offset end) => end <= from || end <= partition.Status.CompactionEnd
+    private LogCorruption? FindLoss(Offset from, Offset end) => end <= from || end <= partition.Status.CompactionEnd
         ? null
-        : new LogDamage(DamageKind.Missing, log.Directory, 0, LogIndex.Zero, $"offsets {from} to {end - 1} are missing, and may have held the marker of a transaction")
+        : new LogCorruption(CorruptionKind.Missing, log.Directory, 0, LogIndex.Zero, $"offsets {from} to {end - 1} are missing, and may have held the marker of a transaction")
         {
             Offset = from,
             EndOffset = end,
@@ -66,7 +66,7 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
     /// </param>
     /// <param name="DecidedEnd">The list is complete below this offset: the range's end, unless there is a loss.</param>
     /// <param name="Loss">Corrupt or missing offsets that may have held the marker of a transaction in the range; null for none.</param>
-    internal readonly record struct Result(List<AbortedTransaction> Aborted, Offset DecidedEnd, LogDamage? Loss);
+    internal readonly record struct Result(List<AbortedTransaction> Aborted, Offset DecidedEnd, LogCorruption? Loss);
 
     /// <param name="From">Starting at this offset, the producer has no marker before <paramref name="End"/>.</param>
     /// <param name="End">The offset of its marker, or the limit of a scan that found none.</param>
@@ -83,7 +83,7 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
         /// <summary>The first offset of each transaction in the range whose marker has not been read yet, by producer.</summary>
         internal Dictionary<long, Offset> Open { get; } = [];
 
-        internal LogDamage? Loss { get; private set; }
+        internal LogCorruption? Loss { get; private set; }
 
         private bool WantsMore => Loss is null && Next < limit && (Next < end || Open.Count > 0);
 

@@ -11,7 +11,7 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
 {
     private static readonly Term FirstTerm = new(1);
 
-    private RefusedBatches? _refused;
+    private RejectedBatches? _refused;
     private long _leadsSince;
 
     /// <summary>
@@ -20,20 +20,20 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     private bool _hasHadOthers = !replica.Node.IsLoneVoter();
 
     /// <summary>Loaded at the first produce, to include the batches that the broker rejected before this replica was open.</summary>
-    private RefusedBatches RefusedHere => _refused ??= services.Unopened.Take(replica.Id);
+    private RejectedBatches RefusedHere => _refused ??= services.Unopened.Take(replica.Id);
 
     /// <summary>Checks a batch that is about to be appended.</summary>
     /// <param name="batch">A batch with a producer id.</param>
     /// <param name="nowMs">The leader's wall clock.</param>
     /// <param name="original">For <see cref="ProducerCheck.Duplicate"/>: the original batch.</param>
     /// <param name="shared">For <see cref="ProducerCheck.BehindRefused"/>: the error returned for the preceding batch.</param>
-    internal ProducerCheck Check(in ProducedBatch batch, long nowMs, out RememberedBatch original, out ProduceStatus shared)
+    internal ProducerCheck Check(in ProducedBatch batch, long nowMs, out BatchMetadata original, out ProduceStatus shared)
     {
         (original, shared) = (default, ProduceStatus.Ok);
         if (batch.Marker is { } marker)
         {
             // A duplicate marker waits for the current log end to commit, which covers the entry that ended its transaction.
-            original = new RememberedBatch(-1, -1, RememberedProducer.NoOffset, replica.Node.LastIndex, replica.Node.Term, -1);
+            original = new BatchMetadata(-1, -1, ProducerStateEntry.NoOffset, replica.Node.LastIndex, replica.Node.Term, -1);
             return marker.Check(producers.Find(batch.ProducerId));
         }
 
@@ -81,9 +81,9 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     /// </remarks>
     private bool IsAheadOfItsPredecessor(in ProducedBatch batch, bool isRepeated, long nowMs)
     {
-        if (!_hasHadOthers || services.Time.GetElapsedTime(_leadsSince) > RefusedBatches.KeptFor) return false;
+        if (!_hasHadOthers || services.Time.GetElapsedTime(_leadsSince) > RejectedBatches.KeptFor) return false;
         if (producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs) is { } last)
-            return RefusedBatches.IsBehind(batch.BaseSequence, ProducerTable.NextSequence(last));
+            return RejectedBatches.IsBehind(batch.BaseSequence, ProducerTable.NextSequence(last));
         if (batch.BaseSequence == 0) return false;
         return producers.Knows(batch.ProducerId, nowMs) || (!isRepeated && replica.Node.Term > FirstTerm);
     }

@@ -25,7 +25,7 @@ internal sealed record MarkerRequest(TransactionMarker Marker, MarkerKind Kind)
     /// Checks the marker against the producer state. A coordinator's marker is appended even if no transaction is open, to fence a delayed first
     /// batch.
     /// </summary>
-    internal ProducerCheck Check(RememberedProducer? producer)
+    internal ProducerCheck Check(ProducerStateEntry? producer)
     {
         if (Marker.CoordinatorEpoch >= 0 && Marker.CoordinatorEpoch < producer?.LastMarker?.CoordinatorEpoch) return ProducerCheck.CoordinatorFenced;
         if (Kind != MarkerKind.Forced) return producer is not null && HasEnded(producer) ? ProducerCheck.Duplicate : ProducerCheck.Accept;
@@ -36,7 +36,7 @@ internal sealed record MarkerRequest(TransactionMarker Marker, MarkerKind Kind)
     /// <summary>
     /// True if the marker's transaction has already ended in this partition. A producer's epoch never rises during an open transaction.
     /// </summary>
-    private bool HasEnded(RememberedProducer producer)
+    private bool HasEnded(ProducerStateEntry producer)
     {
         if (Marker.ProducerEpoch != producer.Epoch) return Marker.ProducerEpoch < producer.Epoch;
         if (Kind == MarkerKind.RaisesEpoch) return true;

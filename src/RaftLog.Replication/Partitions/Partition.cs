@@ -24,11 +24,11 @@ public sealed class Partition : IReplicaListener
     private readonly PartitionState _state;
     private readonly ProduceQueue _produces;
     private readonly PartitionReader _reader;
-    private readonly PartitionMove _move;
+    private readonly ReassignmentDriver _move;
     private readonly PartitionReporter _reporter;
     private readonly PartitionTrims _trims;
     private readonly PartitionProducers _producers;
-    private readonly LagShare _lags;
+    private readonly FollowerLagContribution _lags;
     private readonly PartitionWatchers _watchers;
     private readonly PublishedStatus _status;
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -57,12 +57,12 @@ public sealed class Partition : IReplicaListener
         Replica = new RaftReplica(id, groupSettings, services, recovered, state, this);
         _produces = new ProduceQueue(this, Replica, state, services);
         _reader = new PartitionReader(this, _log, services);
-        _move = new PartitionMove(Replica, services);
+        _move = new ReassignmentDriver(Replica, services);
         _reporter = new PartitionReporter(this, Replica, services.Reports);
         _trims = new PartitionTrims(this, Replica, state, services);
         _producers = new PartitionProducers(Replica, state.Producers, state.Transactions, services);
         Compaction = new PartitionCompaction(this, Replica, state, services);
-        _lags = new LagShare(Replica, services.Lags);
+        _lags = new FollowerLagContribution(Replica, services.Lags);
         _watchers = new PartitionWatchers(this);
         AdvanceTransactions();
         _status = new PublishedStatus(CurrentStatus());
@@ -100,7 +100,7 @@ public sealed class Partition : IReplicaListener
     public bool IsRefilling => Volatile.Read(ref _isRefilling);
 
     /// <summary>Known corruption in this replica's open log, or null.</summary>
-    public LogDamage? Damage => Replica.Care.Damage;
+    public LogCorruption? Damage => Replica.Corruption.Damage;
 
     /// <summary>
     /// The leader's report for the controller. Null unless this replica is the leader and has committed an entry in its term, because only then is

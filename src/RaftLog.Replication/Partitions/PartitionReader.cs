@@ -74,7 +74,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             partition.Replica.DamageFound(e.Damage);
 
             // If another replica has the records, the client's retry finds either a repaired log or a new leader.
-            var isLost = (partition.Replica.Care.IsOnlyCopy || partition.Replica.Repair.IsLost(e.Damage)) && e.Damage.HidesRecords;
+            var isLost = (partition.Replica.Corruption.IsOnlyCopy || partition.Replica.Repair.IsLost(e.Damage)) && e.Damage.HidesRecords;
             return new PartitionRead(isLost ? ReadStatus.Damaged : ReadStatus.StorageError, status, null) { EndOfDamage = e.Damage.EndOffset };
         }
     }
@@ -101,7 +101,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
 
             // The records before the first undecided transaction can be served.
             if (found.DecidedEnd > first && found.DecidedEnd < end) end = found.DecidedEnd;
-            else if (loss.Kind == DamageKind.Missing) return new PartitionRead(ReadStatus.Damaged, status, null) { EndOfDamage = loss.EndOffset };
+            else if (loss.Kind == CorruptionKind.Missing) return new PartitionRead(ReadStatus.Damaged, status, null) { EndOfDamage = loss.EndOffset };
             else throw new LogCorruptException(loss);
         }
     }

@@ -5,7 +5,7 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>Computes the ISR on the leader and builds its reports to the controller. Used only on the pump unless noted.</summary>
-internal sealed class PartitionReporter(Partition partition, RaftReplica replica, ReportBook book)
+internal sealed class PartitionReporter(Partition partition, RaftReplica replica, PendingReports book)
 {
     private PartitionReport? _report;
     private bool _isDue;
@@ -108,7 +108,7 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         return inSync.ToImmutable();
     }
 
-    private sealed class ReportChanged(Partition partition, ReportBook book) : IDeferred
+    private sealed class ReportChanged(Partition partition, PendingReports book) : IDeferred
     {
         public void Deliver() => book.Add(partition);
     }

@@ -12,7 +12,7 @@ public readonly record struct PartitionStatus
     public required bool IsLeader { get; init; }
 
     /// <summary>
-    /// True if this leader has committed an entry in its term (or its log is empty), so its high watermark covers every acknowledged write (Raft §8).
+    /// True if this leader has committed an entry in its term, so its high watermark covers every acknowledged write (Raft §8).
     /// Until then reads return no data (KP-23).
     /// </summary>
     public required bool CanServe { get; init; }

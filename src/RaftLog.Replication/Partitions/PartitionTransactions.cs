@@ -117,7 +117,7 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     /// <summary>Restores the aborted transactions from a snapshot. Call <see cref="Clear"/> first.</summary>
     internal void Restore(LogIndex lastIndex, ReadOnlySpan<byte> aborted) => (_restoredIndex, Aborted) = (lastIndex, AbortedHistory.Read(aborted).KeepNewest(abortedMax));
 
-    private void End(RememberedProducer producer, Offset lastOffset, bool isAborted)
+    private void End(ProducerStateEntry producer, Offset lastOffset, bool isAborted)
     {
         var firstOffset = producer.TransactionFirstOffset;
         _uncommittedEnds.Enqueue((lastOffset, producers.FirstOpenOffset ?? firstOffset));

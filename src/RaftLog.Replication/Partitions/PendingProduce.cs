@@ -80,7 +80,7 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
         RecordBatch.StampLeaderEpoch(batch, entry.Term);
     }
 
-    internal void AppendedBefore(in RememberedBatch original) =>
+    internal void AppendedBefore(in BatchMetadata original) =>
         (IsDuplicate, Index, BaseOffset, LogAppendTimeMs) = (true, original.Index, original.BaseOffset, original.LogAppendTimeMs);
 
     /// <summary>Pauses or resumes reading from the producer's connection.</summary>

@@ -37,7 +37,7 @@ internal sealed class ProduceQueue
     // Appended batches waiting for their commit.
     private readonly Queue<PendingProduce> _parked = new();
     private readonly List<PendingProduce> _parkedDuplicates = [];
-    private readonly OwnSyncs _syncs;
+    private readonly LocalFsyncTimes _syncs;
     private LogIndex _lastParked;
     private int _diskFullTicks;
 
@@ -51,7 +51,7 @@ internal sealed class ProduceQueue
         (_partition, _replica, _node, _producers, _services) = (partition, replica, replica.Node, state.Producers, services);
         _idempotence = new IdempotenceCheck(replica, state.Producers, services);
         _guard = new VerificationGuard(partition, this, state.Producers);
-        _syncs = new OwnSyncs(services.Time);
+        _syncs = new LocalFsyncTimes(services.Time);
     }
 
     /// <summary>True if no batch is waiting.</summary>
@@ -290,7 +290,7 @@ internal sealed class ProduceQueue
     /// A duplicate gets the original's offset and timestamp. With acks=all the response waits for the original to commit, because a failover could
     /// still lose it (KP-9).
     /// </summary>
-    private void AnswerUnaccepted(PendingProduce produce, ProducerCheck check, in RememberedBatch original, ProduceStatus shared)
+    private void AnswerUnaccepted(PendingProduce produce, ProducerCheck check, in BatchMetadata original, ProduceStatus shared)
     {
         produce.ReleasePayload();
         switch (check)
@@ -330,7 +330,7 @@ internal sealed class ProduceQueue
     private void AnswerWhenConfirmed(PendingProduce produce, ProduceStatus refusal)
     {
         if (_node.TryLeaseRead(out _)) Answer(produce, refusal);
-        else _replica.Reads.Confirm(new RefusalWaiter(this, produce, refusal));
+        else _replica.Reads.Confirm(new RejectionWaiter(this, produce, refusal));
     }
 
     /// <summary>Checks <c>min.insync.replicas</c>, which may exceed the majority that commits.</summary>
@@ -441,7 +441,7 @@ internal sealed class ProduceQueue
         }
     }
 
-    private sealed class RefusalWaiter(ProduceQueue queue, PendingProduce produce, ProduceStatus refusal) : IReadWaiter
+    private sealed class RejectionWaiter(ProduceQueue queue, PendingProduce produce, ProduceStatus refusal) : IReadWaiter
     {
         public void Confirmed(Offset highWatermark) => queue.Answer(produce, refusal);
 

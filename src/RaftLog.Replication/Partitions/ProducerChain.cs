@@ -3,11 +3,11 @@ namespace RaftLog.Replication.Partitions;
 /// <summary>An intrusive linked list of producers in insertion order. A producer is in at most one list.</summary>
 internal sealed class ProducerChain
 {
-    private RememberedProducer? _last;
+    private ProducerStateEntry? _last;
 
-    internal RememberedProducer? First { get; private set; }
+    internal ProducerStateEntry? First { get; private set; }
 
-    internal void Add(RememberedProducer producer)
+    internal void Add(ProducerStateEntry producer)
     {
         (producer.Before, producer.After) = (_last, null);
         if (_last is null) First = producer;
@@ -15,7 +15,7 @@ internal sealed class ProducerChain
         _last = producer;
     }
 
-    internal void Remove(RememberedProducer producer)
+    internal void Remove(ProducerStateEntry producer)
     {
         if (producer.Before is null) First = producer.After;
         else producer.Before.After = producer.After;

@@ -26,7 +26,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
 
     private const int SnapshotHeadBytes = 1 + 8 + 4;
 
-    private readonly Dictionary<long, RememberedProducer> _producers = [];
+    private readonly Dictionary<long, ProducerStateEntry> _producers = [];
 
     // Each producer is in one list: _silent, ordered by last write, or _inTransaction, ordered by the transaction's first offset.
     private readonly ProducerChain _silent = new();
@@ -41,7 +41,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
     internal int Count => _producers.Count;
 
     /// <summary>The maximum number of bytes that <see cref="WriteTo"/> writes.</summary>
-    internal long SnapshotBytes => SnapshotHeadBytes + _producersBytes + (HasTransactions ? (long)Count * RememberedProducer.TransactionBytes : 0);
+    internal long SnapshotBytes => SnapshotHeadBytes + _producersBytes + (HasTransactions ? (long)Count * ProducerStateEntry.TransactionBytes : 0);
 
     /// <summary>True once the log has had a transactional batch or marker.</summary>
     internal bool HasTransactions { get; private set; }
@@ -50,7 +50,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
     internal Offset? FirstOpenOffset => FirstInTransaction?.TransactionFirstOffset;
 
     /// <summary>The producer with the earliest open transaction. The others follow it in the linked list.</summary>
-    internal RememberedProducer? FirstInTransaction => _inTransaction.First;
+    internal ProducerStateEntry? FirstInTransaction => _inTransaction.First;
 
     /// <summary>The producers known at <paramref name="nowMs"/>, in id order.</summary>
     internal IEnumerable<ProducerDescription> Describe(long nowMs) => _producers.Values.Where(p => !IsExpired(p, nowMs)).OrderBy(static p => p.Id)
@@ -63,13 +63,13 @@ internal sealed class ProducerTable(ProducerLimits limits)
     }
 
     /// <summary>Returns a producer's state, even if it has expired.</summary>
-    internal RememberedProducer? Find(long producerId) => _producers.TryGetValue(producerId, out var producer) ? producer : null;
+    internal ProducerStateEntry? Find(long producerId) => _producers.TryGetValue(producerId, out var producer) ? producer : null;
 
     internal bool IsInTransaction(long producerId, short epoch) => Find(producerId) is { IsInTransaction: true } producer && producer.Epoch == epoch;
 
     /// <summary>Checks the epoch and sequence of a batch to be appended at <paramref name="nowMs"/>, without changing state.</summary>
     internal ProducerCheck Check(
-        long producerId, short epoch, int baseSequence, int recordSpan, long nowMs, out RememberedBatch original)
+        long producerId, short epoch, int baseSequence, int recordSpan, long nowMs, out BatchMetadata original)
     {
         original = default;
         if (!_producers.TryGetValue(producerId, out var producer) || IsExpired(producer, nowMs)) return ProducerCheck.Accept;
@@ -113,7 +113,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
 
         var producer = BeginWrite(producerId, epoch, out var isNew);
         var lastSequence = LastSequence(baseSequence, checked((int)entry.RecordSpan));
-        if (baseSequence >= 0) producer.Add(new RememberedBatch(baseSequence, lastSequence, entry.BaseOffset, entry.Index, entry.Term, logAppendTimeMs));
+        if (baseSequence >= 0) producer.Add(new BatchMetadata(baseSequence, lastSequence, entry.BaseOffset, entry.Index, entry.Term, logAppendTimeMs));
         if (isInTransaction) producer.TransactionLastOffset = entry.BaseOffset;
         if (isInTransaction && !producer.IsInTransaction)
         {
@@ -132,15 +132,15 @@ internal sealed class ProducerTable(ProducerLimits limits)
         var producer = BeginWrite(marker.ProducerId, marker.ProducerEpoch, out var isNew);
         producer.LastMarker = marker.CoordinatorEpoch == MarkerRequest.NoCoordinator && producer.LastMarker is { } decided
             ? decided with { Offset = entry.BaseOffset }
-            : new RememberedMarker(entry.BaseOffset, marker.ProducerEpoch, marker.CoordinatorEpoch, marker.TimestampMs);
+            : new MarkerMetadata(entry.BaseOffset, marker.ProducerEpoch, marker.CoordinatorEpoch, marker.TimestampMs);
         EndWrite(producer, isNew);
     }
 
     /// <summary>Closes the producer's transaction, which makes the producer evictable again.</summary>
-    internal void EndTransaction(RememberedProducer producer)
+    internal void EndTransaction(ProducerStateEntry producer)
     {
         _inTransaction.Remove(producer);
-        producer.TransactionFirstOffset = producer.TransactionLastOffset = RememberedProducer.NoOffset;
+        producer.TransactionFirstOffset = producer.TransactionLastOffset = ProducerStateEntry.NoOffset;
         _silent.Add(producer);
     }
 
@@ -197,7 +197,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         var rest = input[SnapshotHeadBytes..];
         for (var i = 0; i < count; i++)
         {
-            if (RememberedProducer.TryRead(ref rest, hasTimes, HasTransactions) is not { } producer || !_producers.TryAdd(producer.Id, producer)) throw Unreadable();
+            if (ProducerStateEntry.TryRead(ref rest, hasTimes, HasTransactions) is not { } producer || !_producers.TryAdd(producer.Id, producer)) throw Unreadable();
         }
 
         foreach (var producer in _producers.Values.OrderBy(static p => p.ChainOffset))
@@ -218,7 +218,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
 
     private static InvalidDataException Unreadable() => new("The producer table of the snapshot cannot be read.");
 
-    private bool IsExpired(RememberedProducer producer, long nowMs) => nowMs - producer.LastAppendTimeMs > limits.ExpirationMs && !producer.IsInTransaction;
+    private bool IsExpired(ProducerStateEntry producer, long nowMs) => nowMs - producer.LastAppendTimeMs > limits.ExpirationMs && !producer.IsInTransaction;
 
     private void AdvanceTo(long appendTimeMs)
     {
@@ -228,10 +228,10 @@ internal sealed class ProducerTable(ProducerLimits limits)
     }
 
     /// <summary>The producer of the entry that was just appended, detached until <see cref="EndWrite"/>.</summary>
-    private RememberedProducer BeginWrite(long producerId, short epoch, out bool isNew)
+    private ProducerStateEntry BeginWrite(long producerId, short epoch, out bool isNew)
     {
         isNew = !_producers.TryGetValue(producerId, out var producer);
-        if (producer is null) _producers.Add(producerId, producer = new RememberedProducer(producerId));
+        if (producer is null) _producers.Add(producerId, producer = new ProducerStateEntry(producerId));
         else Detach(producer);
         if (producer.Epoch != epoch || IsExpired(producer, _lastAppendTimeMs)) producer.Clear();
         producer.Epoch = epoch;
@@ -239,7 +239,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         return producer;
     }
 
-    private void EndWrite(RememberedProducer producer, bool isNew)
+    private void EndWrite(ProducerStateEntry producer, bool isNew)
     {
         Attach(producer);
         if (isNew) MakeRoom(limits.IsCrowded ? Math.Min(2, _producers.Count - ProducerLimits.PartitionShare) : 0);
@@ -252,7 +252,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         for (; excess > 0 && _silent.First is { } silent; excess--) Forget(silent);
     }
 
-    private void Forget(RememberedProducer producer)
+    private void Forget(ProducerStateEntry producer)
     {
         Detach(producer);
         _producers.Remove(producer.Id);
@@ -261,13 +261,13 @@ internal sealed class ProducerTable(ProducerLimits limits)
     /// <summary>
     /// Relinks a producer after a write and counts its size. A producer with an open transaction keeps its place in the transaction list.
     /// </summary>
-    private void Attach(RememberedProducer producer)
+    private void Attach(ProducerStateEntry producer)
     {
         if (!producer.IsInTransaction) _silent.Add(producer);
         _producersBytes += producer.SnapshotBytes;
     }
 
-    private void Detach(RememberedProducer producer)
+    private void Detach(ProducerStateEntry producer)
     {
         if (!producer.IsInTransaction) _silent.Remove(producer);
         _producersBytes -= producer.SnapshotBytes;

@@ -16,14 +16,14 @@ public sealed record ReplicaInspection(bool Leads, LogIndex LastIndex, LogIndex 
     public IReadOnlyList<NodeId> AwaitedVoters { get; init; } = [];
 
     /// <summary>Thread-safe.</summary>
-    internal static Task<ReplicaInspection> TakeAsync(RaftReplica replica, ReplicationServices services, PartitionMove move)
+    internal static Task<ReplicaInspection> TakeAsync(RaftReplica replica, ReplicationServices services, ReassignmentDriver move)
     {
         var operation = new Operation(services, move);
         replica.Post(operation);
         return operation.Task;
     }
 
-    private sealed class Operation(ReplicationServices services, PartitionMove move) : ReplicaOperation
+    private sealed class Operation(ReplicationServices services, ReassignmentDriver move) : ReplicaOperation
     {
         private readonly TaskCompletionSource<ReplicaInspection> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

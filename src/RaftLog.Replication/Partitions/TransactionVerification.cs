@@ -39,11 +39,11 @@ public sealed class TransactionVerification : IDeferred
     /// The error for the waiting batches, or <see cref="ProduceStatus.Ok"/>. Do not report Ok before the marker of the producer's previous
     /// transaction is in the partition.
     /// </param>
-    public void Complete(ProduceStatus status) => _replica.Post(new AnswerOperation(this, status));
+    public void Complete(ProduceStatus status) => _replica.Post(new CompleteVerificationOperation(this, status));
 
     void IDeferred.Deliver() => _verifier.Verify(this);
 
-    private sealed class AnswerOperation(TransactionVerification verification, ProduceStatus status) : ReplicaOperation
+    private sealed class CompleteVerificationOperation(TransactionVerification verification, ProduceStatus status) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica) => verification._queue.Verified(verification, status);
 

@@ -9,14 +9,14 @@ internal sealed class CorruptSegment
 {
     private readonly List<Range> _ranges = [];
 
-    internal CorruptSegment(LogDamage cause)
+    internal CorruptSegment(LogCorruption cause)
     {
         Cause = cause;
         Add(cause);
     }
 
     /// <summary>The first corruption found. Its index lies in the segment.</summary>
-    internal LogDamage Cause { get; }
+    internal LogCorruption Cause { get; }
 
     /// <summary>True if the file's header or length is wrong, so it is rewritten even if all entries are intact.</summary>
     internal bool HasBadStructure { get; private set; }
@@ -40,12 +40,12 @@ internal sealed class CorruptSegment
     internal Action<bool>? Discarding { get; set; }
 
     /// <summary>Records corruption found by a read. Returns false if it was already known.</summary>
-    internal bool Add(LogDamage damage)
+    internal bool Add(LogCorruption damage)
     {
         if (damage.NextIndex <= damage.Index)
         {
-            var wasKnown = HasBadStructure || damage.Kind == DamageKind.BadEntry;
-            HasBadStructure |= damage.Kind != DamageKind.BadEntry;
+            var wasKnown = HasBadStructure || damage.Kind == CorruptionKind.BadEntry;
+            HasBadStructure |= damage.Kind != CorruptionKind.BadEntry;
             return !wasKnown;
         }
 
@@ -56,7 +56,7 @@ internal sealed class CorruptSegment
     }
 
     /// <summary>Stores the result of a full segment scan, merging adjacent ranges.</summary>
-    internal void SetRanges(IEnumerable<LogDamage> found)
+    internal void SetRanges(IEnumerable<LogCorruption> found)
     {
         _ranges.Clear();
         foreach (var damage in found)
@@ -70,7 +70,7 @@ internal sealed class CorruptSegment
     /// Records the fetch result for the start of <paramref name="damage"/>. Entries with a different result are split into a separate range.
     /// </summary>
     /// <returns>The range that starts there.</returns>
-    internal Range Note(LogDamage damage, in FetchResult result)
+    internal Range Note(LogCorruption damage, in FetchResult result)
     {
         SplitAt(damage.Index, damage.Offset);
         var range = RangeAt(damage.Index) ?? Insert(damage);
@@ -90,7 +90,7 @@ internal sealed class CorruptSegment
         discarding?.Invoke(isDone);
     }
 
-    private Range Insert(LogDamage damage)
+    private Range Insert(LogCorruption damage)
     {
         var added = new Range(damage);
         _ranges.RemoveAll(range => Overlap(range.Damage, damage));
@@ -106,14 +106,14 @@ internal sealed class CorruptSegment
         return true;
     }
 
-    private static LogDamage EndingAt(LogDamage damage, LogIndex nextIndex, Offset endOffset) => damage with { NextIndex = nextIndex, EndOffset = endOffset };
+    private static LogCorruption EndingAt(LogCorruption damage, LogIndex nextIndex, Offset endOffset) => damage with { NextIndex = nextIndex, EndOffset = endOffset };
 
-    private static bool Overlap(LogDamage one, LogDamage other) => one.Index < other.NextIndex && other.Index < one.NextIndex;
+    private static bool Overlap(LogCorruption one, LogCorruption other) => one.Index < other.NextIndex && other.Index < one.NextIndex;
 
     /// <summary>A corrupt range and its last fetch result.</summary>
-    internal sealed class Range(LogDamage damage)
+    internal sealed class Range(LogCorruption damage)
     {
-        internal LogDamage Damage => damage;
+        internal LogCorruption Damage => damage;
 
         internal CorruptRangeStatus Status { get; private set; }
 

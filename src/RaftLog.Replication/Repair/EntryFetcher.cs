@@ -26,7 +26,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     }
 
     /// <summary>Fetches entries from the start of <paramref name="range"/>, as many as one response holds.</summary>
-    internal void Start(LogDamage range, Action<FetchResult> done)
+    internal void Start(LogCorruption range, Action<FetchResult> done)
     {
         var log = replica.Store;
 
@@ -34,7 +34,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         var isCertain = range.NextIndex > log.LastIndex || log.TermAt(range.Index - 1) == log.TermAt(range.NextIndex);
         var cleanedEnd = CleanedEnd() is var end && range.Offset < end ? end : Offset.Zero;
         var request = new RepairRequest(range.Index, range.NextIndex - 1, isCertain ? null : (range.NextIndex, log.TermAt(range.NextIndex)), cleanedEnd);
-        var sources = replica.Node.Configuration.AllMembers().Concat(replica.Care.KnownMembers?.Configuration.AllMembers() ?? []).Concat(_heard)
+        var sources = replica.Node.Configuration.AllMembers().Concat(replica.Corruption.KnownMembers?.Configuration.AllMembers() ?? []).Concat(_heard)
             .Where(member => !member.IsWitness && member.Node != replica.Node.SelfId)
             .Distinct()
             .OrderBy(member => member.Node != _lastSource);
@@ -63,7 +63,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     /// <summary>A closed replica does not know its compaction progress, so it assumes that all rewritten segments are compacted.</summary>
     private Offset CleanedEnd()
     {
-        if (!replica.Care.AwaitsLeader || !replica.Store.Options.IsCompacted) return replica.CleanedEnd;
+        if (!replica.Corruption.AwaitsLeader || !replica.Store.Options.IsCompacted) return replica.CleanedEnd;
         var segments = replica.Store.SegmentBoundaries;
         return segments[Math.Min(Array.FindLastIndex(segments, static segment => segment.IsRewritten) + 1, segments.Length - 1)].BaseOffset;
     }
@@ -95,7 +95,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         return true;
     }
 
-    private bool HasTermOfLog(in LogEntry entry, LogDamage range)
+    private bool HasTermOfLog(in LogEntry entry, LogCorruption range)
     {
         var epochs = replica.Store.Epochs;
         return epochs.TermAt(LogIndex.Max(entry.Index, range.Index)) == entry.Term && epochs.TermAt(LogIndex.Min(entry.LastIndex, range.NextIndex - 1)) == entry.Term;
@@ -129,7 +129,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         fetch.Done(result);
     }
 
-    private sealed record Fetch(LogDamage Range, RepairRequest Request, Queue<Member> Sources, Action<FetchResult> Done)
+    private sealed record Fetch(LogCorruption Range, RepairRequest Request, Queue<Member> Sources, Action<FetchResult> Done)
     {
         internal List<NodeId> Awaited { get; } = [];
 

@@ -38,7 +38,7 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     internal void Check(Offset logStartOffset)
     {
         _logStartOffset = logStartOffset;
-        if (_retry is not null || replica.Care.Damage?.Kind == DamageKind.MissingStart || !AreMissing) return;
+        if (_retry is not null || replica.Corruption.Damage?.Kind == CorruptionKind.MissingStart || !AreMissing) return;
         var node = replica.Node;
         if (node.IsLeader && !_isReported)
         {
@@ -62,7 +62,7 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
         // With SnapshotDone the entry comes from a quarantined log, which a refill does not read.
         if (_retry is null || message is not { SnapshotDone: false, Chunk: { } chunk } || !AreMissing) return;
         if (EntryBlock.TryDecode(chunk.Span) is not { } block || block.Entries[0].Entry.Index >= _log.FirstIndex) return;
-        replica.Care.Found(new LogDamage(DamageKind.MissingStart, _log.Directory, 0, _log.FirstIndex, "the oldest segment files are missing")
+        replica.Corruption.Found(new LogCorruption(CorruptionKind.MissingStart, _log.Directory, 0, _log.FirstIndex, "the oldest segment files are missing")
         {
             Offset = _logStartOffset,
             EndOffset = _log.FirstOffset,

@@ -17,13 +17,13 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly List<CorruptSegment> _segments = [];
-    private volatile LogDamage? _damage;
-    private volatile LogDamage[] _lost = [];
+    private volatile LogCorruption? _damage;
+    private volatile LogCorruption[] _lost = [];
     private RepairAttempt? _attempt;
     private ITimer? _poll;
 
     /// <summary>The first unrepaired corruption, or null. Thread-safe.</summary>
-    internal LogDamage? Damage => _damage;
+    internal LogCorruption? Damage => _damage;
 
     /// <summary>False if there is nothing to repair, or if an attempt has failed since the last new source.</summary>
     internal bool MaySucceed => _segments.Count > 0 && _segments.TrueForAll(static segment => segment.Failures == 0);
@@ -33,12 +33,12 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     private EntryFetcher Fetcher => field ??= new EntryFetcher(replica, services);
 
     /// <summary>True if rewriting one segment can repair this kind of corruption.</summary>
-    internal static bool Handles(LogDamage damage) => damage.Kind is DamageKind.BadEntry or DamageKind.BadSegmentHeader or DamageKind.Missing;
+    internal static bool Handles(LogCorruption damage) => damage.Kind is CorruptionKind.BadEntry or CorruptionKind.BadSegmentHeader or CorruptionKind.Missing;
 
     /// <summary>True if no other replica has the first entry of <paramref name="damage"/>. Thread-safe.</summary>
-    internal bool IsLost(LogDamage damage) => Array.Exists(_lost, lost => lost.Index <= damage.Index && damage.Index < lost.NextIndex);
+    internal bool IsLost(LogCorruption damage) => Array.Exists(_lost, lost => lost.Index <= damage.Index && damage.Index < lost.NextIndex);
 
-    internal void Add(LogDamage damage)
+    internal void Add(LogCorruption damage)
     {
         if (_segments.Find(segment => segment.Cause.Path == damage.Path) is not { } known) _segments.Add(new CorruptSegment(damage));
         else if (known.Add(damage)) known.Failures = 0;
@@ -133,7 +133,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     private static bool HasOffsetsOf(CorruptSegment.Range known, CorruptRange range) => known.Damage.Offset == range.FirstOffset && known.Damage.EndOffset == range.EndOffset;
 
     /// <summary>False if the range may hold the current membership entry, which other replicas need.</summary>
-    private bool MayDiscard(LogDamage range) => !replica.Care.AwaitsLeader
+    private bool MayDiscard(LogCorruption range) => !replica.Corruption.AwaitsLeader
         && (replica.Node.ConfigurationIndex < range.Index || replica.Node.ConfigurationIndex >= range.NextIndex || replica.Node.Configuration.AllMembers().Count == 1);
 
     private void RetryNow()

@@ -28,7 +28,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
     private long? _awaitsRollSince;
     private SegmentRepair? _repair;
 
-    private bool IsClosed => replica.Care.AwaitsLeader;
+    private bool IsClosed => replica.Corruption.AwaitsLeader;
 
     /// <summary>A closed replica, or one whose state lacks the repaired entries, has to be opened again.</summary>
     private bool NeedsReopening => IsClosed || replica.Replay.LacksEntries(_first, _end);
@@ -61,7 +61,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
         (_first, _end) = (segments[at].FirstIndex, at + 1 < segments.Length ? segments[at + 1].FirstIndex : _log.LastIndex + 1);
     }
 
-    private void Scan(LogIndex from, List<LogDamage> found) => RunOnIo(() => _log.Repairer.FindCorruption(from, _end, StepBytes, found), next =>
+    private void Scan(LogIndex from, List<LogCorruption> found) => RunOnIo(() => _log.Repairer.FindCorruption(from, _end, StepBytes, found), next =>
     {
         if (next < _end)
         {
@@ -149,7 +149,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
         else Fetch(missing, result => Fill(repair, missing, result));
     });
 
-    private void Fill(SegmentRepair repair, LogDamage missing, FetchResult result)
+    private void Fill(SegmentRepair repair, LogCorruption missing, FetchResult result)
     {
         if (result.Block is { } block) Continue(repair, () => repair.Fill(block));
         else FailFor(segment.Note(missing, result));
@@ -194,7 +194,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
         }
     }
 
-    private void Fetch(LogDamage range, Action<FetchResult> then)
+    private void Fetch(LogCorruption range, Action<FetchResult> then)
     {
         if (HasLogChanged()) return;
         fetcher.Start(range, result =>
@@ -206,7 +206,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
                 return;
             }
 
-            replica.Care.RequireRefill(range);
+            replica.Corruption.RequireRefill(range);
             Fail($"{reason}, so the whole log has to be copied");
         });
     }

@@ -45,7 +45,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         {
             if (_node.IsLoneVoter()) return Willingness.Willing;
             if (services.IsDraining) return Willingness.Unwilling;
-            return IsDiskFull || replica.Care.Damage is not null ? Willingness.Reluctant : Willingness.Willing;
+            return IsDiskFull || replica.Corruption.Damage is not null ? Willingness.Reluctant : Willingness.Willing;
         }
     }
 
@@ -132,11 +132,11 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     private HandoverReason Reason()
     {
         if (!_node.IsLeader || _node.IsLoneVoter()) return HandoverReason.None;
-        if (!_node.HasCommittedOwnTerm) return replica.Care.Damage is not null ? HandoverReason.Stuck : HandoverReason.None;
+        if (!_node.HasCommittedOwnTerm) return replica.Corruption.Damage is not null ? HandoverReason.Stuck : HandoverReason.None;
         if (services.IsDraining) return HandoverReason.Draining;
         if (IsDiskFull) return HandoverReason.DiskFull;
         if (_successors.Count > 0) return HandoverReason.Leaving;
-        if (replica.Care.Damage is not null) return HandoverReason.Damaged;
+        if (replica.Corruption.Damage is not null) return HandoverReason.Damaged;
         return Preferred != _node.SelfId && !Preferred.IsNone && FindSuccessor(HandoverReason.Preferred) is not null
             ? HandoverReason.Preferred
             : HandoverReason.None;

@@ -5,7 +5,7 @@ using RaftLog.Replication.Peers;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>Queries and changes a group's membership, and exposes the leader's view of each member.</summary>
-internal sealed class RaftMembers(RaftReplica replica, PeerWatch watch)
+internal sealed class RaftMembers(RaftReplica replica, PeerLivenessMonitor watch)
 {
     private PeerProgress[] _progress = [];
 
@@ -76,7 +76,7 @@ internal sealed class RaftMembers(RaftReplica replica, PeerWatch watch)
     internal bool IsInSync(in PeerProgress peer) =>
         peer.IsVoter && !peer.IsWitness && peer.IsInSync && (peer.Member.Node == replica.Node.SelfId || watch.IsAlive(peer.Member.Node));
 
-    private sealed class BrokerLostOperation(NodeId broker, PeerWatch watch) : ReplicaOperation
+    private sealed class BrokerLostOperation(NodeId broker, PeerLivenessMonitor watch) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {

@@ -14,15 +14,15 @@ internal sealed partial class RaftReplica
         internal override void Execute(RaftReplica replica)
         {
             replica._hardState.Started();
-            replica.Care.Started();
+            replica.Corruption.Started();
             replica.Origin.Report();
             replica.Campaigns.Started(isFirstOfNew);
         }
 
         internal override void Abandon(RaftReplica replica)
         {
-            if (replica.Care.IsClosedForRepair) replica.Care.StartedClosed();
-            if (replica.Care.MayRecover) replica.Defer(new ReopeningWanted(replica));
+            if (replica.Corruption.IsClosedForRepair) replica.Corruption.StartedClosed();
+            if (replica.Corruption.MayRecover) replica.Defer(new ReopeningWanted(replica));
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed partial class RaftReplica
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (replica.OtherHistory.Has(message.Term))
+            if (replica.Divergence.Has(message.Term))
             {
                 Abandon(replica);
                 return;
@@ -73,7 +73,7 @@ internal sealed partial class RaftReplica
 
         internal override void Abandon(RaftReplica replica)
         {
-            if (replica.Health != PartitionHealth.Damaged || !replica.Repair.Takes(message)) replica.Care.HeardWhileClosed(message);
+            if (replica.Health != PartitionHealth.Damaged || !replica.Repair.Takes(message)) replica.Corruption.HeardWhileClosed(message);
             foreach (var entry in entries) entry.Payload?.Release();
             message.Chunk?.Release();
         }

@@ -45,7 +45,7 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         (Id, Settings, Store) = (id, settings, recovered.Log);
         (_services, _listener) = (services, listener);
-        Origin = new CopyOrigin(this, services.Io);
+        Origin = new MissedCompactionDetector(this, services.Io);
         Health = recovered.IsDamaged ? PartitionHealth.Damaged : PartitionHealth.Healthy;
         Node = new RaftNode(settings.Raft, recovered.Restored, new LogView(Store), services.Random);
         _pump = new ReplicaPump(this, services.DeferredLists, services.DrainRoundsMax);
@@ -58,15 +58,15 @@ internal sealed partial class RaftReplica : ILogObserver
         Members = new RaftMembers(this, services.Watch);
         Handover = new LeadershipHandover(this, services);
         Campaigns = new EarlyCampaigns(this);
-        Sleep = new SleepProtocol(this, services);
+        Sleep = new QuiescenceProtocol(this, services);
         Decisions = new ReplicatedCommands(this, _log);
         Reads = new ConfirmedReads(this, _log);
         _hardState = new HardStateWriter(this, recovered, services.Journal);
         Durability = new AckDurability(this, _hardState);
         (Replay, Repair) = (recovered.Replay, new RangeRepair(this, services));
-        Care = new DamageCare(this, services, recovered);
-        OtherHistory = new OtherHistory(this, services.Logger);
-        Cleaned = new CleanedCopies(this);
+        Corruption = new CorruptionRepair(this, services, recovered);
+        Divergence = new DivergedLogGuard(this, services.Logger);
+        Cleaned = new ReplicaCompactionTracker(this);
         Backlog = new WriteBacklog(this, services);
         Store.Attach(this);
     }
@@ -91,7 +91,7 @@ internal sealed partial class RaftReplica : ILogObserver
     internal EarlyCampaigns Campaigns { get; }
 
     /// <summary>Quiesces and wakes the group.</summary>
-    internal SleepProtocol Sleep { get; }
+    internal QuiescenceProtocol Sleep { get; }
 
     /// <summary>Requests to the state machine.</summary>
     internal ReplicatedCommands Decisions { get; }
@@ -103,7 +103,7 @@ internal sealed partial class RaftReplica : ILogObserver
     internal AckDurability Durability { get; }
 
     /// <summary>Handles log corruption.</summary>
-    internal DamageCare Care { get; }
+    internal CorruptionRepair Corruption { get; }
 
     /// <summary>Replaces corrupt ranges with entries from other replicas.</summary>
     internal RangeRepair Repair { get; }
@@ -112,13 +112,13 @@ internal sealed partial class RaftReplica : ILogObserver
     internal StateReplay Replay { get; }
 
     /// <summary>Protects the log from the leader of an unclean election.</summary>
-    internal OtherHistory OtherHistory { get; }
+    internal DivergedLogGuard Divergence { get; }
 
     /// <summary>The compaction progress of all replicas.</summary>
-    internal CleanedCopies Cleaned { get; }
+    internal ReplicaCompactionTracker Cleaned { get; }
 
     /// <summary>Detects whether this replica missed compaction.</summary>
-    internal CopyOrigin Origin { get; }
+    internal MissedCompactionDetector Origin { get; }
 
     /// <summary>The entries that wait for the disk.</summary>
     internal WriteBacklog Backlog { get; }
@@ -161,7 +161,7 @@ internal sealed partial class RaftReplica : ILogObserver
     /// <summary>True if no pending work prevents quiescing.</summary>
     internal bool MayRest => Health == PartitionHealth.Healthy
         && _hardState.MayRest && _shipping.MayRest && _installation.MayRest && Handover.MayRest && Decisions.MayRest && Reads.MayRest
-        && Care.MayRest && _listener.MayRest;
+        && Corruption.MayRest && _listener.MayRest;
 
     /// <summary>Posts an operation, which runs on the calling thread if the pump is idle. Thread-safe.</summary>
     internal void Post(ReplicaOperation operation) => _pump.Post(operation);
@@ -187,7 +187,7 @@ internal sealed partial class RaftReplica : ILogObserver
     internal void PeerUnreachable(NodeId peer) => Post(new PeerUnreachableOperation(peer));
 
     /// <summary>Reports corruption found by a read. Thread-safe.</summary>
-    internal void DamageFound(LogDamage damage) => Post(new DamagedOperation(damage));
+    internal void DamageFound(LogCorruption damage) => Post(new CorruptionFoundOperation(damage));
 
     /// <summary>Reports that the disk or the state journal no longer accepts writes. Thread-safe.</summary>
     internal void StorageFailed(StorageFailedException failure) => Post(new FailedOperation(failure));
@@ -318,17 +318,17 @@ internal sealed partial class RaftReplica : ILogObserver
                 _hardState.SaveChangedFlags();
                 Sleep.RoundEnded();
                 Repair.RoundEnded();
-                Care.RoundEnded();
+                Corruption.RoundEnded();
             }
         }
         catch (WitnessOvertakenException e)
         {
-            Care.BeginAnew(new LogDamage(DamageKind.Overtaken, Store.Directory, 0, Store.LastIndex, e.Message));
+            Corruption.BeginAnew(new LogCorruption(CorruptionKind.Overtaken, Store.Directory, 0, Store.LastIndex, e.Message));
         }
-        catch (LogCorruptException e) when (OtherCopies.AreMajority(Node.Configuration, new Member(Node.SelfId, Node.ReplicaUuid)))
+        catch (LogCorruptException e) when (RedundancyCheck.AreMajority(Node.Configuration, new Member(Node.SelfId, Node.ReplicaUuid)))
         {
             // A truncation rebuilds the state from the remaining log, and this state machine cannot skip corrupt entries.
-            Care.BeginAnew(e.Damage);
+            Corruption.BeginAnew(e.Damage);
         }
 #pragma warning disable CA1031 // An exception must stop only this replica.
         catch (Exception e)
@@ -346,7 +346,7 @@ internal sealed partial class RaftReplica : ILogObserver
         _listener.Ticked();
         Handover.Ticked();
         _shipping.Ticked();
-        Care.Ticked();
+        Corruption.Ticked();
         CarryOutReady();
         Sleep.TickEnded();
     }
@@ -439,7 +439,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Durability.ForgetMemoryWhenSynced();
         if (logGeneration != Store.Generation) return;
         if (_log.IsBeingReplaced) _installation.Finish();
-        else if (!Care.Withholds(lastIndex, term, _nodeGeneration)) Node.EntriesAckable(lastIndex, term, _nodeGeneration);
+        else if (!Corruption.Withholds(lastIndex, term, _nodeGeneration)) Node.EntriesAckable(lastIndex, term, _nodeGeneration);
     }
 
     /// <summary>Called at the end of a round, when every replayed entry is in the log.</summary>

@@ -21,7 +21,7 @@ internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored
     internal required StateReplay Replay { get; init; }
 
     /// <summary>The corrupt ranges that recovery skipped; the log is used despite them.</summary>
-    internal IReadOnlyList<LogDamage> PassedOver { get; init; } = [];
+    internal IReadOnlyList<LogCorruption> PassedOver { get; init; } = [];
 
     /// <summary>True if the log is in use although its corruption may hide the current members.</summary>
     internal bool MayLackConfiguration { get; init; }

@@ -12,7 +12,7 @@ namespace RaftLog.Replication.Replicas;
 /// replica with a record but a missing log is treated as corrupt, never as new.
 /// </summary>
 /// <remarks>
-/// A corrupt log with an intact tail stays in use and is repaired (<see cref="DamageCare"/>). A log that cannot be used or repaired is quarantined if
+/// A corrupt log with an intact tail stays in use and is repaired (<see cref="CorruptionRepair"/>). A log that cannot be used or repaired is quarantined if
 /// the other voters form a majority. The replica then restarts with an empty log and the same term and vote, and is suspect until its leader has
 /// refilled it. Without such a majority, the log stays closed and untouched.
 /// A replica that was reassigned away and returns is refilled from an empty log, because the journal kept its term, vote and refilling flag.
@@ -49,7 +49,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         LogOptions options,
         IReplicatedState state,
         bool acksFromMemory,
-        LogDamage? foundDamage = null)
+        LogCorruption? foundDamage = null)
     {
         var key = IsWitness ? id.ForWitness : id;
         var isKnown = environment.Journal.TryGet(key, out var replica);
@@ -75,28 +75,28 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         }
 
         var services = ServicesOf(environment);
-        var recovered = OpenLog(DamageTolerance.None);
+        var recovered = OpenLog(CorruptionTolerance.None);
         if (foundDamage is { } found) recovered.Log.MarkDamaged(found);
-        var passedOver = new List<LogDamage>();
+        var passedOver = new List<LogCorruption>();
         var replay = TryRestoreState(recovered, state, passedOver);
         var isRefilled = false;
-        var damagedLog = new DamagedLog(RaftConfiguration.Create(voters), Reported, new Member(environment.Directory.NodeId, replica.ReplicaUuid));
+        var damagedLog = new CorruptLogPolicy(RaftConfiguration.Create(voters), Reported, new Member(environment.Directory.NodeId, replica.ReplicaUuid));
 
         // No election relies on a refilling replica's log, so its refill can simply restart. A witness has no records, but a full replica may need
         // its vote, so its log is kept if the read error may be transient.
-        var isWaitedFor = !IsWitness || recovered.Log.Damage is { Kind: DamageKind.UnreadableEnd };
+        var isWaitedFor = !IsWitness || recovered.Log.Damage is { Kind: CorruptionKind.UnreadableEnd };
         var beginsAnew = foundDamage is not null || !isWaitedFor || (replica.Flags & ReplicaFlags.Refilling) != 0;
-        if (recovered.Log.Damage is { Kind: not (DamageKind.UnsupportedFormat or DamageKind.ForeignGroup) } refusal && recovered.HasSegments && !beginsAnew)
+        if (recovered.Log.Damage is { Kind: not (CorruptionKind.UnsupportedFormat or CorruptionKind.ForeignGroup) } refusal && recovered.HasSegments && !beginsAnew)
         {
             recovered.Log.Close();
-            recovered = state.MayLackEntries ? damagedLog.Open(OpenLog, refusal) : DamagedLog.AskForMembers(OpenLog, refusal);
+            recovered = state.MayLackEntries ? damagedLog.Open(OpenLog, refusal) : CorruptLogPolicy.AskForMembers(OpenLog, refusal);
             if (recovered.HasGivenUpEnd) Log.EndLost(logger, ReplicaFolders.NameOf(directory), refusal.ToString());
             if (recovered.Log.Damage is null) passedOver.AddRange(recovered.PassedOver);
             replay = TryRestoreState(recovered, state, passedOver);
         }
 
         // A log written by a later release is valid and is left for that release. Other logs are quarantined only once another replica leads.
-        var mayBeFilled = recovered.Log.Damage is { Kind: not DamageKind.UnsupportedFormat } && (beginsAnew || damagedLog.MayBeFilled(recovered));
+        var mayBeFilled = recovered.Log.Damage is { Kind: not CorruptionKind.UnsupportedFormat } && (beginsAnew || damagedLog.MayBeFilled(recovered));
         var awaitsLeader = mayBeFilled && !beginsAnew && recovered.HasSegments;
         if (mayBeFilled && !awaitsLeader)
         {
@@ -116,7 +116,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         }
 
         // The read error may be transient, so fail and allow a retry.
-        if (recovered.Log.Damage is { Kind: DamageKind.UnreadableEnd } unread && !awaitsLeader)
+        if (recovered.Log.Damage is { Kind: CorruptionKind.UnreadableEnd } unread && !awaitsLeader)
         {
             recovered.Log.Close();
             throw new StorageFailedException(unread.Path, unread.Problem);
@@ -138,9 +138,9 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             Failed = Failed,
         };
 
-        RecoveredLog OpenLog(DamageTolerance tolerance)
+        RecoveredLog OpenLog(CorruptionTolerance tolerance)
         {
-            if (tolerance == DamageTolerance.GivesUpEnd)
+            if (tolerance == CorruptionTolerance.GivesUpEnd)
             {
                 // Persist the suspect flag before dropping the checkpoint, which is the only evidence of the lost tail.
                 PutSuspicionOnRecord(key);
@@ -149,7 +149,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
 
             var log = PartitionLog.Open(
                 environment.Directory.Disk, directory, key, options, LastSynced(key, replica), services, hasFailed: Failed is { Failure: not null }, tolerance);
-            if (log.Verdict == RecoveryVerdict.TornTail) Log.TornTail(logger, ReplicaFolders.NameOf(directory), log.BytesCut);
+            if (log.Verdict == RecoveryOutcome.TornTail) Log.TornTail(logger, ReplicaFolders.NameOf(directory), log.BytesCut);
             if (IsGone(log, replica)) log.Log.MarkDamaged(Gone(directory));
             return log;
         }
@@ -219,11 +219,11 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     private static bool IsAheadOfItsVotes(PartitionLog log, in JournaledReplica replica) =>
         (replica.Flags & ReplicaFlags.Suspect) != 0 && log.Damage is null && log.LastTerm > replica.Term;
 
-    private static LogDamage Gone(string directory) => new(
-        DamageKind.Missing, directory, 0, new LogIndex(1), "the log is gone, although this node has written it; restore the folder, or delete the topic");
+    private static LogCorruption Gone(string directory) => new(
+        CorruptionKind.Missing, directory, 0, new LogIndex(1), "the log is gone, although this node has written it; restore the folder, or delete the topic");
 
     /// <summary>Recovery skips checkpointed data, so corruption there first appears during this replay. The log is then marked corrupt.</summary>
-    private static StateReplay TryRestoreState(RecoveredLog recovered, IReplicatedState state, List<LogDamage> passedOver)
+    private static StateReplay TryRestoreState(RecoveredLog recovered, IReplicatedState state, List<LogCorruption> passedOver)
     {
         var replay = new StateReplay(recovered.Log, state);
         try

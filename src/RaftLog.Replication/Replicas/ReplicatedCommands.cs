@@ -61,11 +61,11 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
         else _parked.Enqueue(new ParkedDecision(log.ReplayedIndex, decision));
     }
 
-    private void Answer(ReplicatedCommand decision, CommandOutcome outcome) => replica.Defer(new DecisionAnswer(decision, outcome));
+    private void Answer(ReplicatedCommand decision, CommandOutcome outcome) => replica.Defer(new CommandCompletion(decision, outcome));
 
     private readonly record struct ParkedDecision(LogIndex Index, ReplicatedCommand Decision);
 
-    private sealed class DecisionAnswer(ReplicatedCommand decision, CommandOutcome outcome) : IDeferred
+    private sealed class CommandCompletion(ReplicatedCommand decision, CommandOutcome outcome) : IDeferred
     {
         public void Deliver() => decision.Completed(outcome);
     }

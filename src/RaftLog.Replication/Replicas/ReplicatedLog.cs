@@ -236,7 +236,7 @@ internal sealed class ReplicatedLog
         var last = Array.FindLastIndex(segments, segment => segment.IsRewritten && segment.BaseOffset < compactedEnd);
         var cutsRewritten = last >= 0 && last + 1 < segments.Length && from < segments[last + 1].FirstIndex;
         if (!cutsRewritten && (replacements.IsEmpty ? OffsetAt(from) : replacements[0].BaseOffset) >= compactedEnd) return;
-        throw new LogCorruptException(new LogDamage(DamageKind.Overtaken, _log.Directory, 0, from, "the leader lacks entries that were compacted here"));
+        throw new LogCorruptException(new LogCorruption(CorruptionKind.Overtaken, _log.Directory, 0, from, "the leader lacks entries that were compacted here"));
     }
 
     private Offset OffsetAt(LogIndex index)

@@ -72,7 +72,7 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     internal IReplicationObserver? Observer { get; init; }
 
     /// <summary>Schedules a corrupt replica to be reopened for a refill, on an I/O thread.</summary>
-    internal required Action<RaftReplica, LogDamage> Refill { get; init; }
+    internal required Action<RaftReplica, LogCorruption> Refill { get; init; }
 
     /// <summary>Schedules a replica to be reopened after a disk failure, with backoff.</summary>
     internal required Action<RaftReplica> ReopenLater { get; init; }
@@ -86,7 +86,7 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     internal SnapshotBudget Outgoing { get; } = new(options.OutgoingSnapshotBytesMax);
 
     /// <summary>Tracks broker liveness and quiesced groups.</summary>
-    internal required PeerWatch Watch { get; init; }
+    internal required PeerLivenessMonitor Watch { get; init; }
 
     internal required Cleaner Cleaner { get; init; }
 
@@ -94,12 +94,12 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     internal AwakeReplicas Awake { get; } = new();
 
     /// <summary>The pending leader reports for the controller.</summary>
-    internal ReportBook Reports { get; } = new();
+    internal PendingReports Reports { get; } = new();
 
     internal FollowerLags Lags { get; } = new();
 
     /// <summary>The batches rejected because their partition was not open yet.</summary>
-    internal required UnopenedRefusals Unopened { get; init; }
+    internal required UnopenedPartitionRejections Unopened { get; init; }
 
     /// <summary>True while free disk space is below the minimum, so that produces are rejected before the disk is full.</summary>
     internal bool RefusesWrites

@@ -56,7 +56,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
         while (_jobs.TryPeek(out var job) && !services.Io.TryRun(job))
         {
             _jobs.Dequeue();
-            ((IRefusable)job).Refused();
+            ((IRejectableJob)job).Refused();
         }
     }
 
@@ -81,12 +81,12 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
         replica.Origin.Forget();
     }
 
-    private interface IRefusable
+    private interface IRejectableJob
     {
         void Refused();
     }
 
-    private sealed class WriteChunkJob(SnapshotInstallation installation, RaftReplica owner, SnapshotChunk chunk) : ReplicaOperation, IIoJob, IRefusable
+    private sealed class WriteChunkJob(SnapshotInstallation installation, RaftReplica owner, SnapshotChunk chunk) : ReplicaOperation, IIoJob, IRejectableJob
     {
         private bool _isWritten;
 
@@ -122,7 +122,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
         internal override void Abandon(RaftReplica replica) => chunk.Bytes?.Release();
     }
 
-    private sealed class CompleteJob(SnapshotInstallation installation, RaftReplica owner, SnapshotDescriptor descriptor) : ReplicaOperation, IIoJob, IRefusable
+    private sealed class CompleteJob(SnapshotInstallation installation, RaftReplica owner, SnapshotDescriptor descriptor) : ReplicaOperation, IIoJob, IRejectableJob
     {
         private LogSnapshot? _snapshot;
 

@@ -107,8 +107,8 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
     {
         // When the log has been trimmed meanwhile, that snapshot was deleted with it.
         if (firstIndex != _log.FirstIndex || _node.Configuration.Voters.Count == 1) return;
-        replica.DamageFound(new LogDamage(
-            DamageKind.BadSnapshot, _log.Directory, 0, firstIndex, "the snapshot the log starts from is missing or unreadable"));
+        replica.DamageFound(new LogCorruption(
+            CorruptionKind.BadSnapshot, _log.Directory, 0, firstIndex, "the snapshot the log starts from is missing or unreadable"));
     }
 
     private void Loaded(LogSnapshot? snapshot)

@@ -22,14 +22,14 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
     internal IReadOnlyList<LogIndex> Skipped => [.. _skipped];
 
     /// <summary>Adds the ranges that the state itself shows as skipped. The on-disk record may be lost, and release 0.1.0 wrote none.</summary>
-    internal void NoteUndecided(IEnumerable<LogDamage> ranges) =>
+    internal void NoteUndecided(IEnumerable<LogCorruption> ranges) =>
         _skipped.UnionWith(ranges.Where(range => state.HasLeftOutRecords(range.Offset)).Select(static range => range.Index));
 
     /// <summary>Restores the state when the log is opened.</summary>
     /// <param name="snapshot">The newest readable snapshot.</param>
     /// <param name="corrupt">Receives the corrupt ranges that the state lacks.</param>
     /// <exception cref="LogCorruptException">The state needs a corrupt entry.</exception>
-    internal void RestoreAtOpen(LogSnapshot? snapshot, List<LogDamage> corrupt)
+    internal void RestoreAtOpen(LogSnapshot? snapshot, List<LogCorruption> corrupt)
     {
         if (state.MayLackEntries) _skipped.UnionWith(log.Repairer.States.ReadSkipped().Where(index => index >= log.FirstIndex && index <= log.LastIndex));
         var repaired = _skipped.Where(index => IsIntact(index, corrupt)).ToList();
@@ -48,7 +48,7 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
         Restore(SnapshotBefore(log.LastIndex + 1, newerThan: saved?.LastIndex ?? LogIndex.Zero) ?? saved, corrupt: []);
     }
 
-    private void Restore(LogSnapshot? snapshot, List<LogDamage> corrupt)
+    private void Restore(LogSnapshot? snapshot, List<LogCorruption> corrupt)
     {
         var known = _skipped.Count;
         Replay(snapshot, corrupt, beforeEntry: null);
@@ -56,7 +56,7 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
     }
 
     /// <summary>Replays from the snapshot before a repaired entry, and rewrites every later snapshot. False if that snapshot is lost.</summary>
-    private bool TryRebuildSnapshots(LogIndex repaired, List<LogDamage> corrupt)
+    private bool TryRebuildSnapshots(LogIndex repaired, List<LogCorruption> corrupt)
     {
         var snapshot = SnapshotBefore(repaired, newerThan: LogIndex.Zero);
         if (snapshot is null && log.FirstIndex.Value > 1) return false;
@@ -83,7 +83,7 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
         }
     }
 
-    private void Replay(LogSnapshot? snapshot, List<LogDamage> corrupt, Action<LogIndex>? beforeEntry)
+    private void Replay(LogSnapshot? snapshot, List<LogCorruption> corrupt, Action<LogIndex>? beforeEntry)
     {
         var lastIndex = snapshot?.LastIndex ?? LogIndex.Zero;
         BytesReplayed = 0;
@@ -98,7 +98,7 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
             state.Replay(entry, payload);
         }
 
-        void Skip(LogDamage damage)
+        void Skip(LogCorruption damage)
         {
             beforeEntry?.Invoke(damage.Index);
             corrupt.Add(damage);
@@ -119,7 +119,7 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
         return null;
     }
 
-    private bool IsIntact(LogIndex index, List<LogDamage> corrupt)
+    private bool IsIntact(LogIndex index, List<LogCorruption> corrupt)
     {
         using var lease = new EntryLease();
         try

@@ -16,7 +16,7 @@ namespace RaftLog.Server.AdminApi;
 /// </summary>
 /// <param name="gate">Authenticates and authorizes requests.</param>
 /// <param name="logger">Logs unexpected exceptions.</param>
-internal sealed class ApiEndpoint(ApiGate gate, ILogger logger)
+internal sealed class ApiEndpoint(ApiAccessControl gate, ILogger logger)
 {
     /// <summary>The path of the OpenAPI document.</summary>
     internal const string DocumentPath = "/openapi/v1.json";
@@ -71,10 +71,10 @@ internal sealed class ApiEndpoint(ApiGate gate, ILogger logger)
         if (route.IsTagged)
         {
             context.Response.Headers.CacheControl = "private, no-cache";
-            if (HttpAnswer.IsUnchanged(context, SHA256.HashData(body))) return;
+            if (HttpResponseWriter.IsUnchanged(context, SHA256.HashData(body))) return;
         }
 
-        await HttpAnswer.WriteAsync(context, "application/json; charset=utf-8", body);
+        await HttpResponseWriter.WriteAsync(context, "application/json; charset=utf-8", body);
     }
 
     private static (ApiRoute Route, List<string> Names) Find(HttpContext context)
@@ -102,6 +102,6 @@ internal sealed class ApiEndpoint(ApiGate gate, ILogger logger)
         if (problem.Status == StatusCodes.Status401Unauthorized) context.Response.Headers.WWWAuthenticate = AdminAccess.Challenge;
         if (problem.Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests) context.Response.Headers.RetryAfter = "1";
         var answer = new ProblemAnswer("about:blank", ReasonPhrases.GetReasonPhrase(problem.Status), problem.Status, problem.Message, problem.Code.ProtocolName());
-        return HttpAnswer.WriteAsync(context, "application/problem+json", JsonSerializer.SerializeToUtf8Bytes(answer, ApiJson.Default.ProblemAnswer));
+        return HttpResponseWriter.WriteAsync(context, "application/problem+json", JsonSerializer.SerializeToUtf8Bytes(answer, ApiJson.Default.ProblemAnswer));
     }
 }

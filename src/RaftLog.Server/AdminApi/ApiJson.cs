@@ -35,7 +35,7 @@ namespace RaftLog.Server.AdminApi;
 [JsonSerializable(typeof(Explanation<ReplicaLook>))]
 [JsonSerializable(typeof(Explanation<PositionTrend>))]
 [JsonSerializable(typeof(Explanation<ProduceTime>))]
-[JsonSerializable(typeof(ReportQuestion))]
+[JsonSerializable(typeof(BrokerReportRequest))]
 [JsonSerializable(typeof(BrokerReport))]
 [JsonSerializable(typeof(CorruptionRequest))]
 [JsonSerializable(typeof(CorruptionResponse))]

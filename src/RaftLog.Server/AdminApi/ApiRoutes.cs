@@ -29,7 +29,7 @@ internal static class ApiRoutes
             json.CorruptRangeDiscard, json.DiscardReceipt, CorruptionResource.DiscardAsync),
         ApiRoute.Get("groups", "listGroups", "Consumer groups with their lag", json.PageGroupSummary, GroupResource.ListAsync, GroupResource.Parameters),
         ApiRoute.Get("groups/{group}", "getGroup", "A group's members, positions and lag", json.GroupDetail, GroupResource.GetAsync),
-        ApiRoute.Post("groups/{group}/offsets", "moveOffsets", "Moves a group's offsets, or says what that would do", json.OffsetMove, json.MoveEffect, OffsetMover.MoveAsync),
+        ApiRoute.Post("groups/{group}/offsets", "moveOffsets", "Moves a group's offsets, or says what that would do", json.OffsetMove, json.MoveEffect, OffsetResetter.MoveAsync),
         ApiRoute.Get("raft", "getRaft", "Terms, leaders, and who follows how far behind", json.RaftOverview, RaftResource.GetAsync, RaftResource.Parameters),
         ApiRoute.Get("events", "listEvents", "What happened lately, newest first", json.PageClusterEvent, EventResource.ListAsync, EventResource.Parameters),
         ApiRoute.Get(

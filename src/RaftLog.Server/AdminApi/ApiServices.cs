@@ -12,7 +12,7 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="Corruption">Lists and discards corrupt ranges on a leader.</param>
 /// <param name="Ends">Looks up partition end offsets.</param>
 /// <param name="Bulk">Bounds large requests.</param>
-internal sealed record ApiServices(HandlerServices Handlers, ClientCalls Calls, BrokerReports Reports, CorruptionCalls Corruption, PartitionEnds Ends, BulkLimits Bulk)
+internal sealed record ApiServices(HandlerServices Handlers, ClientCalls Calls, BrokerReports Reports, CorruptionCalls Corruption, HighWatermarkFetcher Ends, BulkLimits Bulk)
 {
     /// <summary>The current metadata image. Read it once per request.</summary>
     internal MetadataImage Image => Handlers.Cluster.Image;

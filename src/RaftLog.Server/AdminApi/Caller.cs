@@ -26,7 +26,7 @@ internal sealed class Caller(ClientIdentity client, HandlerServices services)
 
     /// <summary>Checks access to a resource that is silently omitted from the response if denied.</summary>
     internal bool May(AclOperation operation, AclResource resource, string name) =>
-        services.Authorizer.Allows(_listing ??= As(ApiKey.Metadata), operation, resource, name, OnRefusal.LeaveOut);
+        services.Authorizer.Allows(_listing ??= As(ApiKey.Metadata), operation, resource, name, OnDenial.LeaveOut);
 
     internal bool Sees(string topic) => May(AclOperation.Describe, AclResource.Topic, topic);
 
@@ -47,5 +47,5 @@ internal sealed class Caller(ClientIdentity client, HandlerServices services)
     /// <summary>Records a change or a failed attempt in the audit log.</summary>
     internal void Audit(ApiKey api, string resource, string change, ErrorCode outcome) => services.Audit?.Changed(As(api), resource, change, outcome);
 
-    private RequestContext As(ApiKey api) => new(new Attempt(), client, new RequestHeader { RequestApiKey = api, ClientId = ClientId }, services.Time);
+    private RequestContext As(ApiKey api) => new(new LocalRequest(), client, new RequestHeader { RequestApiKey = api, ClientId = ClientId }, services.Time);
 }

@@ -60,7 +60,7 @@ internal sealed class EmbeddedFiles(bool hasConsole, Func<IEnumerable<(string Pa
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";
         headers.CacheControl = path.StartsWith(Assets, StringComparison.Ordinal) ? "max-age=31536000, immutable" : "no-cache";
-        return HttpAnswer.IsUnchanged(context, file.Hash) ? Task.CompletedTask : HttpAnswer.WriteAsync(context, contentType, file.Bytes);
+        return HttpResponseWriter.IsUnchanged(context, file.Hash) ? Task.CompletedTask : HttpResponseWriter.WriteAsync(context, contentType, file.Bytes);
     }
 
     private static string? ContentTypeOf(string path) => Path.GetExtension(path.AsSpan()) switch

@@ -12,7 +12,7 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="Sort">The sort key, prefixed with <c>-</c> for descending order.</param>
 /// <param name="Limit">The maximum page size.</param>
 /// <param name="After">The last position of the previous page, or null for the first page.</param>
-internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
+internal sealed record Paging(string Sort, int Limit, Paging.SortPosition? After)
 {
     internal const string ByName = "name";
 
@@ -37,7 +37,7 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
         var limit = (int)request.Integer(Size).GetValueOrDefault();
         if (ReadToken(request, sort) is not { } token) return new Paging(sort, limit, null);
         return token.Split(' ', 2) is [var rank, var name] && long.TryParse(rank, CultureInfo.InvariantCulture, out var number)
-            ? new Paging(sort, limit, new Place(number, name))
+            ? new Paging(sort, limit, new SortPosition(number, name))
             : throw ForeignToken();
     }
 
@@ -60,9 +60,9 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
     /// Returns the page's items in order, plus the next item if there is one. Only these are kept in memory, so the input may be a long lazy
     /// sequence.
     /// </summary>
-    internal List<T> Cut<T>(IEnumerable<T> items, Func<T, Place> placeOf)
+    internal List<T> Cut<T>(IEnumerable<T> items, Func<T, SortPosition> placeOf)
     {
-        var lastFirst = new PriorityQueue<T, Place>(Comparer<Place>.Create((a, b) => Compare(b, a)));
+        var lastFirst = new PriorityQueue<T, SortPosition>(Comparer<SortPosition>.Create((a, b) => Compare(b, a)));
         foreach (var item in items)
         {
             var place = placeOf(item);
@@ -77,7 +77,7 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
         return cut;
     }
 
-    internal Page<T> PageOf<T>(IEnumerable<T> items, Func<T, Place> placeOf, int total, IReadOnlyList<Gap> missing)
+    internal Page<T> PageOf<T>(IEnumerable<T> items, Func<T, SortPosition> placeOf, int total, IReadOnlyList<Gap> missing)
     {
         var cut = Cut(items, placeOf);
         if (cut.Count <= Limit) return new Page<T>(cut, total, null, missing);
@@ -85,7 +85,7 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
         return new Page<T>(cut[..Limit], total, WriteToken(Sort, string.Create(CultureInfo.InvariantCulture, $"{last.Rank} {last.Name}")), missing);
     }
 
-    private int Compare(Place a, Place b)
+    private int Compare(SortPosition a, SortPosition b)
     {
         var direction = Sort[0] == '-' ? -1 : 1;
         if (a.Rank != b.Rank) return direction * a.Rank.CompareTo(b.Rank);
@@ -95,5 +95,5 @@ internal sealed record Paging(string Sort, int Limit, Paging.Place? After)
     /// <summary>An item's position in the sort order.</summary>
     /// <param name="Rank">The numeric sort value: -1 if unknown, 0 when sorting by name.</param>
     /// <param name="Name">The item's unique name, which breaks ties.</param>
-    internal sealed record Place(long Rank, string Name);
+    internal sealed record SortPosition(long Rank, string Name);
 }

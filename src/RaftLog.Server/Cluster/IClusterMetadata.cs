@@ -49,7 +49,7 @@ internal interface IClusterMetadata
     /// No controller responded in time, or it rejected the call. Carries the error code for the response. After REQUEST_TIMED_OUT the request may
     /// have taken effect.
     /// </exception>
-    Task<ControllerAnswer> CallControllerAsync(PeerCallKind kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);
+    Task<ControllerResponse> CallControllerAsync(PeerCallKind kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);
 
     /// <summary>
     /// Waits until the local replicas of these topics' new partitions know their leaders, or until the timeout. A client that creates a topic
@@ -71,7 +71,7 @@ internal interface IClusterMetadata
     /// same name share one creation.
     /// </summary>
     /// <param name="names">The topics.</param>
-    /// <param name="askedBy">The requester, for logging (<see cref="TopicNews"/>).</param>
+    /// <param name="askedBy">The requester, for logging (<see cref="TopicChangeLogger"/>).</param>
     /// <param name="created">Optional callback for each topic that this request creates. Invoked even after the wait is cancelled.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(

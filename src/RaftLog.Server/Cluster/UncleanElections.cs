@@ -10,7 +10,7 @@ using RaftLog.Replication;
 
 namespace RaftLog.Server.Cluster;
 
-/// <summary>Describes this broker's replicas of a partition (<see cref="Survivors.Describe"/>). May block.</summary>
+/// <summary>Describes this broker's replicas of a partition (<see cref="UncleanRecovery.Describe"/>). May block.</summary>
 internal delegate IReadOnlyList<ReplicaDescription> ReplicaFinder(RaftGroupId group, TopicPartition name, Term survivedIn);
 
 /// <summary>

@@ -45,7 +45,7 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         try
         {
             var yaml = TextDecoder.DecodeWithStrays(File.ReadAllBytes(fileName));
-            StrayBytes.RefuseOutsideComments(yaml);
+            InvalidUtf8Bytes.RefuseOutsideComments(yaml);
             return Read(fileName, yaml);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SecurityException or ArgumentException)

@@ -34,8 +34,8 @@ public static class BrokerOptionsChecks
                 warnings.Add($"listener '{listener.Name}' on {listener.Address} does not encrypt: whoever is on the way reads everything");
         }
 
-        LoginChecks.AddWarnings(options, warnings);
-        AccessChecks.AddWarnings(options, warnings);
+        AuthenticationChecks.AddWarnings(options, warnings);
+        AuthorizationChecks.AddWarnings(options, warnings);
 
         if (options.Admin.Anonymous)
         {
@@ -80,8 +80,8 @@ public static class BrokerOptionsChecks
         CheckSeeds(options, errors);
         CheckPeerTls(options.Cluster.Listener.Tls, errors);
         ListenerTlsChecks.Add(options, errors);
-        LoginChecks.AddErrors(options, errors);
-        AccessChecks.AddErrors(options, errors);
+        AuthenticationChecks.AddErrors(options, errors);
+        AuthorizationChecks.AddErrors(options, errors);
         if (HasSoundPeers(options, errors)) PeerChecks.AddErrors(options, errors);
         if (options.Network.RequestMemoryMax < options.Network.RequestBytesMax && BothSound("network.requestMemoryMax", "network.requestBytesMax", errors))
         {

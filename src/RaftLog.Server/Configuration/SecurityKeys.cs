@@ -25,7 +25,7 @@ internal static class SecurityKeys
 
     internal static SectionKey<ListenerOptions, ListenerSaslOptions> Sasl() => new("sasl", o => o.Sasl,
         "How clients log in. Only with `security: saslTls` or `saslPlaintext`.",
-        new WordsKey<ListenerSaslOptions, ListenerSaslMechanism>("mechanisms",
+        new EnumListKey<ListenerSaslOptions, ListenerSaslMechanism>("mechanisms",
             new OneOf<ListenerSaslMechanism>(
                 ("PLAIN", ListenerSaslMechanism.Plain), ("SCRAM-SHA-256", ListenerSaslMechanism.ScramSha256), ("SCRAM-SHA-512", ListenerSaslMechanism.ScramSha512),
                 ("OAUTHBEARER", ListenerSaslMechanism.OAuthBearer))

@@ -24,12 +24,12 @@ internal static class TextDecoder
     internal static string Decode(ReadOnlySpan<byte> bytes)
     {
         var text = DecodeWithStrays(bytes);
-        var stray = StrayBytes.IndexIn(text, 0);
-        return stray < 0 ? text : throw StrayBytes.ErrorAt(text, stray);
+        var stray = InvalidUtf8Bytes.IndexIn(text, 0);
+        return stray < 0 ? text : throw InvalidUtf8Bytes.ErrorAt(text, stray);
     }
 
     /// <summary>
-    /// Like <see cref="Decode"/>, but keeps invalid UTF-8 bytes as <see cref="StrayBytes"/>, for files with ignorable parts such as comments.
+    /// Like <see cref="Decode"/>, but keeps invalid UTF-8 bytes as <see cref="InvalidUtf8Bytes"/>, for files with ignorable parts such as comments.
     /// </summary>
     /// <exception cref="UnreadableTextException">The file as a whole cannot be decoded.</exception>
     internal static string DecodeWithStrays(ReadOnlySpan<byte> bytes)
@@ -64,7 +64,7 @@ internal static class TextDecoder
             var status = Utf8.ToUtf16(bytes, chars.AsSpan(length), out var read, out var written, replaceInvalidSequences: false);
             length += written;
             if (status == OperationStatus.Done) return new string(chars, 0, length);
-            chars[length++] = StrayBytes.ToChar(bytes[read]);
+            chars[length++] = InvalidUtf8Bytes.ToChar(bytes[read]);
             bytes = bytes[(read + 1)..];
         }
     }

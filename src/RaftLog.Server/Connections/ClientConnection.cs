@@ -31,7 +31,7 @@ internal sealed class ClientConnection
     private readonly FrameCollector _frames;
     private readonly PipeWriter _output;
     private readonly ResponseQueue _answers;
-    private readonly IBelievedCertificate? _certificate;
+    private readonly IValidatedPeerCertificate? _certificate;
     private long _lastActivityTimestamp;
     private long _frameStartedTimestamp;
     private long _requestsRead;
@@ -50,7 +50,7 @@ internal sealed class ClientConnection
         _frames = new FrameCollector(services.Payloads, services.Options.RequestBytesMax);
         _output = services.Writers.WriterOf(transport);
         _answers = new ResponseQueue(_output, services, this);
-        _certificate = transport.Features.Get<IBelievedCertificate>();
+        _certificate = transport.Features.Get<IValidatedPeerCertificate>();
         Client = client;
         _lastActivityTimestamp = services.Time.GetTimestamp();
     }
@@ -62,7 +62,7 @@ internal sealed class ClientConnection
     internal int InFlight => _answers.InFlight;
 
     /// <summary>Serves the connection until it closes, and returns the close reason.</summary>
-    internal async Task<ConnectionEnd> RunAsync()
+    internal async Task<ConnectionCloseReason> RunAsync()
     {
         // A disconnected client must not hold its connection slot until its throttle time expires.
         using var closed = _transport.ConnectionClosed.UnsafeRegister(static state => ((ClientConnection)state!)._answers.EndMutes(), this);
@@ -71,28 +71,28 @@ internal sealed class ClientConnection
             await ReadAsync();
 
             // Finish the requests already read: the client may only have half-closed the connection.
-            Note(ConnectionEnd.ByClient);
+            Note(ConnectionCloseReason.ByClient);
             _answers.Hurry();
             await _answers.WaitUntilEmptyAsync();
         }
         catch (Exception e) when (e is IOException or ConnectionAbortedException or OperationCanceledException)
         {
-            Note(ConnectionEnd.ByClient);
+            Note(ConnectionCloseReason.ByClient);
         }
 #pragma warning disable CA1031 // Exception boundary: any failure closes only this connection.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Note(ConnectionEnd.OwnFault);
+            Note(ConnectionCloseReason.OwnFault);
             Log.ConnectionFailed(_services.Logger, Client, e);
         }
 
         await CloseAsync();
-        return Reason ?? ConnectionEnd.ByClient;
+        return Reason ?? ConnectionCloseReason.ByClient;
     }
 
     /// <summary>Stops reading. Responses that are ready are still sent.</summary>
-    internal void End(ConnectionEnd reason)
+    internal void End(ConnectionCloseReason reason)
     {
         Note(reason);
         _input.CancelPendingRead();
@@ -110,7 +110,7 @@ internal sealed class ClientConnection
     internal void EndMute() => _answers.EndMute();
 
     /// <summary>Aborts the connection.</summary>
-    internal void Abort(ConnectionEnd reason)
+    internal void Abort(ConnectionCloseReason reason)
     {
         Note(reason);
         _answers.Close();
@@ -120,7 +120,7 @@ internal sealed class ClientConnection
     /// <summary>Lets in-flight requests finish, then closes.</summary>
     internal void Drain()
     {
-        End(ConnectionEnd.Drained);
+        End(ConnectionCloseReason.Drained);
         _answers.Hurry();
     }
 
@@ -129,7 +129,7 @@ internal sealed class ClientConnection
     {
         if (_certificate?.Problem() is not { } problem) return;
         Log.CertificateWithdrawn(_services.Logger, Client, Client.Listener, problem);
-        Abort(ConnectionEnd.LoginFailed);
+        Abort(ConnectionCloseReason.LoginFailed);
     }
 
     /// <summary>Closes the connection if the client has exceeded a timeout. Thread-safe.</summary>
@@ -152,7 +152,7 @@ internal sealed class ClientConnection
         {
             // Nothing is in flight, so close gracefully. Clients report a TCP reset as an error (KP-6).
             Log.ConnectionTimedOut(_services.Logger, Client, "it was idle");
-            End(ConnectionEnd.Idle);
+            End(ConnectionCloseReason.Idle);
         }
     }
 
@@ -166,10 +166,10 @@ internal sealed class ClientConnection
         var allowed = TimeSpan.FromSeconds((double)_services.Options.SendBytesMax / _services.Options.FrameBytesPerSecondMin);
         if (!isMemoryNeeded || !HasPassed(_sendProgress.SeenAt, allowed)) return;
         Log.StalledReaderClosed(_services.Logger, Client);
-        Abort(ConnectionEnd.StalledReader);
+        Abort(ConnectionCloseReason.StalledReader);
     }
 
-    private ConnectionEnd? Reason => Volatile.Read(ref _end) is var end and >= 0 ? (ConnectionEnd)end : null;
+    private ConnectionCloseReason? Reason => Volatile.Read(ref _end) is var end and >= 0 ? (ConnectionCloseReason)end : null;
 
     private bool IsBeforeLogin => Client.Login is { IsLoggedIn: false };
 
@@ -183,19 +183,19 @@ internal sealed class ClientConnection
             var result = await _input.ReadAsync();
             var buffer = result.Buffer;
             var arrived = buffer.Length;
-            var taken = Reason is null ? TakeFrames(ref buffer) : Taken.Refused;
+            var taken = Reason is null ? TakeFrames(ref buffer) : FrameDispatchResult.Refused;
 
             // If the queue is full, leave the remaining bytes unexamined so that the next read returns them without waiting for more data.
-            _input.AdvanceTo(buffer.Start, taken == Taken.UntilFull ? buffer.Start : buffer.End);
-            if (taken == Taken.Refused || (taken == Taken.All && result.IsCompleted)) break;
-            if (taken == Taken.UntilFull) await WaitForRoomAsync();
+            _input.AdvanceTo(buffer.Start, taken == FrameDispatchResult.UntilFull ? buffer.Start : buffer.End);
+            if (taken == FrameDispatchResult.Refused || (taken == FrameDispatchResult.All && result.IsCompleted)) break;
+            if (taken == FrameDispatchResult.UntilFull) await WaitForRoomAsync();
             else await PrepareAsync();
             await turn.WorkedOnAsync(arrived - buffer.Length);
         }
     }
 
     /// <summary>Dispatches the complete frames in the buffer until the response queue is full.</summary>
-    private Taken TakeFrames(ref ReadOnlySequence<byte> buffer)
+    private FrameDispatchResult TakeFrames(ref ReadOnlySequence<byte> buffer)
     {
         var isHeld = _answers.TryHold();
         try
@@ -207,26 +207,26 @@ internal sealed class ClientConnection
                 var status = _frames.TryRead(ref buffer, out var frame, out var contentBytes);
                 if (status != FrameStatus.Done && ForeignStart(buffer) is { } foreign)
                 {
-                    Refuse(Refusal.Foreign(foreign, Client));
-                    return Taken.Refused;
+                    Refuse(ProtocolViolation.Foreign(foreign, Client));
+                    return FrameDispatchResult.Refused;
                 }
 
                 if (status == FrameStatus.InvalidLength)
                 {
-                    Refuse(Refusal.Length(contentBytes, RequestBytesMax, IsBeforeLogin));
-                    return Taken.Refused;
+                    Refuse(ProtocolViolation.Length(contentBytes, RequestBytesMax, IsBeforeLogin));
+                    return FrameDispatchResult.Refused;
                 }
 
                 if (status == FrameStatus.NeedMoreData)
                 {
                     if (contentBytes >= 0 || !buffer.IsEmpty) NoteIncomplete(contentBytes);
-                    return Taken.All;
+                    return FrameDispatchResult.All;
                 }
 
-                if (!TakeFrame(frame)) return Taken.Refused;
+                if (!TakeFrame(frame)) return FrameDispatchResult.Refused;
             }
 
-            return Taken.UntilFull;
+            return FrameDispatchResult.UntilFull;
         }
         finally
         {
@@ -245,7 +245,7 @@ internal sealed class ClientConnection
         using var frame = received;
         if (IsBeforeLogin && Interlocked.Read(ref _requestsRead) >= _services.Options.LoginRequestsMax)
         {
-            Refuse(Refusal.TooManyBeforeLogin(_services.Options.LoginRequestsMax));
+            Refuse(ProtocolViolation.TooManyBeforeLogin(_services.Options.LoginRequestsMax));
             return false;
         }
 
@@ -324,21 +324,21 @@ internal sealed class ClientConnection
         return ForeignProtocol.Recognise(start);
     }
 
-    private void Refuse(Refusal problem)
+    private void Refuse(ProtocolViolation problem)
     {
-        Note(ConnectionEnd.Protocol);
+        Note(ConnectionCloseReason.Protocol);
         Log.ProtocolViolated(_services.Logger, Client, Client.Listener, problem);
     }
 
     private void TimeOut(string what)
     {
         Log.ConnectionTimedOut(_services.Logger, Client, what);
-        Abort(ConnectionEnd.Idle);
+        Abort(ConnectionCloseReason.Idle);
     }
 
     private bool HasPassed(long since, TimeSpan allowed) => _services.Time.GetElapsedTime(since) > allowed;
 
-    private void Note(ConnectionEnd reason) => Interlocked.CompareExchange(ref _end, (int)reason, -1);
+    private void Note(ConnectionCloseReason reason) => Interlocked.CompareExchange(ref _end, (int)reason, -1);
 
     private async Task CloseAsync()
     {
@@ -350,7 +350,7 @@ internal sealed class ClientConnection
         await _output.CompleteAsync();
     }
 
-    private enum Taken : byte
+    private enum FrameDispatchResult : byte
     {
         /// <summary>All complete frames were dispatched.</summary>
         All,

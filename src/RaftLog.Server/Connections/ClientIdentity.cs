@@ -10,7 +10,7 @@ namespace RaftLog.Server.Connections;
 /// <summary>Identifies a connection's client for handlers and log messages.</summary>
 /// <param name="listener">The listener that accepted the connection. It determines the advertised broker addresses (KP-13).</param>
 /// <param name="address">The remote address.</param>
-internal sealed class ClientIdentity(string listener, IPEndPoint address) : INamesRepeats
+internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRepeatKeySource
 {
     /// <summary>The principal of a connection that did not authenticate, in Kafka's form.</summary>
     internal const string Anonymous = "User:ANONYMOUS";
@@ -31,13 +31,13 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : INam
     internal string Principal { get; set; } = Anonymous;
 
     /// <summary>The SASL state, or null on a listener without SASL.</summary>
-    internal Login? Login { get; set; }
+    internal SaslAuthenticator? Login { get; set; }
 
     /// <summary>Cached authorization results; null until the first check.</summary>
-    internal KnownAnswers? KnownAnswers { get; set; }
+    internal AuthorizationCache? AuthorizationCache { get; set; }
 
     /// <summary>Recently logged authorization denials; null until the first denial.</summary>
-    internal ToldRefusals? ToldRefusals { get; set; }
+    internal DenialLogLimiter? DenialLog { get; set; }
 
     /// <summary>The time at which stale metadata first left this connection without a leader; null if that never happened.</summary>
     internal long? FirstStaleResponse { get; set; }

@@ -79,7 +79,7 @@ internal sealed class ConnectionRegistry : IDisposable
         {
             var rest = Snapshot();
             Log.DrainCutOff(_logger, rest.Length);
-            foreach (var connection in rest) connection.Abort(ConnectionEnd.Drained);
+            foreach (var connection in rest) connection.Abort(ConnectionCloseReason.Drained);
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class ConnectionRegistry : IDisposable
     /// <summary>Aborts all connections, simulating a network failure.</summary>
     internal void Abort()
     {
-        foreach (var connection in Snapshot()) connection.Abort(ConnectionEnd.ByClient);
+        foreach (var connection in Snapshot()) connection.Abort(ConnectionCloseReason.ByClient);
     }
 
     /// <inheritdoc/>

@@ -9,7 +9,7 @@ internal interface IClientTls
     /// <summary>Returns the handshake options for a new connection.</summary>
     /// <param name="refuse">Receives the reason if the client is rejected for lacking a trusted certificate.</param>
     /// <param name="believe">Receives the accepted client certificate, which is then rechecked every second while the connection is open.</param>
-    SslServerAuthenticationOptions ForAccepting(Action<Refusal> refuse, Action<IBelievedCertificate> believe);
+    SslServerAuthenticationOptions ForAccepting(Action<ProtocolViolation> refuse, Action<IValidatedPeerCertificate> believe);
 
     /// <summary>Returns the client's principal in Kafka's format.</summary>
     /// <param name="certificate">The client certificate validated by <see cref="ForAccepting"/>, or null if there is none.</param>

@@ -12,7 +12,7 @@ internal interface IRequestMetrics
     void ConnectionRefused(string listener, string limit);
 
     /// <summary>An accepted connection closed.</summary>
-    void ConnectionClosed(string listener, ConnectionEnd end);
+    void ConnectionClosed(string listener, ConnectionCloseReason end);
 
     /// <summary>A connection reported its client library (KIP-511).</summary>
     void SoftwareSeen(string name, string version);

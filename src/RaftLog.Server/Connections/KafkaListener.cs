@@ -14,7 +14,7 @@ namespace RaftLog.Server.Connections;
 /// <param name="services">The services shared by all connections.</param>
 /// <param name="tls">The TLS settings; null for a listener without TLS.</param>
 /// <param name="logins">The SASL settings; null for a listener without SASL.</param>
-internal sealed class KafkaListener(string name, ConnectionServices services, IClientTls? tls = null, LoginRules? logins = null) : ConnectionHandler
+internal sealed class KafkaListener(string name, ConnectionServices services, IClientTls? tls = null, SaslListenerSettings? logins = null) : ConnectionHandler
 {
     private static readonly IPEndPoint Unknown = new(IPAddress.None, 0);
 
@@ -30,13 +30,13 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
 
         services.Metrics.ConnectionOpened(name);
         Log.ConnectionOpened(services.Logger, address, name);
-        var end = ConnectionEnd.OwnFault;
+        var end = ConnectionCloseReason.OwnFault;
         LinkedListNode<ConnectionContext>? pending = null;
         try
         {
             if (services.Quotas.AreSet && !await AdmitAsync(connection, address))
             {
-                end = ConnectionEnd.ByClient;
+                end = ConnectionCloseReason.ByClient;
                 return;
             }
 
@@ -89,9 +89,9 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         _ => ListenerSecurity.SaslTls,
     };
 
-    private async Task<ConnectionEnd> SecureAsync(ConnectionContext connection, ClientIdentity client, IClientTls shown, LinkedListNode<ConnectionContext>? pending)
+    private async Task<ConnectionCloseReason> SecureAsync(ConnectionContext connection, ClientIdentity client, IClientTls shown, LinkedListNode<ConnectionContext>? pending)
     {
-        var (secured, end) = await new TlsEntrance(shown, services).EnterAsync(connection, client);
+        var (secured, end) = await new TlsHandshaker(shown, services).EnterAsync(connection, client);
         if (secured is null) return end;
         await using (secured)
         {
@@ -102,7 +102,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         }
     }
 
-    private async Task<ConnectionEnd> ServeAsync(ConnectionContext transport, ClientIdentity client, LinkedListNode<ConnectionContext>? pending)
+    private async Task<ConnectionCloseReason> ServeAsync(ConnectionContext transport, ClientIdentity client, LinkedListNode<ConnectionContext>? pending)
     {
         if (logins is null)
         {
@@ -111,11 +111,11 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         else
         {
             var shared = services.Logins ?? throw new InvalidOperationException("Nobody could log in.");
-            client.Login = new Login(shared, logins, client, transport.ConnectionClosed) { Succeeded = () => services.Unauthenticated.Remove(pending) };
+            client.Login = new SaslAuthenticator(shared, logins, client, transport.ConnectionClosed) { Succeeded = () => services.Unauthenticated.Remove(pending) };
         }
 
         var connection = new ClientConnection(transport, client, services);
-        if (!services.Connections.TryAdd(connection)) return ConnectionEnd.Drained;
+        if (!services.Connections.TryAdd(connection)) return ConnectionCloseReason.Drained;
         try
         {
             // Kestrel requests the close when the server stops.

@@ -11,7 +11,7 @@ internal static partial class Log
     internal static partial void ConnectionOpened(ILogger logger, IPEndPoint address, string listener);
 
     [LoggerMessage(5001, LogLevel.Debug, "{Address} disconnected: {End}.")]
-    internal static partial void ConnectionClosed(ILogger logger, IPEndPoint address, ConnectionEnd end);
+    internal static partial void ConnectionClosed(ILogger logger, IPEndPoint address, ConnectionCloseReason end);
 
     [LoggerMessage(5002, LogLevel.Warning, "Refused a connection from {Address} on listener {Listener}: as many are open as network.{Limit} allows, which is {Allowed}.")]
     internal static partial void ConnectionRefused(ILogger logger, IPEndPoint address, string listener, string limit, int allowed);
@@ -20,13 +20,13 @@ internal static partial class Log
     internal static partial void OldestUnauthenticatedClosed(ILogger logger, EndPoint? address, int allowed);
 
     [LoggerMessage(5004, LogLevel.Warning, "Closed {Client} on listener {Listener}: it sent {Problem}.")]
-    internal static partial void ProtocolViolated(ILogger logger, ClientIdentity client, string listener, Refusal problem);
+    internal static partial void ProtocolViolated(ILogger logger, ClientIdentity client, string listener, ProtocolViolation problem);
 
     [LoggerMessage(5010, LogLevel.Warning, "{Client} wants to authenticate with SASL on listener {Listener}, which asks nobody who they are: set the client's security.protocol to {Protocol}.")]
     internal static partial void SaslRefused(ILogger logger, ClientIdentity client, string listener, string protocol);
 
     [LoggerMessage(5011, LogLevel.Warning, "Closed {Client} on listener {Listener}: its TLS handshake failed. {Problem}")]
-    internal static partial void HandshakeFailed(ILogger logger, ClientIdentity client, string listener, Refusal problem);
+    internal static partial void HandshakeFailed(ILogger logger, ClientIdentity client, string listener, ProtocolViolation problem);
 
     [LoggerMessage(5014, LogLevel.Warning, "Closed {Client} on listener {Listener}: its certificate is withdrawn. {Problem}")]
     internal static partial void CertificateWithdrawn(ILogger logger, ClientIdentity client, string listener, string problem);

@@ -42,7 +42,7 @@ internal sealed class ResponseQueue : IResponseQueue
     private bool _isWriting;
     private bool _isFlushPending;
     private bool _isFlushLarge;
-    private ConnectionEnd? _endAfterFlush;
+    private ConnectionCloseReason? _endAfterFlush;
     private bool _isClosed;
 
     internal ResponseQueue(PipeWriter output, ConnectionServices services, ClientConnection connection)
@@ -152,7 +152,7 @@ internal sealed class ResponseQueue : IResponseQueue
     private async Task DropAsync(RequestContext request, Task reset)
     {
         await reset;
-        _connection.Abort(ConnectionEnd.ByClient);
+        _connection.Abort(ConnectionCloseReason.ByClient);
         MarkReady(request);
     }
 
@@ -271,7 +271,7 @@ internal sealed class ResponseQueue : IResponseQueue
 #pragma warning restore CA1031
         {
             if (!_isClosed) Log.AnswerFailed(_services.Logger, _connection.Client, e);
-            _connection.Abort(ConnectionEnd.OwnFault);
+            _connection.Abort(ConnectionCloseReason.OwnFault);
             Discard();
         }
     }
@@ -311,7 +311,7 @@ internal sealed class ResponseQueue : IResponseQueue
             if (_isClosed || _endAfterFlush is not null) return false;
             if (request.ClosesConnection)
             {
-                _endAfterFlush = request.EndsWith ?? ConnectionEnd.RequestFailed;
+                _endAfterFlush = request.EndsWith ?? ConnectionCloseReason.RequestFailed;
                 return true;
             }
 
@@ -392,7 +392,7 @@ internal sealed class ResponseQueue : IResponseQueue
         catch (Exception)
 #pragma warning restore CA1031
         {
-            _connection.Abort(ConnectionEnd.ByClient);
+            _connection.Abort(ConnectionCloseReason.ByClient);
         }
 
         Write();
@@ -400,7 +400,7 @@ internal sealed class ResponseQueue : IResponseQueue
 
     private void AfterFlush(in FlushResult result)
     {
-        if (result.IsCompleted || result.IsCanceled) _connection.Abort(ConnectionEnd.ByClient);
+        if (result.IsCompleted || result.IsCanceled) _connection.Abort(ConnectionCloseReason.ByClient);
         else if (_endAfterFlush is { } end) _connection.End(end);
     }
 

@@ -8,8 +8,8 @@ namespace RaftLog.Server.ConsumerGroups;
 internal abstract class GroupCall : ShardCall
 {
     /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
-    internal abstract GroupDecision Decide(GroupMachine machine, in Moment now);
+    internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
 
     /// <inheritdoc/>
-    internal sealed override void Serve(HostedMachine machine, in Moment now) => ((HostedGroups)machine).Serve(this, now);
+    internal sealed override void Serve(HostedMachine machine, in DecisionTime now) => ((HostedGroups)machine).Serve(this, now);
 }

@@ -53,10 +53,10 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     }
 
     /// <inheritdoc/>
-    internal override void BeginLeading(in Moment now) => _machine.BeginLeading(now);
+    internal override void BeginLeading(in DecisionTime now) => _machine.BeginLeading(now);
 
     /// <inheritdoc/>
-    internal override void FireNextTimer(in Moment now) => Apply(_machine.DecideNextTimer(now), now);
+    internal override void FireNextTimer(in DecisionTime now) => Apply(_machine.DecideNextTimer(now), now);
 
     /// <inheritdoc/>
     internal override void End(ErrorCode error)
@@ -66,7 +66,7 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     }
 
     /// <summary>Serves a request.</summary>
-    internal void Serve(GroupCall call, in Moment now) => Apply(call.Decide(_machine, now), now);
+    internal void Serve(GroupCall call, in DecisionTime now) => Apply(call.Decide(_machine, now), now);
 
     /// <summary>Serves an offset commit whose transaction has been verified.</summary>
     internal void Serve(TransactionalCommit commit)
@@ -78,7 +78,7 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     /// <summary>Deletes the offsets of deleted topics.</summary>
     internal void ForgetTopics(IReadOnlyDictionary<Guid, string> deleted) => Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
 
-    private void Apply(GroupDecision decision, in Moment now, TransactionalCommit? writer = null)
+    private void Apply(GroupDecision decision, in DecisionTime now, TransactionalCommit? writer = null)
     {
         foreach (var record in decision.Records)
         {

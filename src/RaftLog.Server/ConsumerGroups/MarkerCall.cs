@@ -21,7 +21,7 @@ internal sealed class MarkerCall(Partition partition, TransactionMarker marker, 
     internal bool MayEnd(short producerEpoch) => kind != MarkerKind.RaisesEpoch || marker.ProducerEpoch > producerEpoch;
 
     /// <inheritdoc/>
-    internal override void Serve(HostedMachine machine, in Moment now) => ((HostedGroups)machine).Transactions.Mark(this);
+    internal override void Serve(HostedMachine machine, in DecisionTime now) => ((HostedGroups)machine).Transactions.Mark(this);
 
     /// <inheritdoc/>
     internal override void Answer(object response) => _outcome.TrySetResult((ProduceOutcome)response);

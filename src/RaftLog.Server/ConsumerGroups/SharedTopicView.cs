@@ -9,7 +9,7 @@ namespace RaftLog.Server.ConsumerGroups;
 /// </summary>
 internal sealed class SharedTopicView
 {
-    private volatile Seen _seen = new(MetadataImage.Empty, TopicView.Empty);
+    private volatile CachedView _seen = new(MetadataImage.Empty, TopicView.Empty);
 
     /// <summary>The view of an image.</summary>
     internal TopicView Of(MetadataImage image)
@@ -19,9 +19,9 @@ internal sealed class SharedTopicView
 
         // A race is harmless: both threads build equal views, and a group that sees both only rechecks its topics.
         var view = seen.View.Next(image);
-        _seen = new Seen(image, view);
+        _seen = new CachedView(image, view);
         return view;
     }
 
-    private sealed record Seen(MetadataImage Image, TopicView View);
+    private sealed record CachedView(MetadataImage Image, TopicView View);
 }

@@ -27,8 +27,8 @@ internal abstract class TransactionalCommit(string transactionalId, long produce
     internal abstract Task<ErrorCode> VerifyAsync(TopicPartition partition);
 
     /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
-    internal abstract GroupDecision Decide(GroupMachine machine, in Moment now);
+    internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
 
     /// <inheritdoc/>
-    internal sealed override void Serve(HostedMachine machine, in Moment now) => ((HostedGroups)machine).Transactions.Commit(this);
+    internal sealed override void Serve(HostedMachine machine, in DecisionTime now) => ((HostedGroups)machine).Transactions.Commit(this);
 }

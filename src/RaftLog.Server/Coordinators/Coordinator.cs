@@ -22,7 +22,7 @@ internal class Coordinator : IDisposable
     private static readonly TimeSpan FirstSweep = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The maximum time FindCoordinator waits for shards to load, to avoid directing a client to a coordinator that is not ready.</summary>
-    private static readonly TimeSpan LoadPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(1);
 
     private readonly CoordinatorServices _services;
     private readonly CoordinatorKind _kind;
@@ -117,7 +117,7 @@ internal class Coordinator : IDisposable
         if (loads.Count == 0) return;
         try
         {
-            await Task.WhenAll(loads).WaitAsync(LoadPatience, _services.Time);
+            await Task.WhenAll(loads).WaitAsync(LoadTimeout, _services.Time);
         }
         catch (TimeoutException)
         {

@@ -40,7 +40,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private readonly ShardMailbox _mailbox = new();
     private readonly TimerWake _wake;
     private readonly InFlightBatches _inFlight = new();
-    private readonly UnconfirmedAnswers _unconfirmed;
+    private readonly UnconfirmedResponses _unconfirmed;
     private volatile ShardState _state;
     private AppendBatch? _open;
     private HostedMachine? _machine;
@@ -58,7 +58,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     {
         (_services, _kind, _partition) = (services, kind, partition);
         _wake = new TimerWake(this);
-        _unconfirmed = new UnconfirmedAnswers(this, partition);
+        _unconfirmed = new UnconfirmedResponses(this, partition);
     }
 
     /// <summary>The shard's state. Thread-safe.</summary>
@@ -176,8 +176,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     internal void Answer(ShardCall call, object response)
     {
         // The open batch is submitted after this decision, so its commit satisfies both conditions.
-        if (_open is { } open) open.Await(new TicketAnswer(call, response));
-        else _unconfirmed.Add(new TicketAnswer(call, response), _inFlight.Newest);
+        if (_open is { } open) open.Await(new CoordinatorResponse(call, response));
+        else _unconfirmed.Add(new CoordinatorResponse(call, response), _inFlight.Newest);
     }
 
     /// <summary>
@@ -246,7 +246,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     }
 
     /// <summary>Handles the result of a quorum check that this broker still leads in the loaded term.</summary>
-    internal void Confirmed(UnconfirmedAnswers.Round round)
+    internal void Confirmed(UnconfirmedResponses.Round round)
     {
         if (!_unconfirmed.TryTake(round)) return;
 
@@ -275,7 +275,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         if (IsTimerDue(now)) Post(new MoreTimers());
     }
 
-    private bool IsTimerDue(in Moment now) => State == ShardState.Active && _machine!.NextTimerMs <= now.UptimeMs; // non-null while active
+    private bool IsTimerDue(in DecisionTime now) => State == ShardState.Active && _machine!.NextTimerMs <= now.UptimeMs; // non-null while active
 
     private static bool IsServable(in PartitionStatus status) =>
         status.IsLeader && status.CanServe && status.Health is not (PartitionHealth.Failed or PartitionHealth.Damaged or PartitionHealth.Closed);
@@ -286,7 +286,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         _ => ErrorCode.NotCoordinator,
     };
 
-    private static void Deliver(IReadOnlyList<TicketAnswer> answers)
+    private static void Deliver(IReadOnlyList<CoordinatorResponse> answers)
     {
         foreach (var answer in answers) ((ShardCall)answer.Ticket).Answer(answer.Response);
     }
@@ -550,11 +550,11 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         /// <summary>Marks the entry as fired. Drain loop only.</summary>
         internal void Rang() => _isArmed = false;
 
-        protected override void Expired() => shard.Post(new Ring());
+        protected override void Expired() => shard.Post(new TimerFired());
     }
 
     /// <summary>Posted when the deadline wheel entry fires.</summary>
-    private sealed class Ring : ShardOperation
+    private sealed class TimerFired : ShardOperation
     {
         internal override void Execute(CoordinatorShard shard)
         {

@@ -41,10 +41,10 @@ internal abstract class HostedMachine
     internal abstract void Follow(MetadataImage image);
 
     /// <summary>Activates the state machine after loading. It may append records from this point.</summary>
-    internal abstract void BeginLeading(in Moment now);
+    internal abstract void BeginLeading(in DecisionTime now);
 
     /// <summary>Fires the next due timer.</summary>
-    internal abstract void FireNextTimer(in Moment now);
+    internal abstract void FireNextTimer(in DecisionTime now);
 
     /// <summary>Unloads the state machine: fails its pending calls with <paramref name="error"/>, and stops its background work.</summary>
     internal abstract void End(ErrorCode error);

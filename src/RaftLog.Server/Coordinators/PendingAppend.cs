@@ -6,7 +6,7 @@ namespace RaftLog.Server.Coordinators;
 /// <summary>A shard's in-flight batch, with the responses and callbacks that wait for its commit.</summary>
 internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, IProduceObserver
 {
-    private readonly List<TicketAnswer> _answers = [];
+    private readonly List<CoordinatorResponse> _answers = [];
 
     /// <summary>The batch size in bytes.</summary>
     internal abstract int Bytes { get; }
@@ -27,9 +27,9 @@ internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, 
     internal Action? Committed { get; set; }
 
     /// <summary>The responses that wait for the commit.</summary>
-    internal IReadOnlyList<TicketAnswer> Answers => _answers;
+    internal IReadOnlyList<CoordinatorResponse> Answers => _answers;
 
-    internal void Await(in TicketAnswer answer) => _answers.Add(answer);
+    internal void Await(in CoordinatorResponse answer) => _answers.Add(answer);
 
     /// <inheritdoc/>
     public void Produced(int slot, in ProduceOutcome outcome)

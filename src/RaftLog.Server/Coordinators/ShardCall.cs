@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Coordinators;
 
 /// <summary>A request to a coordinator, with its response callback.</summary>
-internal abstract class ShardCall : ShardOperation, ITicket
+internal abstract class ShardCall : ShardOperation, IRequestHandle
 {
     /// <summary>True for cheap, frequent requests, which are exempt from rejection when the coordinator is overloaded.</summary>
     internal virtual bool AppendsNothing => false;
@@ -12,7 +12,7 @@ internal abstract class ShardCall : ShardOperation, ITicket
     /// <summary>
     /// Passes the request to the state machine, whose type matches the coordinator the call was posted to. Runs in the shard's drain loop.
     /// </summary>
-    internal abstract void Serve(HostedMachine machine, in Moment now);
+    internal abstract void Serve(HostedMachine machine, in DecisionTime now);
 
     /// <summary>Delivers the committed response. Called at most once, on any thread; must not block.</summary>
     internal abstract void Answer(object response);

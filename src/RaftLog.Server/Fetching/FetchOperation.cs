@@ -43,7 +43,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private readonly RequestContext _context;
     private readonly FetchPlan _plan;
     private readonly FetchSessionCache _sessions;
-    private readonly ImmutableSortedSet<AccessRule> _rules;
+    private readonly ImmutableSortedSet<StandardAcl> _rules;
     private readonly TimeSpan _patience;
     private readonly int _bytesMin;
     private readonly int _bytesMax;
@@ -64,7 +64,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         RequestContext context,
         FetchRequest request,
         FetchPlan plan,
-        ImmutableSortedSet<AccessRule> rules)
+        ImmutableSortedSet<StandardAcl> rules)
     {
         _rules = rules;
         _services = services;
@@ -251,7 +251,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private void Answer()
     {
         if (!ReferenceEquals(_rules, _services.Cluster.Image.AccessRules)) AuthorizeAgain();
-        var answer = new FetchAnswer(_services, _context.Client.Listener, _context.Version, _onlyStable);
+        var answer = new FetchResponseBuilder(_services, _context.Client.Listener, _context.Version, _onlyStable);
         long bytes = 0, retainedBytes = 0;
         if (_services.Taps.AreOpen) Tap();
         foreach (var target in _plan.Targets)

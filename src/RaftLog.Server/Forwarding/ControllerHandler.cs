@@ -67,7 +67,7 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
     /// <returns>False when this broker turns out not to be the controller any more.</returns>
     private async Task<bool> TryHereAsync(RequestContext context, RequestHeader header, IWireMessage request)
     {
-        var attempt = await Attempt.RunAsync(handler, context.Client, header, request, services.Time);
+        var attempt = await LocalRequest.RunAsync(handler, context.Client, header, request, services.Time);
         if (attempt.FirstError == ErrorCode.NotController) return false;
         context.Note(attempt.FirstError);
         if (attempt.Response is { } response) Respond(context, response);
@@ -78,15 +78,15 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
     private async Task ForwardAsync(RequestContext context, RequestHeader header, IWireMessage request, bool isRepeated)
     {
         var (before, started) = (services.Cluster.Image, services.Time.GetTimestamp());
-        using var patience = new CancellationTokenSource(Patience.Of(request) + TravelMax, services.Time);
+        using var patience = new CancellationTokenSource(ControllerTimeouts.Of(request) + TravelMax, services.Time);
         var call = ForwardedRequest.Write(context.Client, header, request);
         var answer = await services.Cluster.CallControllerAsync(PeerCallKind.ForwardRequest, call, patience.Token);
         var (firstError, response) = ForwardedRequest.ReadAnswer(answer.Bytes, context.Api, context.Version);
-        await services.Cluster.LedAsync(before, GrownBy(response), Patience.LeftForLeaders(Patience.Of(request), services.Time.GetElapsedTime(started)));
+        await services.Cluster.LedAsync(before, GrownBy(response), ControllerTimeouts.LeftForLeaders(ControllerTimeouts.Of(request), services.Time.GetElapsedTime(started)));
         if (isRepeated || answer.IsRepeated)
         {
-            if (RepeatedRequest.Settle(request, response, services.Quorum.Status.Configuration)) firstError = ErrorCode.None;
-            else if (RepeatedRequest.Doubt(response)) firstError = ErrorCode.RequestTimedOut;
+            if (RetriedRequestErrors.Settle(request, response, services.Quorum.Status.Configuration)) firstError = ErrorCode.None;
+            else if (RetriedRequestErrors.Doubt(response)) firstError = ErrorCode.RequestTimedOut;
         }
 
         context.Note(firstError);

@@ -19,7 +19,7 @@ internal sealed class ForwardedRequests(ApiTable apis, TimeProvider time)
         var (client, header, body) = ForwardedRequest.Read(request);
         if (!apis.TryGet(header.RequestApiKey, out var api) || api.Handler is not ControllerHandler { Handler: var handler })
             throw new NotSupportedException($"Broker {from.Node} forwarded a {header.RequestApiKey} request, which any broker answers itself.");
-        var attempt = await Attempt.RunAsync(handler, client, header, body, time).WaitAsync(cancellationToken);
+        var attempt = await LocalRequest.RunAsync(handler, client, header, body, time).WaitAsync(cancellationToken);
         if (attempt.FirstError == ErrorCode.NotController) throw new MetadataUnavailableException(ErrorCode.NotController);
         return attempt.Response is { } response
             ? ForwardedRequest.WriteAnswer(attempt, response)

@@ -16,15 +16,15 @@ internal abstract class AdminHandler<TRequest, TResponse>(HandlerServices servic
     protected HandlerServices Services => services;
 
     /// <summary>Authorizes an operation on the cluster.</summary>
-    protected bool AllowsCluster(RequestContext context, AclOperation operation, OnRefusal onRefusal = OnRefusal.Fail) =>
+    protected bool AllowsCluster(RequestContext context, AclOperation operation, OnDenial onRefusal = OnDenial.Fail) =>
         services.Authorizer.Allows(context, operation, AclResource.Cluster, IAuthorizer.ClusterName, onRefusal);
 
     /// <summary>Authorizes an operation on a topic.</summary>
-    protected bool AllowsTopic(RequestContext context, AclOperation operation, string topic, OnRefusal onRefusal = OnRefusal.Fail) =>
+    protected bool AllowsTopic(RequestContext context, AclOperation operation, string topic, OnDenial onRefusal = OnDenial.Fail) =>
         services.Authorizer.Allows(context, operation, AclResource.Topic, topic, onRefusal);
 
     /// <summary>Logs topic changes.</summary>
-    protected TopicNews News { get; } = new(services.Logger, services.Cluster.Configs);
+    protected TopicChangeLogger News { get; } = new(services.Logger, services.Cluster.Configs);
 
     /// <summary>Runs a controller decision and waits for its commit, up to the client's timeout.</summary>
     /// <param name="decide">The decision.</param>
@@ -33,7 +33,7 @@ internal abstract class AdminHandler<TRequest, TResponse>(HandlerServices servic
     /// <exception cref="TimeoutException">The timeout expired; the decision may still commit.</exception>
     protected Task<TResult> DecideAsync<TResult>(
         Func<MetadataMachine, Decision<TResult>> decide, int timeoutMs, Action<MetadataImage, MetadataImage, TResult>? committed = null) =>
-        CommitAsync(decide, committed).WaitAsync(Patience.Of(timeoutMs), services.Time);
+        CommitAsync(decide, committed).WaitAsync(ControllerTimeouts.Of(timeoutMs), services.Time);
 
     /// <summary>
     /// Like <see cref="DecideAsync"/>, but also waits, within the client's timeout, for the topics' new partitions to elect leaders.
@@ -46,7 +46,7 @@ internal abstract class AdminHandler<TRequest, TResponse>(HandlerServices servic
     {
         var (before, started) = (services.Cluster.Image, services.Time.GetTimestamp());
         var result = await DecideAsync(decide, timeoutMs, committed);
-        await services.Cluster.LedAsync(before, topics, Patience.LeftForLeaders(Patience.Of(timeoutMs), services.Time.GetElapsedTime(started)));
+        await services.Cluster.LedAsync(before, topics, ControllerTimeouts.LeftForLeaders(ControllerTimeouts.Of(timeoutMs), services.Time.GetElapsedTime(started)));
         return result;
     }
 

@@ -39,10 +39,10 @@ internal sealed class InitProducerIdHandler(HandlerServices services)
         return new InitProducerIdResponse { ErrorCode = error, ProducerId = NoProducerId, ProducerEpoch = NoProducerEpoch };
     }
 
-    private async Task<TransactionAnswer> NewProducerAsync()
+    private async Task<TransactionResponse> NewProducerAsync()
     {
         var (producerId, error) = await Producers.NextIdAsync(services.Cluster);
-        return new TransactionAnswer(error, new ProducerIdentity(producerId, 0));
+        return new TransactionResponse(error, new ProducerIdentity(producerId, 0));
     }
 
     private ErrorCode Check(RequestContext context, InitProducerIdRequest request)
@@ -56,6 +56,6 @@ internal sealed class InitProducerIdHandler(HandlerServices services)
 
     /// <summary>Write access to any topic implies IdempotentWrite (KP-85).</summary>
     private bool MayWrite(RequestContext context) =>
-        services.Authorizer.Allows(context, AclOperation.IdempotentWrite, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.AskForOther)
+        services.Authorizer.Allows(context, AclOperation.IdempotentWrite, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther)
         || services.Authorizer.AllowsSome(context, AclOperation.Write, AclResource.Topic);
 }

@@ -165,7 +165,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
                 if (!image.TryGetTopic(topic.Name, out var known)) continue;
 
                 // Skip unauthorized topics: the confirmation delay would reveal that they exist.
-                if (!handler.Services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Name, OnRefusal.LeaveOut)) continue;
+                if (!handler.Services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Name, OnDenial.LeaveOut)) continue;
                 foreach (var asked in topic.Partitions)
                 {
                     if (!NeedsConfirmation(asked.Timestamp) || !handler.Services.Partitions.TryGet(known.GroupOf(asked.PartitionIndex), out var partition)) continue;

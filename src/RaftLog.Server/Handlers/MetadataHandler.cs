@@ -16,7 +16,7 @@ namespace RaftLog.Server.Handlers;
 /// <see cref="CreationWait"/>, it returns UNKNOWN_TOPIC_OR_PARTITION, as Kafka always does, and the client retries.
 /// </remarks>
 internal sealed class MetadataHandler(HandlerServices services)
-    : InTurnRequestHandler<MetadataRequest, MetadataResponse>(services.Logger)
+    : DeferredResponseHandler<MetadataRequest, MetadataResponse>(services.Logger)
 {
     /// <summary>
     /// The maximum number of partitions that one request auto-creates. Further topics are reported as unknown, and are created when the client
@@ -75,7 +75,7 @@ internal sealed class MetadataHandler(HandlerServices services)
         var notCreated = missing.Count;
         try
         {
-            return await _cluster.AutoCreateAsync(missing, TopicNews.NameOf(context), Created, CancellationToken.None);
+            return await _cluster.AutoCreateAsync(missing, TopicChangeLogger.NameOf(context), Created, CancellationToken.None);
         }
         finally
         {
@@ -110,7 +110,7 @@ internal sealed class MetadataHandler(HandlerServices services)
             if (missing.Count == topicsMax) break;
             if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.TryGetTopic(name, out _)) continue;
             if (TopicNames.Check(name) is not null) continue;
-            if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, name, OnRefusal.LeaveOut)) continue; // reported by AnswerByName
+            if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, name, OnDenial.LeaveOut)) continue; // reported by AnswerByName
             if (!MayCreate(context, name)) refusals[name] = ErrorCode.TopicAuthorizationFailed;
             else if (quota.Veto(name, _cluster.Configs.BrokerSettings(image).NumPartitions) is not null) refusals[name] = ErrorCode.UnknownTopicOrPartition; // retriable
             else missing.Add(name);
@@ -120,7 +120,7 @@ internal sealed class MetadataHandler(HandlerServices services)
     }
 
     private bool MayCreate(RequestContext context, string name) =>
-        _authorizer.Allows(context, AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.AskForOther)
+        _authorizer.Allows(context, AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther)
         || _authorizer.Allows(context, AclOperation.Create, AclResource.Topic, name);
 
     private MetadataResponse Answer(RequestContext context, MetadataRequest request, Dictionary<string, ErrorCode> refusals)
@@ -167,7 +167,7 @@ internal sealed class MetadataHandler(HandlerServices services)
         foreach (var topic in image.TopicsByName.Values)
         {
             // When listing all topics, silently omit those that the client may not describe (KP-85).
-            if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Name, OnRefusal.LeaveOut)) continue;
+            if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Name, OnDenial.LeaveOut)) continue;
             response.Topics.Add(Describe(context, request, image, topic));
         }
     }

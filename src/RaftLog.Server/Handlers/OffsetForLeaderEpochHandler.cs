@@ -53,7 +53,7 @@ internal sealed class OffsetForLeaderEpochHandler(HandlerServices services)
     private OffsetForLeaderEpochResponse.EpochEndOffset Answer(
         RequestContext context, string topicName, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.ClusterAction, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.AskForOther)
+        if (!services.Authorizer.Allows(context, AclOperation.ClusterAction, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther)
             && !services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topicName))
             return Failed(ErrorCode.TopicAuthorizationFailed);
         if (!services.Cluster.Image.TryGetTopic(topicName, out var topic) || (uint)asked.Partition >= (uint)topic.Partitions.Length)

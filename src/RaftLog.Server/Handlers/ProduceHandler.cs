@@ -29,11 +29,11 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
     private const short JoinsByWritingFromVersion = 12;
     private const short TopicIdsFromVersion = 13;
 
-    private static readonly BatchRefusal Unauthorized = Plain(ErrorCode.TopicAuthorizationFailed);
-    private static readonly BatchRefusal UnknownTopic = Plain(ErrorCode.UnknownTopicOrPartition);
-    private static readonly BatchRefusal UnknownTopicId = Plain(ErrorCode.UnknownTopicId);
-    private static readonly BatchRefusal NotLeader = Plain(ErrorCode.NotLeaderOrFollower);
-    private static readonly BatchRefusal InternalTopic =
+    private static readonly BatchRejection Unauthorized = Plain(ErrorCode.TopicAuthorizationFailed);
+    private static readonly BatchRejection UnknownTopic = Plain(ErrorCode.UnknownTopicOrPartition);
+    private static readonly BatchRejection UnknownTopicId = Plain(ErrorCode.UnknownTopicId);
+    private static readonly BatchRejection NotLeader = Plain(ErrorCode.NotLeaderOrFollower);
+    private static readonly BatchRejection InternalTopic =
         new(ErrorCode.InvalidTopicException, "Clients may not write to internal topics.");
 
     private readonly IClusterMetadata _cluster = services.Cluster;
@@ -41,7 +41,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ProduceRequest request)
     {
-        var answers = new ProduceAnswers(request, context.Version, context.Client.Listener, services);
+        var answers = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, services);
         var acks = request.Acks switch
         {
             0 => AckLevel.None,
@@ -80,7 +80,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
     protected override ProduceResponse? Refuse(RequestContext context, ProduceRequest request, ErrorCode error)
     {
         if (request.Acks == 0) return null;
-        var answers = new ProduceAnswers(request, context.Version, context.Client.Listener, services);
+        var answers = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, services);
         for (var slot = 0; slot < answers.Slots; slot++) answers.Refused(slot, Plain(error));
         return answers.Response;
     }
@@ -92,7 +92,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
             : null;
 
     /// <summary>Returns the error that applies to the whole topic, or null if there is none.</summary>
-    private BatchRefusal? RefusalOf(
+    private BatchRejection? RefusalOf(
         RequestContext context,
         ProduceRequest request,
         ProduceRequest.TopicProduceData asked,
@@ -101,7 +101,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
     {
         topic = null;
         if (request.Acks is < -1 or > 1)
-            return new BatchRefusal(ErrorCode.InvalidRequiredAcks, $"Required acks must be -1, 0 or 1, are {request.Acks}.");
+            return new BatchRejection(ErrorCode.InvalidRequiredAcks, $"Required acks must be -1, 0 or 1, are {request.Acks}.");
         var isKnown = context.Version >= TopicIdsFromVersion
             ? image.TryGetTopic(asked.TopicId, out topic)
             : image.TryGetTopic(asked.Name, out topic);
@@ -118,7 +118,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
         AckLevel acks,
         ProduceVerifier? verifier,
         ProduceOperation operation,
-        ProduceAnswers answers,
+        ProduceResponseBuilder answers,
         int slot,
         long nowMs)
     {
@@ -169,5 +169,5 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
         return services.Partitions.TryGet(group, out partition);
     }
 
-    private static BatchRefusal Plain(ErrorCode error) => new(error, error.DefaultMessage());
+    private static BatchRejection Plain(ErrorCode error) => new(error, error.DefaultMessage());
 }

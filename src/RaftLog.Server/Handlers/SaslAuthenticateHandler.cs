@@ -22,7 +22,7 @@ internal sealed class SaslAuthenticateHandler(HandlerServices services) : AsyncR
         }
 
         var token = request.AuthBytes.ToArray();
-        LoginAnswer answer;
+        SaslTokenResponse answer;
         try
         {
             answer = await login.AnswerAsync(token);
@@ -30,7 +30,7 @@ internal sealed class SaslAuthenticateHandler(HandlerServices services) : AsyncR
         catch (OperationCanceledException)
         {
             // The client disconnected while waiting. This is not an authentication failure and needs no response.
-            context.EndsWith = ConnectionEnd.ByClient;
+            context.EndsWith = ConnectionCloseReason.ByClient;
             context.CloseConnection();
             return Fail(context, ErrorCode.NetworkException);
         }
@@ -40,7 +40,7 @@ internal sealed class SaslAuthenticateHandler(HandlerServices services) : AsyncR
         }
 
         context.Note(answer.Error);
-        if (answer.Ends) context.EndsWith = ConnectionEnd.LoginFailed;
+        if (answer.Ends) context.EndsWith = ConnectionCloseReason.LoginFailed;
 
         // A raw token cannot carry an error, so close the connection. The response below is then dropped.
         if (context.IsRawToken && answer.Error != ErrorCode.None) context.CloseConnection();

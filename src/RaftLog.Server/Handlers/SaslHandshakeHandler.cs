@@ -23,7 +23,7 @@ internal sealed class SaslHandshakeHandler(HandlerServices services) : SyncReque
         }
 
         var (error, ends) = login.Choose(request.Mechanism, context.Version);
-        if (ends) context.EndsWith = ConnectionEnd.LoginFailed;
+        if (ends) context.EndsWith = ConnectionCloseReason.LoginFailed;
         context.Note(error);
         return new SaslHandshakeResponse { ErrorCode = error, Mechanisms = [.. login.Mechanisms] };
     }

@@ -8,7 +8,7 @@ using static RaftLog.Protocol.AclOperation;
 
 namespace RaftLog.Server.Handlers;
 
-/// <summary>The list of all APIs that the broker serves. To add an API, start with a row here; see the project's README.</summary>
+/// <summary>The list of all APIs that the broker serves. To add an API, start with a row here; see CONTRIBUTING.md.</summary>
 internal static class ServedApis
 {
     /// <summary>The table for a broker built from <paramref name="services"/>.</summary>

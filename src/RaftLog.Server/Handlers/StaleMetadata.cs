@@ -20,7 +20,7 @@ internal static class StaleMetadata
     {
         if (!services.Cluster.IsStale || !errors.Any(MayBeOutdated)) return;
         var since = context.Client.FirstStaleResponse ??= services.Time.GetTimestamp();
-        if (services.Time.GetElapsedTime(since) >= CloseAfter) context.EndsWith = ConnectionEnd.StaleMetadata;
+        if (services.Time.GetElapsedTime(since) >= CloseAfter) context.EndsWith = ConnectionCloseReason.StaleMetadata;
     }
 
     /// <summary>

@@ -23,11 +23,11 @@ internal sealed class BrokerHealth : IBrokerHealth
     {
         (BrokerNode Node, ClusterMember Member)? watched;
         lock (_lock) watched = _watched;
-        return watched is var (node, member) ? Checks(node, member, new ReplicaCensus(node, member)) : [new HealthCheck("cluster", false, "not found or formed yet")];
+        return watched is var (node, member) ? Checks(node, member, new ReplicaHealthSnapshot(node, member)) : [new HealthCheck("cluster", false, "not found or formed yet")];
     }
 
-    /// <summary>Runs the checks with a <paramref name="census"/> that the caller can reuse.</summary>
-    internal static IReadOnlyList<HealthCheck> Checks(BrokerNode node, ClusterMember member, ReplicaCensus census)
+    /// <summary>Runs the checks with a <paramref name="replicaHealth"/> that the caller can reuse.</summary>
+    internal static IReadOnlyList<HealthCheck> Checks(BrokerNode node, ClusterMember member, ReplicaHealthSnapshot replicaHealth)
     {
         var metadata = member.Metadata.Status;
         var isUsable = node.IsAlone ? metadata.CanServe : metadata.Health < PartitionHealth.Failed;
@@ -41,7 +41,7 @@ internal sealed class BrokerHealth : IBrokerHealth
             new HealthCheck("partitions", member.IsCaughtUp, member.IsCaughtUp ? "opened as the metadata say" : "the metadata are not applied yet"),
 
             // Not required: one failed partition must not take the others out of service, or block an orchestrator forever.
-            .. Advice(census),
+            .. Advice(replicaHealth),
             Clock(node, member),
         ];
     }
@@ -61,13 +61,13 @@ internal sealed class BrokerHealth : IBrokerHealth
     }
 
     /// <summary>Checks that need an operator's attention but do not affect readiness.</summary>
-    private static IEnumerable<HealthCheck> Advice(ReplicaCensus census)
+    private static IEnumerable<HealthCheck> Advice(ReplicaHealthSnapshot replicaHealth)
     {
-        var unsound = census.Unsound();
+        var unsound = replicaHealth.Unsound();
         yield return new HealthCheck("storage", unsound.Count == 0, unsound.Count == 0 ? "every replica is usable" : string.Join("; ", unsound), IsRequired: false);
-        var leaderless = census.Leaderless();
-        yield return new HealthCheck("leaders", leaderless.Count == 0, leaderless.Count == 0 ? "every partition has one" : $"missing for {ReplicaCensus.Some(leaderless)}", IsRequired: false);
-        var isFull = census.IsDiskFull();
+        var leaderless = replicaHealth.Leaderless();
+        yield return new HealthCheck("leaders", leaderless.Count == 0, leaderless.Count == 0 ? "every partition has one" : $"missing for {ReplicaHealthSnapshot.Some(leaderless)}", IsRequired: false);
+        var isFull = replicaHealth.IsDiskFull();
         yield return new HealthCheck("disk", !isFull, isFull ? "full: produces are refused until there is room" : "takes produces", IsRequired: false);
     }
 

@@ -24,8 +24,8 @@ internal sealed class BrokerNode
     private bool _isWriting;
     private readonly ClusterFormation _formation;
     private readonly IPeerNetwork? _network;
-    private readonly RollbackWatch _rollbacks;
-    private DirectoryAgeing? _ageing;
+    private readonly RollbackDetector _rollbacks;
+    private DirectoryGenerationUpdater? _generationUpdater;
     private readonly SessionOptions _sessions;
 
     private BrokerNode(
@@ -43,8 +43,8 @@ internal sealed class BrokerNode
         var directory = storage.Directory;
         var clusterId = directory.Formation is { IsComplete: false } ? null : directory.ClusterId;
         Identity = new PeerIdentity(directory.NodeId, directory.NodeUuid, Guid.NewGuid(), clusterId);
-        Recovery = new RecoveryWatch(this, storage, _sessions.BeatInterval * 2);
-        _rollbacks = new RollbackWatch(storage.Age, BrokerStorage.PathOf(options.Node), time, Logger);
+        Recovery = new MetadataRecoveryDetector(this, storage, _sessions.BeatInterval * 2);
+        _rollbacks = new RollbackDetector(storage.Age, BrokerStorage.PathOf(options.Node), time, Logger);
         if (!PeerListener.IsAlone(options))
         {
             _network = dependencies.OpenPeerNetwork?.Invoke(Identity) ?? new TcpPeerNetwork(Identity, options.Cluster, memory, _rollbacks, Payloads, metrics.Certificates, time, loggers);
@@ -76,7 +76,7 @@ internal sealed class BrokerNode
             }),
         });
         metrics.Compaction.Watch(Host.Cleaner);
-        Peers = _network is null ? null : new PeerBook(Identity.Node, options.Cluster, _network, Host);
+        Peers = _network is null ? null : new PeerDirectory(Identity.Node, options.Cluster, _network, Host);
         _formation = new ClusterFormation(directory, options.Cluster, PeerCalls, time, Logger, static () => KafkaUuid.NewTypeable().ToKafkaString());
         _formation.Register(Calls);
         Partitions = new BrokerPartitions(Host, BrokerStorage.PathOf(options.Node));
@@ -116,7 +116,7 @@ internal sealed class BrokerNode
     internal Task<StateJournalFailedException> JournalFailed => _storage.Journal.Failed;
 
     /// <summary>Detects a metadata recovery on another broker.</summary>
-    internal RecoveryWatch Recovery { get; }
+    internal MetadataRecoveryDetector Recovery { get; }
 
     internal BrokerPartitions Partitions { get; }
 
@@ -142,10 +142,10 @@ internal sealed class BrokerNode
     internal IPeerCalls PeerCalls => (IPeerCalls?)_network ?? new NoPeerCalls();
 
     /// <summary>The other brokers; null for a standalone broker.</summary>
-    internal PeerBook? Peers { get; }
+    internal PeerDirectory? Peers { get; }
 
     /// <summary>Advances the data directory's generation. Null before <see cref="ConnectAsync"/> and for a standalone broker.</summary>
-    internal DirectoryAgeing? Ageing => Volatile.Read(ref _ageing);
+    internal DirectoryGenerationUpdater? Ageing => Volatile.Read(ref _generationUpdater);
 
     /// <summary>The peer network; null for a standalone broker.</summary>
     internal IPeerNetwork? Network => _network;
@@ -155,7 +155,7 @@ internal sealed class BrokerNode
         BrokerOptions options, ResourceLimits limits, BrokerDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
     {
         var logger = loggers.CreateLogger("RaftLog.Server");
-        var administrator = LoginChecks.ReadAdministrator(options);
+        var administrator = AuthenticationChecks.ReadAdministrator(options);
         var storage = BrokerStorage.Open(options, limits.Files, BuildIdentity.Version, metrics, time, logger, dependencies);
         try
         {
@@ -174,7 +174,7 @@ internal sealed class BrokerNode
         if (_network is null) return; // no peers to compare with: a standalone broker's directory may be moved or restored freely
         await _rollbacks.StartAsync(Host);
         Peers!.Begin();
-        _ageing = DirectoryAgeing.Start(_storage, PeerCalls, () => Peers.Others, Calls, Time);
+        _generationUpdater = DirectoryGenerationUpdater.Start(_storage, PeerCalls, () => Peers.Others, Calls, Time);
         _network.Start(Host, Calls);
     }
 
@@ -211,7 +211,7 @@ internal sealed class BrokerNode
         Host.PurgeTrashSoon();
 
         // Allocates the reserve and measures the free space before the first produce.
-        if (_storage.Budget.ReserveBytes > 0) _ = Host.CareNowAsync();
+        if (_storage.Budget.ReserveBytes > 0) _ = Host.RunMaintenanceAsync();
     }
 
     /// <summary>Writes <c>meta.properties</c> for Kafka's tools. Blocks. A write failure affects only those tools, so it is just logged.</summary>
@@ -232,7 +232,7 @@ internal sealed class BrokerNode
     internal async Task DisconnectAsync()
     {
         await Recovery.DisposeAsync();
-        if (Interlocked.Exchange(ref _ageing, null) is { } ageing) await ageing.DisposeAsync();
+        if (Interlocked.Exchange(ref _generationUpdater, null) is { } generationUpdater) await generationUpdater.DisposeAsync();
         if (_network is not null) await _network.DisposeAsync();
     }
 

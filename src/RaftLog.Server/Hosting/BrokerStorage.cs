@@ -18,7 +18,7 @@ internal sealed class BrokerStorage : IDisposable
 
     private BrokerStorage(DataDirectory directory, StateJournal journal, RecoveryCheckpoint checkpoint, Flusher flusher, IoWorkers io)
     {
-        Age = DirectoryAge.Load(directory.Disk);
+        Age = DirectoryGeneration.Load(directory.Disk);
         (Directory, Journal, _checkpoint, _flusher, _io) = (directory, journal, checkpoint, flusher, io);
         Checkpoints = ReadCheckpoints(journal, checkpoint);
     }
@@ -30,7 +30,7 @@ internal sealed class BrokerStorage : IDisposable
     internal DiskBudget Budget { get; private init; }
 
     /// <summary>The directory's generation, used to detect a rollback.</summary>
-    internal DirectoryAge Age { get; }
+    internal DirectoryGeneration Age { get; }
 
     internal IFlushScheduler Flusher => _flusher;
 
@@ -66,7 +66,7 @@ internal sealed class BrokerStorage : IDisposable
         {
             flusher = new Flusher(dependencies.DiskThreads ?? 0, new FlushObserver(logger))
             {
-                Turns = options.Storage.FairSyncs && !options.Node.IsInMemory ? new DiskTurns(time) : null,
+                Turns = options.Storage.FairSyncs && !options.Node.IsInMemory ? new FsyncScheduler(time) : null,
             };
             var journal = StateJournal.Open(directory, flusher);
             var checkpoint = RecoveryCheckpoint.Load(disk);

@@ -31,7 +31,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly StateMachineReplica _group;
     private readonly MetadataState _state;
     private readonly BrokerRegistration _registration;
-    private readonly ControllerWatch? _watch;
+    private readonly ControllerPeriodicTasks? _watch;
     private readonly LeaderReports _reports;
     private readonly BrokerClocks _clocks;
     private readonly CancellationTokenSource _stopping = new();
@@ -45,9 +45,9 @@ internal sealed class ClusterMember : IAsyncDisposable
     {
         (_node, _logger) = (node, node.Logger);
         var self = node.Identity with { ClusterId = formation.ClusterId };
-        var configs = new ConfigLookup(self.Node, StaticConfigs.Create(ConfigsInForce.Of(node.Options), out _))
+        var configs = new ConfigLookup(self.Node, StaticConfigs.Create(EffectiveBrokerConfigs.Of(node.Options), out _))
         {
-            OwnDefaults = ConfigsInForce.DefaultsOf(node.Options),
+            OwnDefaults = EffectiveBrokerConfigs.DefaultsOf(node.Options),
         };
         _state = new MetadataState(new MetadataMachine(configs) { FormatLevelMax = node.FormatLevelMax, ReplicasPerBrokerMax = node.Limits.Memory.Replicas });
         _applier = new PartitionApplier(node.Host, configs, new ReplicaIdentity(self.Node, self.NodeUuid), node.Time, _logger) { KeyMapBytesMax = node.Limits.Memory.KeyMapBytes };
@@ -60,11 +60,11 @@ internal sealed class ClusterMember : IAsyncDisposable
         calls.Register(_state);
         var heard = node.IsAlone ? null : new BrokerSessions(node.Time, sessions.Timeout);
         _clocks = new BrokerClocks(node.Time, sessions.Timeout, _logger);
-        new ControllerDesk(_state, _group, decider, heard, _clocks, [.. formation.Voters.Select(static v => v.Node.Value)], formation.ClusterId, _logger)
+        new ControllerRpcHandler(_state, _group, decider, heard, _clocks, [.. formation.Voters.Select(static v => v.Node.Value)], formation.ClusterId, _logger)
             .Register(node.Calls);
         _registration = new BrokerRegistration(self, calls, () => _applier.AppliedIndex, node.Peers, sessions, node.Time, _logger);
         ImmutableSortedSet<int> seeds = [.. node.Options.Cluster.Seeds.Select(static s => s.Id)];
-        _watch = heard is null ? null : new ControllerWatch(self.Node, seeds, _state, _group, decider, heard, node.Time, _logger);
+        _watch = heard is null ? null : new ControllerPeriodicTasks(self.Node, seeds, _state, _group, decider, heard, node.Time, _logger);
         _reports = new LeaderReports(node.IsAlone ? null : node.Host, _state, calls, node.Time, _logger);
         _applier.Deleted += _reports.Deleted;
         if (node.Peers is { } peers) _applier.Applying += peers.Follow;
@@ -86,7 +86,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     }
 
     /// <summary>True when this broker is registered and unfenced. Always true for a standalone broker.</summary>
-    internal bool IsInUse => _node.IsAlone || _registration.Standing == BeatAnswer.Active;
+    internal bool IsInUse => _node.IsAlone || _registration.Standing == BrokerHeartbeatStatus.Active;
 
     /// <summary>True once the first committed metadata image has been applied.</summary>
     internal bool IsCaughtUp => _applier.AppliedIndex > LogIndex.Zero;
@@ -172,7 +172,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {
-            var isNewer = _group.Damage is { Kind: DamageKind.UnsupportedFormat };
+            var isNewer = _group.Damage is { Kind: CorruptionKind.UnsupportedFormat };
             var remedy = isNewer ? " A later release of RaftLog has written them: start that one." : _node.IsAlone ? "" : " The other brokers have them still: move the data directory away, and this broker comes back as a new one that they refill.";
             throw new BrokerStartException(
                 $"The cluster's metadata in {BrokerStorage.PathOf(_node.Options.Node)}/{MetadataDirectory} cannot be used: {e.Message} See the log above.{remedy}", e);

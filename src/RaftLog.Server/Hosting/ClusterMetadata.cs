@@ -25,7 +25,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     private readonly ControllerCalls _calls;
     private readonly BrokerRegistration _registration;
     private readonly ProducerIds _producerIds;
-    private readonly TopicNews _news;
+    private readonly TopicChangeLogger _news;
     private readonly Lock _creatingLock = new();
     private readonly Dictionary<string, Task<CreateTopicResult>> _creating = new(StringComparer.Ordinal);
 
@@ -40,7 +40,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         PeerIdentity self,
         ILogger logger)
     {
-        _news = new TopicNews(logger, configs);
+        _news = new TopicChangeLogger(logger, configs);
         (_state, _group, _applier, _decider, _calls, _registration) = (state, group, applier, decider, calls, registration);
         (Configs, SelfId, ClusterId) = (configs, self.Node, self.ClusterId!); // the cluster id is known before metadata is opened
         _producerIds = new ProducerIds(AllocateProducerIdsAsync);
@@ -85,7 +85,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     }
 
     /// <inheritdoc/>
-    public async Task<ControllerAnswer> CallControllerAsync(
+    public async Task<ControllerResponse> CallControllerAsync(
         PeerCallKind kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         var answer = await _calls.AskAsync(kind, request, AskPatience, cancellationToken);
@@ -99,7 +99,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         }
 
         await _applier.AppliedAsync().WaitAsync(cancellationToken);
-        return new ControllerAnswer(answer.Answer, answer.IsRepeated);
+        return new ControllerResponse(answer.Answer, answer.IsRepeated);
     }
 
     /// <inheritdoc/>
@@ -111,7 +111,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
 
     /// <inheritdoc/>
     public Task<CreateTopicResult> CreateInternalTopicAsync(string name, CancellationToken cancellationToken) =>
-        CreateOnce(name, PeerCallKind.CreateInternalTopic, TopicNews.Ourselves, created: null).WaitAsync(cancellationToken);
+        CreateOnce(name, PeerCallKind.CreateInternalTopic, TopicChangeLogger.Ourselves, created: null).WaitAsync(cancellationToken);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(
@@ -127,7 +127,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         _producerIds.NextAsync(cancellationToken);
 
     /// <inheritdoc/>
-    public Guid NewTopicId() => ControllerDesk.NewTopicId();
+    public Guid NewTopicId() => ControllerRpcHandler.NewTopicId();
 
     private static IEnumerable<RaftGroupId> GainedBy(string name, MetadataImage before, MetadataImage after)
     {
@@ -169,7 +169,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
                 created?.Invoke(name);
             }
 
-            await LedAsync(before, [name], Patience.ForLeaders);
+            await LedAsync(before, [name], ControllerTimeouts.ForLeaders);
             return result;
         }
         finally

@@ -95,11 +95,11 @@ internal sealed class Endpoints : IAsyncDisposable
             IsDateTrusted = () => node.Host.IsClockTrusted,
             Logger = groupLogger,
         };
-        _groups = new GroupCoordinator(coordinators, new GroupLog(groupLogger, metrics.Groups));
+        _groups = new GroupCoordinator(coordinators, new GroupEventLogger(groupLogger, metrics.Groups));
         _transactions = new TransactionService(
             coordinators with { Logger = loggers.CreateLogger("RaftLog.Server.Transactions") }, _groups, node.PeerCalls, node.Time, metrics.Transactions);
         _transactions.Register(node.Calls);
-        var ends = new PartitionEnds(member.Metadata, node.Partitions, node.PeerCalls);
+        var ends = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, ends.AnswerAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, ends));
         var (connections, handlers) = CreateConnections(node, member, _groups, _transactions, metrics, loggers);
@@ -176,7 +176,7 @@ internal sealed class Endpoints : IAsyncDisposable
         var quotas = new ClientQuotas(time, requests);
         var transfers = new LeadershipTransfers(member.Metadata.SelfId, node.Partitions, node.PeerCalls, time);
         var elections = new UncleanElections(member.Metadata, node.Host.Survivors.Describe, node.PeerCalls, time, loggers.CreateLogger("RaftLog.Server.Cluster"));
-        var own = new OwnRecords(member.Metadata, node.Partitions, node.PeerCalls, node.Payloads);
+        var own = new InternalProducer(member.Metadata, node.Partitions, node.PeerCalls, node.Payloads);
         var audit = new AuditTrail(loggers, time)
         {
             Topic = node.Options.Security.Audit.Topic is { } topic
@@ -216,7 +216,7 @@ internal sealed class Endpoints : IAsyncDisposable
         var connections = new ConnectionServices(OptionsOf(node.Options.Network, node.Limits), apis, requests, node.Payloads, quotas, time, logger)
         {
             Faults = node.RequestFaults,
-            Logins = new LoginServices(new UserDirectory(() => member.Metadata.Image, node.Administrator), time, logger) { Audit = audit },
+            Logins = new AuthenticationServices(new UserDirectory(() => member.Metadata.Image, node.Administrator), time, logger) { Audit = audit },
             Audit = audit,
         };
         return (connections, services);
@@ -226,7 +226,7 @@ internal sealed class Endpoints : IAsyncDisposable
     {
         var security = node.Options.Security;
         if (security.Authorizer == AuthorizerKind.None) return new AllowAll();
-        var rules = new AclAuthorizer(() => cluster.Image.AccessRules, AccessChecks.SuperUsersOf(security))
+        var rules = new AclAuthorizer(() => cluster.Image.AccessRules, AuthorizationChecks.SuperUsersOf(security))
         {
             AllowsEveryoneIfNoAcl = () => security.AllowEveryoneIfNoAcl && _isOpen.Task.IsCompletedSuccessfully,
         };

@@ -10,7 +10,7 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>Samples consumer groups for a metrics scrape. Each coordinator shard is queried in turn, through its request queue.</summary>
-internal sealed class GroupMetricsSource(GroupCoordinator groups, PartitionEnds ends) : IGroupMetricsSource
+internal sealed class GroupMetricsSource(GroupCoordinator groups, HighWatermarkFetcher ends) : IGroupMetricsSource
 {
     /// <inheritdoc/>
     public async Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken) =>
@@ -42,7 +42,7 @@ internal sealed class GroupMetricsSource(GroupCoordinator groups, PartitionEnds 
 
         internal override bool AppendsNothing => true;
 
-        internal override GroupDecision Decide(GroupMachine machine, in Moment now) => machine.DecideSample(new GroupCaller(this, 0, "", ""), isWanted, withOffsets);
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => machine.DecideSample(new GroupCaller(this, 0, "", ""), isWanted, withOffsets);
 
         internal override void Answer(object response) => _completion.TrySetResult((List<GroupSample>)response);
 

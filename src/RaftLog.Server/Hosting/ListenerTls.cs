@@ -78,7 +78,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
     internal bool IsFor(string host) => _identity.Latest.Own.TargetCertificate.MatchesHostname(host);
 
     /// <inheritdoc/>
-    public SslServerAuthenticationOptions ForAccepting(Action<Refusal> refuse, Action<IBelievedCertificate> believe)
+    public SslServerAuthenticationOptions ForAccepting(Action<ProtocolViolation> refuse, Action<IValidatedPeerCertificate> believe)
     {
         var credentials = _identity.Latest;
         var options = new SslServerAuthenticationOptions
@@ -97,7 +97,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
             var problem = ProblemWith(certificate, chain, errors, authorities);
             if (problem is not null) refuse(problem);
             else if (certificate is not null && chain is not null)
-                believe(new BelievedCertificate(_identity, authorities, Array.ConvertAll(authorities.Anchored(chain), static c => c.RawData)));
+                believe(new ValidatedPeerCertificate(_identity, authorities, Array.ConvertAll(authorities.Anchored(chain), static c => c.RawData)));
             return problem is null;
         };
         return options;
@@ -114,7 +114,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
             IsForClients = true,
         };
 
-    private Refusal? ProblemWith(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, TrustedAuthorities authorities)
+    private ProtocolViolation? ProblemWith(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, TrustedAuthorities authorities)
     {
         if (certificate is null) return _isCertificateRequired ? new("It shows no certificate", $", and {_section}.clientAuth is require.") : null;
         if (authorities.ProblemWithOther(certificate, chain, errors) is { } problem) return new("Its certificate is refused", $": {problem}");

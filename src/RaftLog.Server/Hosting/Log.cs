@@ -115,7 +115,7 @@ internal static partial class Log
     internal static partial void CertificateExpired(ILogger logger, string subject, string section, string others);
 
     [LoggerMessage(4064, LogLevel.Warning, "{Address} does not get into the admin endpoint. {Problem}")]
-    internal static partial void AdminHandshakeFailed(ILogger logger, EndPoint? address, Connections.Refusal problem);
+    internal static partial void AdminHandshakeFailed(ILogger logger, EndPoint? address, Connections.ProtocolViolation problem);
 
     [LoggerMessage(4063, LogLevel.Error, "The certificate {Subject} of {Section} is not valid before {Start:u}, and this machine's clock says {Now:u}. Correct the clock or renew the certificate: {Others} refuse new connections with this one until then")]
     internal static partial void CertificateTooEarly(ILogger logger, string subject, string section, DateTime start, DateTime now, string others);

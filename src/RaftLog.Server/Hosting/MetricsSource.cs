@@ -10,7 +10,7 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
     /// <inheritdoc/>
     public IEnumerable<PartitionSample> Partitions()
     {
-        var census = new ReplicaCensus(node, member);
+        var replicaHealth = new ReplicaHealthSnapshot(node, member);
         foreach (var partition in node.Host.Partitions)
         {
             var status = partition.Status;
@@ -18,7 +18,7 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
                 partition.Name.Topic,
                 partition.Name.Partition,
                 RoleOf(status.Health, status.IsLeader),
-                census.LeaderOf(partition, status).Value,
+                replicaHealth.LeaderOf(partition, status).Value,
                 status.LogStartOffset.Value,
                 status.HighWatermark.Value,
                 status.LogEndOffset.Value,
@@ -38,7 +38,7 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
         foreach (var (group, name, _) in member.Unopened)
         {
             yield return new PartitionSample(
-                name.Topic, name.Partition, ReplicaRole.Failed, census.ReportedLeaderOf(group).Value,
+                name.Topic, name.Partition, ReplicaRole.Failed, replicaHealth.ReportedLeaderOf(group).Value,
                 LogStartOffset: 0, HighWatermark: 0, LogEndOffset: 0, Replicas: 0, InSyncReplicas: 0, InSyncReplicasMin: 0, SizeBytes: 0, Segments: 0)
             {
                 IsInternal = TopicNames.IsInternal(name.Topic),
@@ -50,7 +50,7 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
     /// <inheritdoc/>
     public IEnumerable<DiskSample> Disks()
     {
-        if (node.Host.Space is { } space) yield return new DiskSample(node.Partitions.Path, space.Free, space.Total) { IsFull = new ReplicaCensus(node, member).IsDiskFull() };
+        if (node.Host.Space is { } space) yield return new DiskSample(node.Partitions.Path, space.Free, space.Total) { IsFull = new ReplicaHealthSnapshot(node, member).IsDiskFull() };
     }
 
     /// <inheritdoc/>

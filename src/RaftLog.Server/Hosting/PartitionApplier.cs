@@ -117,7 +117,7 @@ internal sealed class PartitionApplier
     internal async Task SettledAsync()
     {
         await AppliedAsync();
-        await SettledAsync(_host.Partitions.Select(static partition => partition.Id), Patience.ForLeaders);
+        await SettledAsync(_host.Partitions.Select(static partition => partition.Id), ControllerTimeouts.ForLeaders);
     }
 
     /// <summary>Completes when this broker's replicas among <paramref name="groups"/> know their leaders, or after <paramref name="patience"/>.</summary>

@@ -14,18 +14,18 @@ internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMet
     public void ConnectionRefused(string listener, string limit) => metrics.Connections.Refused(listener, limit);
 
     /// <inheritdoc/>
-    public void ConnectionClosed(string listener, ConnectionEnd end)
+    public void ConnectionClosed(string listener, ConnectionCloseReason end)
     {
         metrics.Connections.Closed(listener);
-        if (end is ConnectionEnd.ByClient or ConnectionEnd.Drained) return;
+        if (end is ConnectionCloseReason.ByClient or ConnectionCloseReason.Drained) return;
         metrics.Connections.Aborted(listener, end switch
         {
-            ConnectionEnd.Protocol => "protocol",
-            ConnectionEnd.Idle => "idle",
-            ConnectionEnd.RequestFailed => "request_failed",
-            ConnectionEnd.LoginFailed => "login",
-            ConnectionEnd.StaleMetadata => "stale_metadata",
-            ConnectionEnd.StalledReader => "stalled_reader",
+            ConnectionCloseReason.Protocol => "protocol",
+            ConnectionCloseReason.Idle => "idle",
+            ConnectionCloseReason.RequestFailed => "request_failed",
+            ConnectionCloseReason.LoginFailed => "login",
+            ConnectionCloseReason.StaleMetadata => "stale_metadata",
+            ConnectionCloseReason.StalledReader => "stalled_reader",
             _ => "internal",
         });
     }

@@ -18,7 +18,7 @@ namespace RaftLog.Server.Hosting;
 /// </remarks>
 internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
 {
-    private readonly ReplicaCensus _census = new(node, member);
+    private readonly ReplicaHealthSnapshot _replicaHealth = new(node, member);
     private readonly MetadataImage _image = member.Metadata.Image;
 
     /// <summary>
@@ -43,12 +43,12 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     internal IReadOnlyList<string> Reasons()
     {
         if (!member.IsInUse || !member.IsCaughtUp) return ["this broker is not registered yet, or not up to date"];
-        var leaderless = _census.Leaderless();
+        var leaderless = _replicaHealth.Leaderless();
         string[] unopened = [.. member.Unopened.Select(static each => $"{each.Name}")];
         return
         [
-            .. leaderless.Count > 0 ? [$"without a leader: {ReplicaCensus.Some(leaderless)}"] : Array.Empty<string>(),
-            .. unopened.Length > 0 ? [$"cannot be opened here: {ReplicaCensus.Some(unopened)}"] : Array.Empty<string>(),
+            .. leaderless.Count > 0 ? [$"without a leader: {ReplicaHealthSnapshot.Some(leaderless)}"] : Array.Empty<string>(),
+            .. unopened.Length > 0 ? [$"cannot be opened here: {ReplicaHealthSnapshot.Some(unopened)}"] : Array.Empty<string>(),
             .. Metadata(),
             .. node.Host.Partitions.Select(ExplainCopy).Concat(node.Host.WitnessedPartitions.Select(ExplainWitness)).OfType<string>().Order(StringComparer.Ordinal),
         ];
@@ -79,7 +79,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     /// <summary>Returns the reason that a partition blocks a restart, or null. Leaderless partitions are reported separately.</summary>
     private string? ExplainCopy(Partition partition)
     {
-        if (_census.LeaderOf(partition, partition.Status).IsNone || !_image.TryGetPartition(partition.Id, out var known)) return null;
+        if (_replicaHealth.LeaderOf(partition, partition.Status).IsNone || !_image.TryGetPartition(partition.Id, out var known)) return null;
 
         // If this broker is the leader, its report is more current than the metadata.
         return partition.Report is { } report

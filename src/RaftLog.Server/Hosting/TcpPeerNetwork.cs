@@ -21,7 +21,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     private Dictionary<NodeId, PeerAddress> _peers = [];
 
     internal TcpPeerNetwork(
-        PeerIdentity self, ClusterOptions options, MemoryBudget memory, IDirectoryAges ages, PayloadPool payloads, CertificateMetrics certificates,
+        PeerIdentity self, ClusterOptions options, MemoryBudget memory, IDirectoryGenerations ages, PayloadPool payloads, CertificateMetrics certificates,
         TimeProvider time, ILoggerFactory loggers)
     {
         _clusterId = self.ClusterId;
@@ -97,7 +97,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public void SendHeartbeat(NodeId to, SleepDigest digest) => _transport?.SendHeartbeat(to, digest);
 
     /// <inheritdoc/>
-    public void SendSleep(NodeId to, SleepStep step, in SleepTie tie) => _transport?.SendSleep(to, step, tie);
+    public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie) => _transport?.SendSleep(to, step, tie);
 
     /// <inheritdoc/>
     public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>

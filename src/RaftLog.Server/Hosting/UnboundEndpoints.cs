@@ -36,7 +36,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private readonly WebApplication _app;
     private readonly List<ListenAddress> _addresses;
     private readonly List<ListenerTls?> _tls = [];
-    private readonly List<LoginRules?> _logins;
+    private readonly List<SaslListenerSettings?> _logins;
     private readonly ListenerTls? _adminTls;
     private readonly ConnectionLimiter _adminConnections;
     private readonly ConnectionLimiter _waitingConnections;
@@ -69,11 +69,11 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         foreach (var address in _addresses.Take(options.Listeners.Count)) address.EndPoint.Slots = clients;
         _addresses[options.Listeners.Count].EndPoint.Slots = limits.AdminConnections.CreateSlots("admin", metrics.Resources, logger);
         _peerAddress?.EndPoint.Slots = limits.PeerConnections.CreateSlots("peers", metrics.Resources, logger);
-        _logins = [.. options.Listeners.Select((listener, i) => LoginRules.Of(listener, i, time, logger))];
+        _logins = [.. options.Listeners.Select((listener, i) => SaslListenerSettings.Of(listener, i, time, logger))];
         foreach (var listener in options.Listeners) _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
         if (options.Admin.Tls.Certificate is not null) _tls.Add(_adminTls = ListenerTls.Open(options.Admin.Tls, AdminChecks.Tls, metrics.Certificates.Expire, time, logger));
         _access = new AdminAccess(options.Admin.TokenFile is { } file ? new ScraperToken(file, time, logger) : null, _adminTls, time, logger);
-        _api = new ApiEndpoint(new ApiGate(options, _access), logger);
+        _api = new ApiEndpoint(new ApiAccessControl(options, _access), logger);
         var files = new EmbeddedFiles(options.Admin.Console, EmbeddedFiles.OfAssembly);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "RaftLog" });
         builder.Services.AddSingleton(loggers);

@@ -20,8 +20,8 @@ public sealed class GroupMetrics : IGroupObserver
     internal const int LagsShownMax = 10_000;
 
     private const string Others = "(others)";
-    private static readonly TimeSpan ScrapePatience = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ScrapeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(1);
     private static readonly string[] StateNames =
         ["Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Assigning", "Reconciling"];
 
@@ -29,9 +29,9 @@ public sealed class GroupMetrics : IGroupObserver
     private readonly Counter _removals;
     private readonly Counter _rebalances;
     private readonly Gauge _groups;
-    private readonly ShownSeries _members;
-    private readonly ShownSeries _lag;
-    private readonly ShownSeries _lagMax;
+    private readonly ExpiringGaugeSeries _members;
+    private readonly ExpiringGaugeSeries _lag;
+    private readonly ExpiringGaugeSeries _lagMax;
     private readonly Gauge _left;
     private readonly bool _perPartition;
     private readonly KafkaNamedMetrics? _kafkaNames;
@@ -48,10 +48,10 @@ public sealed class GroupMetrics : IGroupObserver
         _rebalances = factory.CreateCounter("raftlog_group_rebalances_total",
             "Rebalances started, by cause. Consumption pauses or slows during a rebalance.", "group", "reason");
         _groups = factory.CreateGauge("raftlog_groups", "Groups this broker coordinates, by state.", "state");
-        _members = new ShownSeries(factory.CreateGauge("raftlog_group_members", "Members of the group.", "group"));
-        _lag = new ShownSeries(factory.CreateGauge("raftlog_group_lag",
+        _members = new ExpiringGaugeSeries(factory.CreateGauge("raftlog_group_members", "Members of the group.", "group"));
+        _lag = new ExpiringGaugeSeries(factory.CreateGauge("raftlog_group_lag",
             "Consumer lag: the partition's end offset minus the committed offset. Exported by the group's coordinator.", "group", "topic", "partition"));
-        _lagMax = new ShownSeries(factory.CreateGauge("raftlog_group_lag_max", "The largest lag of the group's partitions.", "group"));
+        _lagMax = new ExpiringGaugeSeries(factory.CreateGauge("raftlog_group_lag_max", "The largest lag of the group's partitions.", "group"));
         _left = factory.CreateGauge("raftlog_groups_without_series", "Groups whose series were dropped at the cardinality limit.");
         registry.AddBeforeCollectCallback(CollectAsync);
     }
@@ -102,7 +102,7 @@ public sealed class GroupMetrics : IGroupObserver
         try
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(ScrapePatience);
+            patience.CancelAfter(ScrapeTimeout);
             List<GroupSample> groups = [.. (await source.GroupsAsync(patience.Token)).Select(static group => group with { GroupId = UserText.Escape(group.GroupId) })];
             var ends = await EndsAsync(source, groups, patience.Token);
             var shown = groups.OrderByDescending(group => DigitsOfLag(group, ends)).ThenBy(static group => group.GroupId, StringComparer.Ordinal).Take(GroupsShownMax);
@@ -125,7 +125,7 @@ public sealed class GroupMetrics : IGroupObserver
         var partitions = groups.SelectMany(static group => group.Offsets).Select(static offset => new TopicPartition(offset.Topic, offset.Partition)).ToHashSet();
         if (partitions.Count == 0) return new Dictionary<TopicPartition, long>();
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(LeaderPatience);
+        patience.CancelAfter(LeaderTimeout);
         return await source.EndsAsync(partitions, patience.Token);
     }
 

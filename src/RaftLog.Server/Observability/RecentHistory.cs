@@ -14,7 +14,7 @@ internal sealed class RecentHistory(TimeProvider time)
     internal const int PerKindMax = 200;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(HappeningKind Kind, bool IsAside), Queue<Happening>> _rings = [];
+    private readonly Dictionary<(BrokerEventKind Kind, bool IsAside), Queue<BrokerEvent>> _rings = [];
     private long _count;
 
     /// <summary>The broker's start time, in Unix milliseconds.</summary>
@@ -23,23 +23,23 @@ internal sealed class RecentHistory(TimeProvider time)
     /// <summary>Records that this broker became the leader of a Raft group. A partition's first term is not recorded.</summary>
     internal void Elected(RaftGroupId group, Term term)
     {
-        if (term.Value > 1 || group == RaftGroupId.ClusterMetadata) Add(new Happening(HappeningKind.Election, LogLevel.Information) { Election = (group, term) });
+        if (term.Value > 1 || group == RaftGroupId.ClusterMetadata) Add(new BrokerEvent(BrokerEventKind.Election, LogLevel.Information) { Election = (group, term) });
     }
 
     /// <summary>Stores an event with the next sequence number and the current time.</summary>
-    internal void Add(Happening happening)
+    internal void Add(BrokerEvent brokerEvent)
     {
         lock (_lock)
         {
-            var key = (happening.Kind, happening.IsAside);
+            var key = (brokerEvent.Kind, brokerEvent.IsAside);
             if (!_rings.TryGetValue(key, out var ring)) _rings.Add(key, ring = new());
             if (ring.Count == PerKindMax) ring.Dequeue();
-            ring.Enqueue(happening with { Number = ++_count, TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds() });
+            ring.Enqueue(brokerEvent with { Number = ++_count, TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds() });
         }
     }
 
     /// <summary>Returns all stored events, in no particular order.</summary>
-    internal List<Happening> List()
+    internal List<BrokerEvent> List()
     {
         lock (_lock) return [.. _rings.Values.SelectMany(static ring => ring)];
     }

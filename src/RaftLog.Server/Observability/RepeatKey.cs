@@ -32,7 +32,7 @@ internal static class RepeatKey
 
     private static object? NameIn(string name, object? value) => value switch
     {
-        INamesRepeats own => own.RepeatName,
+        IRepeatKeySource own => own.RepeatName,
         IPEndPoint remote => remote.Address,
         long or ulong or float or double or TimeSpan or DateTime or DateTimeOffset or Offset or LogIndex or Term => null,
         string when name is "ConnectionId" or "TraceIdentifier" => null,
@@ -41,7 +41,7 @@ internal static class RepeatKey
 }
 
 /// <summary>A log value that contributes only part of itself to the deduplication key.</summary>
-internal interface INamesRepeats
+internal interface IRepeatKeySource
 {
     /// <summary>The part used in the key.</summary>
     string RepeatName { get; }

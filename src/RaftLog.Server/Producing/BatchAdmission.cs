@@ -25,7 +25,7 @@ internal static class BatchAdmission
     /// <param name="recordErrorsRoom">The number of additional record errors that the response can include.</param>
     /// <param name="batch">The batch to append, whose payload carries one reference; default when rejected.</param>
     /// <param name="summary">The validator's summary of the batch.</param>
-    internal static BatchRefusal? Admit(
+    internal static BatchRejection? Admit(
         in ReceivedRecords received,
         TopicPartition partition,
         TopicSettings settings,
@@ -41,9 +41,9 @@ internal static class BatchAdmission
         var records = received.Bytes;
         var rules = RulesOf(settings, version, allowTransactional: verifier is not null, nowMs, decompressedBytesMax);
         var result = BatchValidator.Validate(records, rules, out summary);
-        if (result != BatchValidationResult.Valid) return BatchRefusal.Of(result, records, rules, partition, recordErrorsRoom);
+        if (result != BatchValidationResult.Valid) return BatchRejection.Of(result, records, rules, partition, recordErrorsRoom);
         if (records.Length > settings.SegmentBytes)
-            return new BatchRefusal(ErrorCode.RecordListTooLarge, $"The record batch has {records.Length} bytes; a segment of the topic has {settings.SegmentBytes} (segment.bytes).");
+            return new BatchRejection(ErrorCode.RecordListTooLarge, $"The record batch has {records.Length} bytes; a segment of the topic has {settings.SegmentBytes} (segment.bytes).");
 
         var refusal = KeepOrRecompress(received, settings, summary, rules, partition, out var payload);
         if (refusal is not null) return refusal;
@@ -75,7 +75,7 @@ internal static class BatchAdmission
         AllowZstd = version >= ZstdFromVersion,
     };
 
-    private static BatchRefusal? KeepOrRecompress(
+    private static BatchRejection? KeepOrRecompress(
         in ReceivedRecords received,
         TopicSettings settings,
         in BatchSummary summary,
@@ -90,14 +90,14 @@ internal static class BatchAdmission
         }
 
         var fault = RecordBatch.Recompress(received.Bytes, codec, LevelOf(settings), rules.DecompressedBytesMax, received.Payloads, out payload);
-        if (fault != RecordFault.None) return BatchRefusal.Of(BatchValidationResult.CompressionInvalid, received.Bytes, rules, partition, room: 0);
+        if (fault != RecordFault.None) return BatchRejection.Of(BatchValidationResult.CompressionInvalid, received.Bytes, rules, partition, room: 0);
         if (payload!.Length <= settings.MaxMessageBytes) return null; // not null without a fault
 
         // max.message.bytes applies to the recompressed batch.
         var bytes = payload.Length;
         payload.Release();
         payload = null;
-        return new BatchRefusal(
+        return new BatchRejection(
             ErrorCode.MessageTooLarge,
             $"The record batch has {bytes} bytes as the topic stores it (compression.type, {codec}); the topic takes {settings.MaxMessageBytes} at most (max.message.bytes).");
     }

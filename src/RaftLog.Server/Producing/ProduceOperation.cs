@@ -15,7 +15,7 @@ namespace RaftLog.Server.Producing;
 internal sealed class ProduceOperation : Deadline, IProduceObserver
 {
     /// <summary>The timeout for an acks=0 or acks=1 append that is delayed by backpressure. Matches clients' usual request timeout.</summary>
-    private static readonly TimeSpan AppendPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AppendTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>A request may decompress this much, plus <see cref="CompressionRatioMax"/> times its size.</summary>
     private const long DecompressedBytesMin = 128 << 20;
@@ -24,7 +24,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     private readonly Lock _lock = new();
     private readonly RequestContext _context;
     private readonly AckLevel _acks;
-    private readonly ProduceAnswers _answers;
+    private readonly ProduceResponseBuilder _answers;
     private readonly HandlerServices _services;
     private readonly Batch[] _batches;
     private long _decompressionLeft = DecompressedBytesMin;
@@ -35,7 +35,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     /// <param name="acks">The required acknowledgement level.</param>
     /// <param name="answers">Collects the outcomes, in one slot per partition.</param>
     /// <param name="services">Provides the deadline wheel and the metrics.</param>
-    internal ProduceOperation(RequestContext context, AckLevel acks, ProduceAnswers answers, HandlerServices services)
+    internal ProduceOperation(RequestContext context, AckLevel acks, ProduceResponseBuilder answers, HandlerServices services)
     {
         _context = context;
         _acks = acks;
@@ -57,7 +57,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     internal void Admitted(int slot, string topic, int bytes, int records) => _batches[slot] = new Batch(topic, bytes, records);
 
     /// <summary>Completes a slot whose batch was rejected before being posted.</summary>
-    internal void Refused(int slot, BatchRefusal refusal)
+    internal void Refused(int slot, BatchRejection refusal)
     {
         lock (_lock)
         {
@@ -102,7 +102,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     internal void Posted(TimeSpan patience)
     {
         if (Release()) return;
-        _services.Deadlines.Add(this, _acks == AckLevel.Quorum ? patience : AppendPatience);
+        _services.Deadlines.Add(this, _acks == AckLevel.Quorum ? patience : AppendTimeout);
 
         // The last outcome may have arrived before the deadline was added, and so not cancelled it.
         if (IsFinished) _services.Deadlines.Cancel(this);

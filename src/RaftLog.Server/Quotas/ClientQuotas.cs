@@ -21,7 +21,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     private static readonly TimeSpan RequestTimePauseMax = TimeSpan.FromSeconds(1);
 
     private readonly QuotaBuckets _buckets = new();
-    private readonly PauseBook _pauses = new();
+    private readonly ThrottleTimeTracker _pauses = new();
     private readonly long _startTimestamp = time.GetTimestamp();
     private ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>>? _source;
     private volatile QuotaTable? _table;
@@ -47,7 +47,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     }
 
     /// <summary>Returns the clients throttled since the last quota change, with the quota rate and the total throttle time so far.</summary>
-    internal Dictionary<PauseBook.Paused, (double Rate, TimeSpan Waited)> ReadPauses() => _pauses.Read(Now);
+    internal Dictionary<ThrottleTimeTracker.ThrottledClient, (double Rate, TimeSpan Waited)> ReadPauses() => _pauses.Read(Now);
 
     /// <summary>
     /// Charges a Produce request's bytes. Call before handling it, because the response may be sent immediately and must carry the throttle time.

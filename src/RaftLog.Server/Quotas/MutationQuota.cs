@@ -25,7 +25,7 @@ internal sealed class MutationQuota(ClientQuotas quotas, RequestContext context,
         var isStrict = context.Version >= strictFrom;
         var pause = quotas.Mutate(context, partitions, isStrict);
         if (pause > _pause) _pause = pause;
-        return isStrict && pause > TimeSpan.Zero ? (ErrorCode.ThrottlingQuotaExceeded, KafkaTexts.Of(ErrorCode.ThrottlingQuotaExceeded)) : null;
+        return isStrict && pause > TimeSpan.Zero ? (ErrorCode.ThrottlingQuotaExceeded, KafkaErrorMessages.Of(ErrorCode.ThrottlingQuotaExceeded)) : null;
     }
 
     /// <summary>Refunds the partitions that <see cref="Veto"/> charged for topics that this request did not change.</summary>

@@ -67,7 +67,7 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     internal bool ClosesConnection { get; private set; }
 
     /// <summary>The reason to close the connection after this response; null to keep it open.</summary>
-    internal ConnectionEnd? EndsWith { get; set; }
+    internal ConnectionCloseReason? EndsWith { get; set; }
 
     /// <summary>True when the request and response are raw SASL tokens without headers.</summary>
     internal bool IsRawToken { get; init; }

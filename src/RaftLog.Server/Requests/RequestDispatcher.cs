@@ -16,7 +16,7 @@ internal static class RequestDispatcher
     /// may be reused after this returns.
     /// </summary>
     /// <returns>A protocol violation that requires closing the connection, or null.</returns>
-    internal static Refusal? Dispatch(
+    internal static ProtocolViolation? Dispatch(
         ConnectionServices services, ClientConnection connection, ResponseQueue answers, in ContiguousFrame frame, int chargedBytes)
     {
         if (connection.Client.Login is { ExpectsRawToken: true }) return DispatchToken(services, connection, answers, frame, chargedBytes);
@@ -56,7 +56,7 @@ internal static class RequestDispatcher
     }
 
     /// <summary>Handles a raw SASL token as a SaslAuthenticate request.</summary>
-    private static Refusal? DispatchToken(
+    private static ProtocolViolation? DispatchToken(
         ConnectionServices services, ClientConnection connection, ResponseQueue answers, in ContiguousFrame frame, int chargedBytes)
     {
         services.Apis.TryGet(ApiKey.SaslAuthenticate, out var api);
@@ -76,34 +76,34 @@ internal static class RequestDispatcher
     /// Works around kafkajs, which ignores a rejected token and requests metadata. It would keep retrying a closed connection, so return the
     /// authentication error for each topic. No handler runs, so the response reveals nothing about the cluster.
     /// </summary>
-    private static Refusal? RepeatRefusal(ResponseQueue answers, RequestContext context, ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset)
+    private static ProtocolViolation? RepeatRefusal(ResponseQueue answers, RequestContext context, ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset)
     {
         const ErrorCode Error = ErrorCode.SaslAuthenticationFailed;
         const int TopicsMax = 1000; // the client is not authenticated
         answers.Enter(context);
         var isRead = RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out _, TopicsMax) == DecodeStatus.Done;
         var asked = isRead ? (request as MetadataRequest)?.Topics : null;
-        context.EndsWith = ConnectionEnd.LoginFailed;
+        context.EndsWith = ConnectionCloseReason.LoginFailed;
         context.Note(Error);
         context.Respond(new MetadataResponse { Topics = asked?.ConvertAll(static topic => new MetadataResponse.Topic { Name = topic.Name ?? "", ErrorCode = Error }) ?? [] });
         return null;
     }
 
-    private static Refusal Explain(DecodeStatus status, RequestHeader header, ClientIdentity client, ReadOnlySpan<byte> frame)
+    private static ProtocolViolation Explain(DecodeStatus status, RequestHeader header, ClientIdentity client, ReadOnlySpan<byte> frame)
     {
         // Detect SASL tokens first: parsed as a header, their credentials would be logged.
-        if (ForeignProtocol.IsSaslToken(frame)) return Refusal.Sasl(client);
+        if (ForeignProtocol.IsSaslToken(frame)) return ProtocolViolation.Sasl(client);
         client.NoteId(header.ClientId);
         return status switch
         {
-            DecodeStatus.Malformed => new Refusal("a malformed request header"),
-            DecodeStatus.UnsupportedVersion => Refusal.Version(header.RequestApiKey, header.RequestApiVersion),
-            DecodeStatus.UnknownApi => new Refusal("a request for an API that does not exist here", $": number {BinaryPrimitives.ReadInt16BigEndian(frame)}"),
-            _ => new Refusal($"a request for {header.RequestApiKey}", ", which is not served; clients learn from ApiVersions what is"),
+            DecodeStatus.Malformed => new ProtocolViolation("a malformed request header"),
+            DecodeStatus.UnsupportedVersion => ProtocolViolation.Version(header.RequestApiKey, header.RequestApiVersion),
+            DecodeStatus.UnknownApi => new ProtocolViolation("a request for an API that does not exist here", $": number {BinaryPrimitives.ReadInt16BigEndian(frame)}"),
+            _ => new ProtocolViolation($"a request for {header.RequestApiKey}", ", which is not served; clients learn from ApiVersions what is"),
         };
     }
 
-    private static Refusal? Dispatch(
+    private static ProtocolViolation? Dispatch(
         ConnectionServices services,
         ResponseQueue answers,
         ServedApi api,
@@ -118,8 +118,8 @@ internal static class RequestDispatcher
         {
             // Earlier requests still get their responses; the connection closes when the queue reaches this request.
             context.CloseConnection();
-            if (status == DecodeStatus.TooManyElements) return new Refusal($"a {header.RequestApiKey} request that is too large", $": {problem?.TrimEnd('.')}");
-            return new Refusal($"a malformed {header.RequestApiKey} request of version {header.RequestApiVersion}", $": {problem}");
+            if (status == DecodeStatus.TooManyElements) return new ProtocolViolation($"a {header.RequestApiKey} request that is too large", $": {problem?.TrimEnd('.')}");
+            return new ProtocolViolation($"a malformed {header.RequestApiKey} request of version {header.RequestApiVersion}", $": {problem}");
         }
 
         Handle(services, answers, api, context, request!, frame.Length); // decoded, so not null

@@ -29,12 +29,12 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     /// <summary>Makes a browser prompt for a user name and password.</summary>
     internal const string Challenge = "Basic realm=\"RaftLog\", charset=\"UTF-8\"";
 
-    private static readonly LoginRules Rules = new([SaslMechanisms.Plain]);
+    private static readonly SaslListenerSettings Rules = new([SaslMechanisms.Plain]);
 
     private volatile Users? _users;
 
     /// <summary>Enables user authentication, once the broker has loaded its users.</summary>
-    internal void Open(LoginServices logins, IAuthorizer authorizer) => _users = new Users(logins, authorizer);
+    internal void Open(AuthenticationServices logins, IAuthorizer authorizer) => _users = new Users(logins, authorizer);
 
     /// <summary>Middleware that rejects unauthorized requests and passes on the rest.</summary>
     internal async Task InvokeAsync(HttpContext context, RequestDelegate next)
@@ -77,7 +77,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     }
 
     /// <summary>Logs and audits a TLS handshake that failed because of the client's certificate.</summary>
-    internal void CertificateRejected(EndPoint? address, Refusal reason)
+    internal void CertificateRejected(EndPoint? address, ProtocolViolation reason)
     {
         Hosting.Log.AdminHandshakeFailed(logger, address, reason);
         _users?.Logins.Audit?.CertificateRejected(new ClientIdentity(Listener, address as IPEndPoint ?? new(IPAddress.None, 0)));
@@ -123,7 +123,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     /// <summary>Authenticates through SASL/PLAIN, so that the same passwords and brute-force delays apply as for Kafka clients.</summary>
     private async Task LogInAsync(ClientIdentity client, AuthenticationHeaderValue shown, CancellationToken clientGone)
     {
-        var login = new Login(_users!.Logins, Rules, client, clientGone); // checked by the caller
+        var login = new SaslAuthenticator(_users!.Logins, Rules, client, clientGone); // checked by the caller
         login.Choose(SaslMechanisms.Plain, 1);
         await login.AnswerAsync(PlainTokenOf(shown));
     }
@@ -144,9 +144,9 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     private int Permit(ClientIdentity client, AclOperation operation)
     {
         if (_users is not { Authorizer: var authorizer }) return StatusCodes.Status503ServiceUnavailable;
-        var request = new RequestContext(new Attempt(), client, new RequestHeader { RequestApiKey = ApiKey.DescribeCluster }, time);
+        var request = new RequestContext(new LocalRequest(), client, new RequestHeader { RequestApiKey = ApiKey.DescribeCluster }, time);
         return authorizer.Allows(request, operation, AclResource.Cluster, IAuthorizer.ClusterName) ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden;
     }
 
-    private sealed record Users(LoginServices Logins, IAuthorizer Authorizer);
+    private sealed record Users(AuthenticationServices Logins, IAuthorizer Authorizer);
 }

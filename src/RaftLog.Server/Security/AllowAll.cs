@@ -10,7 +10,7 @@ internal sealed class AllowAll : IAuthorizer
     public bool HasRules => false;
 
     /// <inheritdoc/>
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnRefusal onRefusal) => true;
+    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal) => true;
 
     /// <inheritdoc/>
     public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource) => true;

@@ -36,7 +36,7 @@ internal static class AuthorizedOperations
 
     /// <summary>Returns the client's authorized operations on the cluster. As in Kafka, none are reported without Describe on the cluster.</summary>
     internal static int OnCluster(IAuthorizer authorizer, RequestContext context) =>
-        authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.LeaveOut)
+        authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.LeaveOut)
             ? Collect(authorizer, context, OfCluster, AclResource.Cluster, IAuthorizer.ClusterName)
             : 0;
 
@@ -46,7 +46,7 @@ internal static class AuthorizedOperations
         var bits = 0;
         foreach (var operation in operations)
         {
-            if (authorizer.Allows(context, operation, resource, name, OnRefusal.LeaveOut)) bits |= 1 << (int)operation;
+            if (authorizer.Allows(context, operation, resource, name, OnDenial.LeaveOut)) bits |= 1 << (int)operation;
         }
 
         return bits;

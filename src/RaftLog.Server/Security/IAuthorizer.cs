@@ -8,13 +8,13 @@ namespace RaftLog.Server.Security;
 internal interface IAuthorizer
 {
     /// <summary>The name of the one cluster resource, as in Kafka.</summary>
-    const string ClusterName = AccessRule.ClusterName;
+    const string ClusterName = StandardAcl.ClusterName;
 
     /// <summary>True when ACLs are enabled. Otherwise the ACL APIs return SECURITY_DISABLED.</summary>
     bool HasRules { get; }
 
     /// <summary>True if the client of <paramref name="context"/> may perform the operation on the resource.</summary>
-    bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnRefusal onRefusal = OnRefusal.Fail);
+    bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail);
 
     /// <summary>True if the client may perform the operation on at least one resource of this type.</summary>
     bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource);

@@ -34,7 +34,7 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
     /// <summary>A row that takes longer fails with REQUEST_TIMED_OUT, so that it does not delay the other rows in its call.</summary>
     private const int PatienceSeconds = 3;
 
-    private readonly ConcurrentDictionary<NodeId, Lane> _lanes = new();
+    private readonly ConcurrentDictionary<NodeId, BrokerCallQueue> _lanes = new();
 
     /// <summary>Registers the handler for calls from other brokers.</summary>
     internal void Register(PeerCallDispatcher dispatcher) => dispatcher.Register(TRow.CallKind, AnswerAsync);
@@ -47,13 +47,13 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
     {
         if (broker == self) return ServeAsync(row);
         if (broker.IsNone) return Task.FromResult(ErrorCode.LeaderNotAvailable);
-        var lane = _lanes.GetOrAdd(broker, static _ => new Lane());
-        var asked = new Asked(row, new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously));
+        var lane = _lanes.GetOrAdd(broker, static _ => new BrokerCallQueue());
+        var asked = new PendingRow(row, new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously));
         if (lane.Add(asked)) _ = SendAsync(broker, lane);
         return asked.Outcome.Task;
     }
 
-    private async Task SendAsync(NodeId broker, Lane lane)
+    private async Task SendAsync(NodeId broker, BrokerCallQueue lane)
     {
         while (lane.TakeOrRelease() is { } rows)
         {
@@ -65,7 +65,7 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
     }
 
     /// <returns>The response; empty if the call failed.</returns>
-    private async Task<ReadOnlyMemory<byte>> CallAsync(NodeId broker, Asked[] rows)
+    private async Task<ReadOnlyMemory<byte>> CallAsync(NodeId broker, PendingRow[] rows)
     {
         try
         {
@@ -77,7 +77,7 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
         }
     }
 
-    private static ReadOnlyMemory<byte> Write(Asked[] rows)
+    private static ReadOnlyMemory<byte> Write(PendingRow[] rows)
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new KafkaWriter(output);
@@ -114,17 +114,17 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
         }
     }
 
-    private readonly record struct Asked(TRow Row, TaskCompletionSource<ErrorCode> Outcome);
+    private readonly record struct PendingRow(TRow Row, TaskCompletionSource<ErrorCode> Outcome);
 
     /// <summary>The queued rows for one broker, and the number of active senders.</summary>
-    private sealed class Lane
+    private sealed class BrokerCallQueue
     {
         private readonly Lock _lock = new();
-        private readonly Queue<Asked> _waiting = new();
+        private readonly Queue<PendingRow> _waiting = new();
         private int _senders;
 
         /// <returns>True when the caller has become a sender.</returns>
-        internal bool Add(in Asked asked)
+        internal bool Add(in PendingRow asked)
         {
             lock (_lock)
             {
@@ -136,7 +136,7 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
         }
 
         /// <summary>Dequeues the rows for the next call. If there are none, returns null and releases the caller's sender slot.</summary>
-        internal Asked[]? TakeOrRelease()
+        internal PendingRow[]? TakeOrRelease()
         {
             lock (_lock)
             {
@@ -146,7 +146,7 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
                     return null;
                 }
 
-                var rows = new Asked[Math.Min(_waiting.Count, RowsMax)];
+                var rows = new PendingRow[Math.Min(_waiting.Count, RowsMax)];
                 for (var i = 0; i < rows.Length; i++) rows[i] = _waiting.Dequeue();
                 return rows;
             }

@@ -36,10 +36,10 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
     internal override void Follow(MetadataImage image) => Machine.Settings = services.Cluster.Configs.BrokerSettings(image).Transactions;
 
     /// <inheritdoc/>
-    internal override void BeginLeading(in Moment now) => CarryOut(Machine.BeginLeading(shard.Term, now), now);
+    internal override void BeginLeading(in DecisionTime now) => CarryOut(Machine.BeginLeading(shard.Term, now), now);
 
     /// <inheritdoc/>
-    internal override void FireNextTimer(in Moment now) => CarryOut(Machine.DecideNextTimer(now), now);
+    internal override void FireNextTimer(in DecisionTime now) => CarryOut(Machine.DecideNextTimer(now), now);
 
     /// <inheritdoc/>
     internal override void End(ErrorCode error)
@@ -49,12 +49,12 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
     }
 
     /// <summary>Passes a producer's request to the state machine and executes the decision.</summary>
-    internal void Decide(ShardCall call, TransactionRequest request, in Moment now) => CarryOut(Machine.Decide(call, request, now), now);
+    internal void Decide(ShardCall call, TransactionRequest request, in DecisionTime now) => CarryOut(Machine.Decide(call, request, now), now);
 
     /// <summary>Sends a read-only response once the state it reflects is committed and a quorum has confirmed leadership.</summary>
     internal void Tell(ShardCall call, object response) => shard.Answer(call, response);
 
-    private void CarryOut(TransactionDecision decision, in Moment now)
+    private void CarryOut(TransactionDecision decision, in DecisionTime now)
     {
         foreach (var record in decision.Records)
         {
@@ -68,7 +68,7 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
         foreach (var order in decision.Markers) shard.WhenCommitted(() => _ = CompleteAsync(order));
     }
 
-    private async Task CompleteAsync(MarkerOrder order)
+    private async Task CompleteAsync(MarkerWriteRequest order)
     {
         metrics.Ended(order.Cause);
         if (order.Cause == TransactionEndCause.TimedOut) Log.TimedOut(services.Logger, LoggedId.Of(order.TransactionalId), order.Transaction.TimeoutMs);

@@ -42,11 +42,11 @@ internal sealed class MarkerDelivery
     /// <summary>
     /// Retries until every partition has committed the marker or been deleted. Returns false if <c>isWanted</c> cancels the delivery first.
     /// </summary>
-    internal async Task<bool> DeliverAsync(MarkerOrder order, Func<bool> isWanted)
+    internal async Task<bool> DeliverAsync(MarkerWriteRequest order, Func<bool> isWanted)
     {
         IEnumerable<TopicPartition> lacking = order.Transaction.Partitions;
         var isTold = false;
-        for (var attempts = new Attempts(_time); isWanted(); await attempts.PauseAsync())
+        for (var attempts = new LeaderRetryBackoff(_time); isWanted(); await attempts.PauseAsync())
         {
             var failures = await AttemptAsync(order, lacking);
             if (failures.Count == 0)
@@ -70,14 +70,14 @@ internal sealed class MarkerDelivery
     {
         if (!_services.Partitions.TryGet(id, out var partition)) return ErrorCode.NotLeaderOrFollower;
         var appended = partition.Name.Topic == TopicNames.ConsumerOffsets ? _groups.WriteMarkerAsync(partition, marker, kind) : partition.AppendMarkerAsync(marker, kind);
-        return ProduceAnswers.ErrorOf((await appended).Status);
+        return ProduceResponseBuilder.ErrorOf((await appended).Status);
     }
 
     private async Task<ErrorCode> AppendAllAsync(MarkerRow row) =>
         Array.Find(await Task.WhenAll(row.Partitions.Select(id => AppendAsync(id, row.Marker, row.Kind))), static error => error != ErrorCode.None);
 
     /// <summary>Sends one call to each leader, in parallel.</summary>
-    private async Task<List<(IEnumerable<TopicPartition> Partitions, ErrorCode Error)>> AttemptAsync(MarkerOrder order, IEnumerable<TopicPartition> partitions)
+    private async Task<List<(IEnumerable<TopicPartition> Partitions, ErrorCode Error)>> AttemptAsync(MarkerWriteRequest order, IEnumerable<TopicPartition> partitions)
     {
         var image = _services.Cluster.Image;
         var kind = order.Transaction.RaisedEpoch ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch;

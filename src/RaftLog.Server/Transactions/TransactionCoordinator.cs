@@ -15,9 +15,9 @@ internal sealed class TransactionCoordinator(CoordinatorServices services, Marke
     /// Handles a request, and completes when the decision is committed. Returns NOT_COORDINATOR if this broker does not coordinate the transactional
     /// id.
     /// </summary>
-    internal Task<TransactionAnswer> DecideAsync(TransactionRequest request)
+    internal Task<TransactionResponse> DecideAsync(TransactionRequest request)
     {
-        var call = new Call<TransactionAnswer>((hosted, self, now) => hosted.Decide(self, request, now), TransactionAnswer.Refused);
+        var call = new Call<TransactionResponse>((hosted, self, now) => hosted.Decide(self, request, now), TransactionResponse.Refused);
         Post(request.TransactionalId, call);
         return call.Task;
     }
@@ -51,13 +51,13 @@ internal sealed class TransactionCoordinator(CoordinatorServices services, Marke
         return call.Task;
     }));
 
-    private sealed class Call<T>(Action<HostedTransactions, ShardCall, Moment> serve, Func<ErrorCode, T> failed) : ShardCall
+    private sealed class Call<T>(Action<HostedTransactions, ShardCall, DecisionTime> serve, Func<ErrorCode, T> failed) : ShardCall
     {
         private readonly TaskCompletionSource<T> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         internal Task<T> Task => _completion.Task;
 
-        internal override void Serve(HostedMachine machine, in Moment now) => serve((HostedTransactions)machine, this, now);
+        internal override void Serve(HostedMachine machine, in DecisionTime now) => serve((HostedTransactions)machine, this, now);
 
         internal override void Answer(object response) => _completion.TrySetResult((T)response);
 

@@ -15,7 +15,7 @@ namespace RaftLog.Server.Transactions;
 internal sealed class TransactionService : IDisposable
 {
     /// <summary>The retry timeout for reaching a coordinator: long enough for an election, and well below client request timeouts.</summary>
-    private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(3);
 
     private readonly CoordinatorServices _services;
     private readonly TimeProvider _time;
@@ -74,7 +74,7 @@ internal sealed class TransactionService : IDisposable
         }
 
         var row = new JoinRow(transactionalId, new ProducerIdentity(producerId, producerEpoch), adds, groups);
-        for (var attempts = new Attempts(_time); attempts.Elapsed < JoinPatience; await attempts.PauseAsync())
+        for (var attempts = new LeaderRetryBackoff(_time); attempts.Elapsed < JoinTimeout; await attempts.PauseAsync())
         {
             if (!Coordinator.TryLocate(transactionalId, out var home)) break;
             var error = await _joins.AskAsync(Leadership.Of(_services.Partitions, _services.Cluster, _services.Cluster.Image, home).Leader, row);

@@ -115,7 +115,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
                 return bad;
             }
 
-            var behind = reader.HasEntry ? reader.Following : SoundEntrySearch.Find(file, pool, bad, header.ChainSeed, length, known: null);
+            var behind = reader.HasEntry ? reader.Following : IntactEntrySearch.Find(file, pool, bad, header.ChainSeed, length, known: null);
             var lost = behind is not { } next ? $"; nothing from offset {bad.Offset} on is found in this segment"
                 : next.Offset > bad.Offset ? $"; offsets {bad.Offset} to {next.Offset - 1} cannot be read"
                 : "";

@@ -9,7 +9,7 @@ namespace RaftLog.Storage.Log;
 /// (docs/internals/log-format.md, Torn tail or corruption).
 /// </summary>
 internal sealed class LastSegmentRecovery(
-    SegmentFiles files, Segment segment, LogOptions options, LogCheckpoint? checkpoint, PayloadPool pool, DamageTolerance tolerance)
+    SegmentFiles files, Segment segment, LogOptions options, LogCheckpoint? checkpoint, PayloadPool pool, CorruptionTolerance tolerance)
 {
     // The point up to which the log is known to have been synced.
     private LogCheckpoint? _promised = checkpoint;
@@ -27,10 +27,10 @@ internal sealed class LastSegmentRecovery(
     public long BytesCut { get; private set; }
 
     /// <summary>The corruption that prevents using the log; null if none.</summary>
-    public LogDamage? Damage { get; private set; }
+    public LogCorruption? Damage { get; private set; }
 
     /// <summary>The skipped corrupt ranges, in log order.</summary>
-    public List<LogDamage> PassedOver { get; } = [];
+    public List<LogCorruption> PassedOver { get; } = [];
 
     /// <summary>The log's former end, if the tail is lost and the log continues after it; otherwise null.</summary>
     public LogCheckpoint? LostEnd { get; private set; }
@@ -63,7 +63,7 @@ internal sealed class LastSegmentRecovery(
             }
         }
 
-        if (tolerance != DamageTolerance.None && _promised?.SyncedIndex > Content.LastIndex && !LoseEnd("the log ends here")) return false;
+        if (tolerance != CorruptionTolerance.None && _promised?.SyncedIndex > Content.LastIndex && !LoseEnd("the log ends here")) return false;
 
         // If the log continues after a lost tail, keep the corrupt bytes: they may still be useful for data recovery.
         var end = LostEnd is null ? Content.Bytes : length;
@@ -85,10 +85,10 @@ internal sealed class LastSegmentRecovery(
     /// <summary>Handles an index file that covers more bytes than the segment has. Only its end position and its terms are used.</summary>
     private bool ForgetHints(long length)
     {
-        if (tolerance == DamageTolerance.None)
+        if (tolerance == CorruptionTolerance.None)
         {
             return Damaged(
-                DamageKind.Missing, length, segment.FirstIndex, $"{Content.Bytes} bytes had been synced, and there are {length}");
+                CorruptionKind.Missing, length, segment.FirstIndex, $"{Content.Bytes} bytes had been synced, and there are {length}");
         }
 
         if (!(_promised?.SyncedIndex >= Content.LastIndex))
@@ -102,9 +102,9 @@ internal sealed class LastSegmentRecovery(
     private bool IsTorn(IDiskFile file, SegmentReader reader, long length)
     {
         var bad = Content.End; // the scan stopped after the last intact entry
-        if (reader.IsUnsupported) return Damaged(DamageKind.UnsupportedFormat, bad.Position, bad.Index, reader.Problem);
+        if (reader.IsUnsupported) return Damaged(CorruptionKind.UnsupportedFormat, bad.Position, bad.Index, reader.Problem);
         if (_promised is { } promise && promise.SyncedIndex >= bad.Index)
-            return Damaged(DamageKind.BadEntry, bad.Position, bad.Index, reader.Problem + "; the checkpoint says that it had been synced");
+            return Damaged(CorruptionKind.BadEntry, bad.Position, bad.Index, reader.Problem + "; the checkpoint says that it had been synced");
 
         // Unused preallocated space.
         var isBlank = TornTailScan.IsBlank(file, bad.Position, length);
@@ -116,26 +116,26 @@ internal sealed class LastSegmentRecovery(
         BytesCut = length - bad.Position;
         if (proof is null) return true;
         return Damaged(
-            DamageKind.BadEntry, bad.Position, bad.Index,
+            CorruptionKind.BadEntry, bad.Position, bad.Index,
             $"{reader.Problem}; the entry at byte {proof} states that it had been synced");
     }
 
     /// <summary>Skips a corrupt entry, or handles a lost tail if no intact entry follows. Returns false if that is not tolerated.</summary>
     private bool PassOver(IDiskFile file, SegmentReader reader, long length)
     {
-        if (tolerance == DamageTolerance.None || reader.IsUnsupported || Damage is { Kind: DamageKind.UnreadableEnd }) return false;
+        if (tolerance == CorruptionTolerance.None || reader.IsUnsupported || Damage is { Kind: CorruptionKind.UnreadableEnd }) return false;
         var bad = Content.End;
-        var behind = reader.HasEntry ? reader.Following : SoundEntrySearch.Find(file, pool, bad, segment.ChainSeed, length, known: null);
+        var behind = reader.HasEntry ? reader.Following : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, length, known: null);
 
         // The I/O error may be transient. The unreadable entries' offsets must not be reassigned in the meantime.
-        if (behind is null && reader.HasUnreadable && tolerance == DamageTolerance.GoesOnBehindEnd) return IsUnreadable(bad);
+        if (behind is null && reader.HasUnreadable && tolerance == CorruptionTolerance.GoesOnBehindEnd) return IsUnreadable(bad);
         if (behind is not { } next) return LoseEnd(reader.Problem);
         PassedOver.Add(Damage! with // set by IsTorn
         {
             NextIndex = next.Index,
             Offset = bad.Offset,
             EndOffset = next.Offset,
-            MayHideConfiguration = DamageSurvey.MayHideConfiguration(reader, file, bad, next),
+            MayHideConfiguration = CorruptRangeFinder.MayHideConfiguration(reader, file, bad, next),
         });
         (Damage, BytesCut) = (null, 0);
         SkippedTerms.Note(Content, reader, file, next, _terms);
@@ -147,7 +147,7 @@ internal sealed class LastSegmentRecovery(
     {
         if (LostEnd is not null || HasGivenUpEnd) return true;
         var end = Content.End;
-        var damage = new LogDamage(DamageKind.Missing, files.LogPath(segment), end.Position, end.Index, problem);
+        var damage = new LogCorruption(CorruptionKind.Missing, files.LogPath(segment), end.Position, end.Index, problem);
         if (_promised is not { } promise || promise.SyncedIndex < end.Index)
         {
             Damage = damage;
@@ -162,8 +162,8 @@ internal sealed class LastSegmentRecovery(
             EndOffset = promise.EndOffset,
             MayHideConfiguration = true,
         };
-        if (tolerance is not (DamageTolerance.GoesOnBehindEnd or DamageTolerance.GivesUpEnd)) return false;
-        if (tolerance == DamageTolerance.GoesOnBehindEnd)
+        if (tolerance is not (CorruptionTolerance.GoesOnBehindEnd or CorruptionTolerance.GivesUpEnd)) return false;
+        if (tolerance == CorruptionTolerance.GoesOnBehindEnd)
         {
             PassedOver.Add(Damage);
             LostEnd = promise;
@@ -187,11 +187,11 @@ internal sealed class LastSegmentRecovery(
     }
 
     private bool IsUnreadable(in SparseRow end) =>
-        Damaged(DamageKind.UnreadableEnd, end.Position, end.Index, "the end of the log cannot be read");
+        Damaged(CorruptionKind.UnreadableEnd, end.Position, end.Index, "the end of the log cannot be read");
 
-    private bool Damaged(DamageKind kind, long position, LogIndex index, string problem)
+    private bool Damaged(CorruptionKind kind, long position, LogIndex index, string problem)
     {
-        Damage = new LogDamage(kind, files.LogPath(segment), position, index, problem);
+        Damage = new LogCorruption(kind, files.LogPath(segment), position, index, problem);
         return false;
     }
 }

@@ -39,7 +39,7 @@ public sealed record LogOptions
     /// </summary>
     public long CheckpointBytes { get; init; } = 128L << 20;
 
-    /// <summary>False if this log's fsyncs never get priority over backlogs, however little the log writes (<see cref="Node.DiskTurns"/>).</summary>
+    /// <summary>False if this log's fsyncs never get priority over backlogs, however little the log writes (<see cref="Node.FsyncScheduler"/>).</summary>
     public bool HasRightOfWay { get; init; } = true;
 
     /// <summary>Check each batch's CRC when it is read from disk for a consumer. Headers are always checked.</summary>

@@ -14,7 +14,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     private const int ScanReadBytes = 128 << 10;
 
     private readonly SegmentLookup _lookup = new(state, files, options, pool);
-    private readonly DamageSurvey _survey = new(files, pool);
+    private readonly CorruptRangeFinder _survey = new(files, pool);
 
     /// <summary>The position at which the last scan stopped. Cached because a large segment's index rows are more than one scan step apart.</summary>
     private (long Rewrites, SparseRow Row) _scanned;
@@ -23,7 +23,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     /// <param name="reader">Positioned at the entry.</param>
     /// <param name="damage">The corrupt range; null for an intact entry.</param>
     /// <returns>False to stop before this entry or range.</returns>
-    private delegate bool Visit(SegmentReader reader, LogDamage? damage);
+    private delegate bool Visit(SegmentReader reader, LogCorruption? damage);
 
     /// <summary>True to read intact entries even if the whole log is marked corrupt.</summary>
     public bool ReadsRefusedLog { get; init; }
@@ -110,7 +110,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     /// <param name="last">The last index wanted.</param>
     /// <param name="visitor">Called for each entry.</param>
     /// <param name="damageMet">Called for each skipped corrupt range. If null, corruption throws.</param>
-    public LogIndex Replay(LogIndex from, LogIndex last, EntryVisitor visitor, Action<LogDamage>? damageMet)
+    public LogIndex Replay(LogIndex from, LogIndex last, EntryVisitor visitor, Action<LogCorruption>? damageMet)
     {
         var next = from;
         while (true)
@@ -141,7 +141,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     }
 
     /// <summary>See <see cref="LogRewriter.Scan"/>; for one thread at a time.</summary>
-    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner, Func<LogDamage, bool>? skips = null)
+    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner, Func<LogCorruption, bool>? skips = null)
     {
         var (next, bytes, hasStopped) = (from, 0L, false);
         while (true)
@@ -303,7 +303,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             {
                 var step = reader.Next();
                 if (reader.IsUnsupported)
-                    throw new LogCorruptException(new LogDamage(DamageKind.UnsupportedFormat, files.LogPath(segment), reader.Position, reader.NextIndex, reader.Problem));
+                    throw new LogCorruptException(new LogCorruption(CorruptionKind.UnsupportedFormat, files.LogPath(segment), reader.Position, reader.NextIndex, reader.Problem));
                 if (step != ReadStep.Entry) return true;
                 if (!visit(reader, null)) return false;
             }

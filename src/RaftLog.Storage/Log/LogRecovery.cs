@@ -24,8 +24,8 @@ internal sealed class LogRecovery(
     private LogSnapshot? _latestSnapshot;
     private SegmentContent? _content;
     private SharedFile? _active;
-    private readonly List<LogDamage> _passedOver = [];
-    private LogDamage? _damage;
+    private readonly List<LogCorruption> _passedOver = [];
+    private LogCorruption? _damage;
     private LogIndex _unreadEnd;
     private bool _hasGivenUpEnd;
     private long _bytesCut;
@@ -34,17 +34,17 @@ internal sealed class LogRecovery(
     public bool HasFailed { get; init; }
 
     /// <summary>The corruption that recovery skips instead of rejecting the log.</summary>
-    public DamageTolerance Tolerance { get; init; }
+    public CorruptionTolerance Tolerance { get; init; }
 
     private IDisk Disk => files.Disk;
 
     /// <summary>The recovered state of a log. The content is null if the log was never written.</summary>
     public readonly record struct Found(
         List<Segment> Segments, SegmentContent? Content, SharedFile? Active, EpochTable Epochs, List<ConfigurationEntry> Configurations,
-        LogSnapshot? LatestSnapshot, LogDamage? Damage, long BytesCut)
+        LogSnapshot? LatestSnapshot, LogCorruption? Damage, long BytesCut)
     {
         /// <summary>The skipped corrupt ranges.</summary>
-        public required IReadOnlyList<LogDamage> PassedOver { get; init; }
+        public required IReadOnlyList<LogCorruption> PassedOver { get; init; }
 
         /// <summary>True if a lost tail was truncated.</summary>
         public required bool HasGivenUpEnd { get; init; }
@@ -85,16 +85,16 @@ internal sealed class LogRecovery(
         };
     }
 
-    private bool Damaged(DamageKind kind, string path, long position, LogIndex index, string problem)
+    private bool Damaged(CorruptionKind kind, string path, long position, LogIndex index, string problem)
     {
-        _damage = new LogDamage(kind, path, position, index, problem);
+        _damage = new LogCorruption(kind, path, position, index, problem);
         return false;
     }
 
     /// <summary>True if an unreadable range may hold a configuration entry, and no later configuration was read.</summary>
     private bool MayLackConfiguration()
     {
-        if (_damage is { Kind: DamageKind.UnreadableEnd }) return true;
+        if (_damage is { Kind: CorruptionKind.UnreadableEnd }) return true;
         var end = _unreadEnd;
         foreach (var damage in _passedOver)
         {
@@ -105,9 +105,9 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>Records corruption. Returns true if the tolerance allows recovery to continue.</summary>
-    private bool PassOver(LogDamage damage)
+    private bool PassOver(LogCorruption damage)
     {
-        if (Tolerance == DamageTolerance.None)
+        if (Tolerance == CorruptionTolerance.None)
         {
             _damage = damage;
             return false;
@@ -125,7 +125,7 @@ internal sealed class LogRecovery(
             if (!SegmentNames.TryParse(name, SegmentNames.ResetSuffix, out var first)) continue;
             var path = $"{files.Directory}/{name}";
             if (ReadSnapshot(path, first, out var problem) is not { } snapshot)
-                return Damaged(DamageKind.BadSnapshot, path, 0, first, problem);
+                return Damaged(CorruptionKind.BadSnapshot, path, 0, first, problem);
             LogReset.Finish(files, group, snapshot, createdTimeMs: 0);
             break;
         }
@@ -152,11 +152,11 @@ internal sealed class LogRecovery(
             && !name.EndsWith(FailedSync.Suffix, StringComparison.Ordinal));
         if (leftOver is null) return checkpoint is not { SyncedIndex.Value: > 0 } || AllIsGone();
         return Damaged(
-            DamageKind.Missing, $"{files.Directory}/{leftOver}", 0, LogIndex.Zero, "the folder holds no segment, but there was one");
+            CorruptionKind.Missing, $"{files.Directory}/{leftOver}", 0, LogIndex.Zero, "the folder holds no segment, but there was one");
     }
 
     private bool AllIsGone() =>
-        Damaged(DamageKind.Missing, files.Directory, 0, new LogIndex(1), "the log had been synced with entries, and the folder is empty");
+        Damaged(CorruptionKind.Missing, files.Directory, 0, new LogIndex(1), "the log had been synced with entries, and the folder is empty");
 
     private bool ReadHeaders()
     {
@@ -169,20 +169,20 @@ internal sealed class LogRecovery(
             var length = BlockwiseRead.Read(file, bytes, 0, out var isWhole);
             var header = SegmentHeader.TryRead(bytes.AsSpan(0, length), group, out var kind, out var problem);
             if (header is not null && header.FirstIndex != first)
-                return Damaged(DamageKind.BadSegmentHeader, path, 0, first, "the file's name and its header disagree");
+                return Damaged(CorruptionKind.BadSegmentHeader, path, 0, first, "the file's name and its header disagree");
             var chainSeed = header?.ChainSeed ?? 0;
             if (header is null)
             {
                 // A header is durable before the first entry is written. So a last segment with a bad header and no entries was never used, unless
                 // the checkpoint shows that it had synced entries.
-                var unused = kind == DamageKind.BadSegmentHeader && i == _segments.Count - 1 && file.Length <= SegmentHeader.Length
+                var unused = kind == CorruptionKind.BadSegmentHeader && i == _segments.Count - 1 && file.Length <= SegmentHeader.Length
                     && !(checkpoint?.SyncedIndex >= first);
                 if (unused) return Undo(i);
-                var damage = new LogDamage(kind, path, 0, first, problem);
-                if (kind == DamageKind.BadSegmentHeader && Tolerance != DamageTolerance.None) header = MakeUpHeader(i, file, out chainSeed);
+                var damage = new LogCorruption(kind, path, 0, first, problem);
+                if (kind == CorruptionKind.BadSegmentHeader && Tolerance != CorruptionTolerance.None) header = MakeUpHeader(i, file, out chainSeed);
 
                 // The segment cannot be read without its header. An I/O error is reported separately, because it may be transient.
-                if (header is null) return Damaged(isWhole ? kind : DamageKind.UnreadableEnd, path, 0, first, problem);
+                if (header is null) return Damaged(isWhole ? kind : CorruptionKind.UnreadableEnd, path, 0, first, problem);
                 _passedOver.Add(damage);
             }
 
@@ -314,13 +314,13 @@ internal sealed class LogRecovery(
             {
                 var position = Math.Min(bytes, sealedSegment.WrittenBytes);
                 var problem = $"the next segment follows {bytes} bytes, and there are {sealedSegment.WrittenBytes}";
-                if (!PassOver(new LogDamage(DamageKind.Missing, path, position, sealedSegment.FirstIndex, problem))) return false;
+                if (!PassOver(new LogCorruption(CorruptionKind.Missing, path, position, sealedSegment.FirstIndex, problem))) return false;
             }
 
             if (next.BaseOffset < sealedSegment.BaseOffset || next.PreviousTerm < sealedSegment.PreviousTerm)
             {
                 return Damaged(
-                    DamageKind.BadSegmentHeader, files.LogPath(_segments[i]), 0, next.FirstIndex,
+                    CorruptionKind.BadSegmentHeader, files.LogPath(_segments[i]), 0, next.FirstIndex,
                     "the segment does not continue the one before");
             }
 
@@ -364,8 +364,8 @@ internal sealed class LogRecovery(
             if (snapshot is not null || i > 0) continue;
             var path = files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix);
             var kind = KindOf(path);
-            if (kind == DamageKind.UnsupportedFormat) return Damaged(kind, path, 0, segment.FirstIndex, problem);
-            if (!PassOver(new LogDamage(kind, path, 0, segment.FirstIndex, problem))) return false;
+            if (kind == CorruptionKind.UnsupportedFormat) return Damaged(kind, path, 0, segment.FirstIndex, problem);
+            if (!PassOver(new LogCorruption(kind, path, 0, segment.FirstIndex, problem))) return false;
             if (_latestSnapshot is null) _unreadEnd = segment.FirstIndex;
         }
 
@@ -383,8 +383,8 @@ internal sealed class LogRecovery(
         return null;
     }
 
-    private DamageKind KindOf(string snapshotPath) =>
-        WholeFile.TryRead(Disk, snapshotPath) is { } bytes && LogSnapshot.IsOfLaterVersion(bytes) ? DamageKind.UnsupportedFormat : DamageKind.BadSnapshot;
+    private CorruptionKind KindOf(string snapshotPath) =>
+        WholeFile.TryRead(Disk, snapshotPath) is { } bytes && LogSnapshot.IsOfLaterVersion(bytes) ? CorruptionKind.UnsupportedFormat : CorruptionKind.BadSnapshot;
 
     private LogSnapshot? ReadSnapshot(string path, LogIndex first, out string problem)
     {
@@ -442,7 +442,7 @@ internal sealed class LogRecovery(
         _passedOver.AddRange(scan.PassedOver);
         _hasGivenUpEnd = scan.HasGivenUpEnd;
         if (_hasGivenUpEnd) RewriteNote.Progress.Delete(files);
-        if (isSound || Tolerance != DamageTolerance.None || _damage is { Kind: DamageKind.UnreadableEnd }) Absorb(_content, last, _active.File);
+        if (isSound || Tolerance != CorruptionTolerance.None || _damage is { Kind: CorruptionKind.UnreadableEnd }) Absorb(_content, last, _active.File);
         if (!isSound) return false;
         if (scan.LostEnd is { } end) GoOnBehind(end);
         _epochs = _epochs.TrimmedTo(_segments[0].FirstIndex - 1);
@@ -456,13 +456,13 @@ internal sealed class LogRecovery(
 
     private bool ScanSealed(Segment segment, Segment next, SegmentHeader nextHeader, IDiskFile file)
     {
-        if (Tolerance == DamageTolerance.None)
+        if (Tolerance == CorruptionTolerance.None)
         {
             var content = SegmentScan.LoadContent(files, pool, options, segment, file, useHints: true);
             if (content.LastIndex + 1 != next.FirstIndex || (content.Chain != nextHeader.PreviousChain && !segment.IsRewritten))
             {
                 return Damaged(
-                    DamageKind.BadEntry, files.LogPath(segment), content.Bytes, content.LastIndex,
+                    CorruptionKind.BadEntry, files.LogPath(segment), content.Bytes, content.LastIndex,
                     "the next segment does not continue it");
             }
 
@@ -524,8 +524,8 @@ internal sealed class LogRecovery(
         {
             if (row.Term < _epochs.LastTerm)
             {
-                throw new LogCorruptException(new LogDamage(
-                    DamageKind.BadEntry, files.Directory, 0, row.StartIndex, $"term {row.Term} begins after term {_epochs.LastTerm}"));
+                throw new LogCorruptException(new LogCorruption(
+                    CorruptionKind.BadEntry, files.Directory, 0, row.StartIndex, $"term {row.Term} begins after term {_epochs.LastTerm}"));
             }
 
             _epochs = _epochs.With(row.Term, row.StartIndex, row.StartOffset);
@@ -542,9 +542,9 @@ internal sealed class LogRecovery(
                 || !EntryHeader.PassesUnchainedCheck(bytes, segment.ChainSeed))
             {
                 _unreadEnd = LogIndex.Max(_unreadEnd, content.LastIndex + 1);
-                if (Tolerance != DamageTolerance.None) continue;
-                throw new LogCorruptException(new LogDamage(
-                    DamageKind.BadEntry, files.LogPath(segment), position, segment.FirstIndex, "a configuration entry no longer reads back"));
+                if (Tolerance != CorruptionTolerance.None) continue;
+                throw new LogCorruptException(new LogCorruption(
+                    CorruptionKind.BadEntry, files.LogPath(segment), position, segment.FirstIndex, "a configuration entry no longer reads back"));
             }
 
             _configurations.Add(new ConfigurationEntry(header.Index, payload));
@@ -566,7 +566,7 @@ internal sealed class LogRecovery(
         var isSameTerm = term == promise.Term || _passedOver.Exists(damage => damage.Index <= promise.SyncedIndex && promise.SyncedIndex < damage.NextIndex);
         if (_content.LastIndex >= promise.SyncedIndex && isSameTerm && isSame) return;
         Damaged(
-            DamageKind.Missing, files.LogPath(_segments[^1]), _content.Bytes, _content.LastIndex + 1,
+            CorruptionKind.Missing, files.LogPath(_segments[^1]), _content.Bytes, _content.LastIndex + 1,
             $"the log had been synced to index {promise.SyncedIndex} of term {promise.Term}, and now ends at {_content.LastIndex}");
     }
 

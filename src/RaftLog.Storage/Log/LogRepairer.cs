@@ -41,7 +41,7 @@ public sealed class LogRepairer
     /// <returns>The index at which to continue; at least <paramref name="end"/> when there is no more.</returns>
     /// <exception cref="StorageFailedException">A segment cannot be opened.</exception>
     /// <exception cref="LogCorruptException">An entry has a later format.</exception>
-    public LogIndex FindCorruption(LogIndex from, LogIndex end, long bytesMax, ICollection<LogDamage> ranges)
+    public LogIndex FindCorruption(LogIndex from, LogIndex end, long bytesMax, ICollection<LogCorruption> ranges)
     {
         lock (Gate)
         {
@@ -87,7 +87,7 @@ public sealed class LogRepairer
     }
 
     /// <summary>As <see cref="PartitionLog.Discard"/>, but repairs stay possible until the log is closed or discarded again.</summary>
-    public void CloseLog(LogDamage damage)
+    public void CloseLog(LogCorruption damage)
     {
         _log.Discard();
         _log.MarkDamaged(damage);

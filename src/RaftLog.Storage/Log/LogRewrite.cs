@@ -19,19 +19,19 @@ public sealed class LogRewrite : IDisposable
     private readonly LogIndex _end;
     private readonly EntryFilter _filter;
     private readonly long _mergeSpanMs;
-    private readonly Action<LogDamage>? _segmentSkipped;
+    private readonly Action<LogCorruption>? _segmentSkipped;
     private readonly List<Segment> _corrupt = [];
     private SegmentMerge? _merge;
     private long _grantedBytes;
     private RewriteStatus _status;
 
-    internal LogRewrite(LogRewriter log, LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs, Action<LogDamage>? segmentSkipped)
+    internal LogRewrite(LogRewriter log, LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs, Action<LogCorruption>? segmentSkipped)
     {
         (_log, DoneEnd, _end, _mergeSpanMs, _segmentSkipped) = (log, from, end, mergeSpanMs, segmentSkipped);
         _filter = (in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement) =>
         {
             replacement = default;
-            return entry.Index < from || entry.Index >= end ? EntryVerdict.Keep : filter(entry, payload, out replacement);
+            return entry.Index < from || entry.Index >= end ? EntryAction.Keep : filter(entry, payload, out replacement);
         };
     }
 
@@ -62,7 +62,7 @@ public sealed class LogRewrite : IDisposable
                 // The source segments were removed during the read.
                 return _status;
             }
-            catch (LogCorruptException e) when (_segmentSkipped is not null && _merge is not null && e.Damage.Kind != DamageKind.UnsupportedFormat)
+            catch (LogCorruptException e) when (_segmentSkipped is not null && _merge is not null && e.Damage.Kind != CorruptionKind.UnsupportedFormat)
             {
                 // The draft holds part of the corrupt segment, so the next step starts a new draft.
                 _corrupt.Add(_merge.Sources[^1]);

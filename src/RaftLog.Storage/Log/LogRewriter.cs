@@ -57,7 +57,7 @@ public sealed class LogRewriter
     /// <returns>The index at which to continue; at least <paramref name="end"/> if the scan is complete or the log is closed.</returns>
     /// <exception cref="LogCorruptException">An entry is corrupt.</exception>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
-    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner, Func<LogDamage, bool>? skips = null)
+    public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner, Func<LogCorruption, bool>? skips = null)
     {
         lock (StepGate) return _isOver || from >= end ? end : _reader.Scan(from, end, bytesMax, scanner, skips);
     }
@@ -70,7 +70,7 @@ public sealed class LogRewriter
     /// <param name="segmentSkipped">
     /// Reports a corrupt segment, which the pass leaves unchanged. The filter may then see some earlier entries again. If null, corruption throws.
     /// </param>
-    public LogRewrite Begin(LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs = long.MaxValue, Action<LogDamage>? segmentSkipped = null)
+    public LogRewrite Begin(LogIndex from, LogIndex end, EntryFilter filter, long mergeSpanMs = long.MaxValue, Action<LogCorruption>? segmentSkipped = null)
     {
         lock (StepGate)
         {

@@ -10,7 +10,7 @@ namespace RaftLog.Storage.Log;
 /// <param name="Checkpoint">The node's recovery checkpoint, which is invalidated before entries that it covers are dropped; may be null.</param>
 /// <param name="Folders">Creates the folders of the node's logs; null for a standalone log.</param>
 public sealed record LogServices(
-    IFlushScheduler Scheduler, PayloadPool Pool, TailCacheBudget TailBudget, RecoveryCheckpoint? Checkpoint = null, FolderNames? Folders = null)
+    IFlushScheduler Scheduler, PayloadPool Pool, TailCacheBudget TailBudget, RecoveryCheckpoint? Checkpoint = null, LogFolderCreator? Folders = null)
 {
     /// <summary>
     /// The minimum free disk space for produce requests, as passed to <see cref="DiskSpaceMonitor"/>. A rewrite stops before reaching it.

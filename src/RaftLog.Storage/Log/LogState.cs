@@ -73,7 +73,7 @@ internal sealed class LogState
 
     public StorageFailedException? Failure { get; set; }
 
-    public LogDamage? Damage { get; set; }
+    public LogCorruption? Damage { get; set; }
 
     /// <summary>The last index that may be acknowledged. Set under the gate, read by any thread.</summary>
     public LogIndex AckableIndex

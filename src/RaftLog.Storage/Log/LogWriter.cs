@@ -150,7 +150,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
 
         var written = 0L;
-        var bytesMax = store.Share.IsSliced ? DiskTurns.SliceBytesMin : FlushBytesMax;
+        var bytesMax = store.Share.IsSliced ? FsyncScheduler.SliceBytesMin : FlushBytesMax;
         while (written < bytesMax && TakeOperation() is { } operation) written += CarryOut(operation);
 
         // Memory mode acknowledges right after the write. The fsync only limits the data that a power failure can lose.

@@ -52,7 +52,7 @@ public sealed partial class PartitionLog
     /// <returns>The index after the last one visited.</returns>
     /// <exception cref="LogCorruptException">An entry is corrupt and <c>damageMet</c> is null.</exception>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
-    public LogIndex Replay(LogIndex from, EntryVisitor visitor, Action<LogDamage>? damageMet = null)
+    public LogIndex Replay(LogIndex from, EntryVisitor visitor, Action<LogCorruption>? damageMet = null)
     {
         var last = LastIndex;
         var next = _reader.Replay(LogIndex.Max(from, FirstIndex), last, visitor, damageMet);

@@ -109,7 +109,7 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>The corruption that makes the log unusable until <see cref="ResetTo"/>; null if none.</summary>
-    public LogDamage? Damage => _state.Damage;
+    public LogCorruption? Damage => _state.Damage;
 
     /// <summary>The error that permanently stopped writes to this instance; null if none.</summary>
     public StorageFailedException? Failure => _state.Failure;
@@ -155,7 +155,7 @@ public sealed partial class PartitionLog : IFlushable
     /// <exception cref="StorageFailedException">An I/O error. Corruption is reported in the result instead.</exception>
     public static RecoveredLog Open(
         IDisk disk, string directory, RaftGroupId group, LogOptions options, LogCheckpoint? checkpoint, LogServices services,
-        bool hasFailed = false, DamageTolerance tolerance = DamageTolerance.None)
+        bool hasFailed = false, CorruptionTolerance tolerance = CorruptionTolerance.None)
     {
         var files = new SegmentFiles(disk, directory, services.Folders);
         var found = new LogRecovery(files, group, options, checkpoint, services.Pool) { HasFailed = hasFailed, Tolerance = tolerance }.Run();
@@ -163,15 +163,15 @@ public sealed partial class PartitionLog : IFlushable
         {
             HasSegments = found.Segments.Count > 0,
             Log = new PartitionLog(files, group, options, services, checkpoint, found),
-            Verdict = found.Damage is not null ? RecoveryVerdict.Corrupt
-                : found.BytesCut > 0 ? RecoveryVerdict.TornTail
-                : RecoveryVerdict.Clean,
+            Verdict = found.Damage is not null ? RecoveryOutcome.Corrupt
+                : found.BytesCut > 0 ? RecoveryOutcome.TornTail
+                : RecoveryOutcome.Clean,
             BytesCut = found.BytesCut,
             Damage = found.Damage,
             PassedOver = found.PassedOver,
             HasGivenUpEnd = found.HasGivenUpEnd,
             MayLackConfiguration = found.MayLackConfiguration,
-            Configurations = found.Damage is null or { Kind: DamageKind.UnreadableEnd } || tolerance != DamageTolerance.None ? found.Configurations : [],
+            Configurations = found.Damage is null or { Kind: CorruptionKind.UnreadableEnd } || tolerance != CorruptionTolerance.None ? found.Configurations : [],
             LatestSnapshot = found.Damage is null ? found.LatestSnapshot : null,
         };
     }
@@ -396,7 +396,7 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>Marks the log corrupt after a read or the scrubber found bad data. Only <see cref="ResetTo"/> is then allowed (pump).</summary>
-    public void MarkDamaged(LogDamage damage)
+    public void MarkDamaged(LogCorruption damage)
     {
         lock (_state.Gate) _state.Damage ??= damage;
     }

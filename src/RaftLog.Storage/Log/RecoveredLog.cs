@@ -7,7 +7,7 @@ public sealed record RecoveredLog
     public required PartitionLog Log { get; init; }
 
     /// <summary>Whether the log was clean, had a torn tail, or is corrupt.</summary>
-    public required RecoveryVerdict Verdict { get; init; }
+    public required RecoveryOutcome Verdict { get; init; }
 
     /// <summary>True if segment files exist, even empty ones. A segment's name and header are durable before its first entry is written.</summary>
     public required bool HasSegments { get; init; }
@@ -16,10 +16,10 @@ public sealed record RecoveredLog
     public long BytesCut { get; init; }
 
     /// <summary>The corruption, if <see cref="Verdict"/> is corrupt.</summary>
-    public LogDamage? Damage { get; init; }
+    public LogCorruption? Damage { get; init; }
 
     /// <summary>The corrupt ranges that recovery skipped; empty unless the tolerance allows them.</summary>
-    public IReadOnlyList<LogDamage> PassedOver { get; init; } = [];
+    public IReadOnlyList<LogCorruption> PassedOver { get; init; } = [];
 
     /// <summary>True if a lost tail was truncated. The replica may have acknowledged the lost entries.</summary>
     public bool HasGivenUpEnd { get; init; }

@@ -7,9 +7,9 @@ namespace RaftLog.Storage.Log;
 /// The log's folder and its open files: the active segment and the most recently read sealed segment. A log therefore holds at most two descriptors,
 /// apart from reads and swaps in progress. Thread-safe; no lock is held across I/O.
 /// </summary>
-internal sealed class SegmentFiles(IDisk disk, string directory, FolderNames? folders = null) : IDisposable
+internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreator? folders = null) : IDisposable
 {
-    private readonly FolderNames _folders = folders ?? new FolderNames(disk);
+    private readonly LogFolderCreator _folders = folders ?? new LogFolderCreator(disk);
     private readonly Lock _gate = new();
     private SharedFile? _active;
     private SharedFile? _recent;

@@ -115,18 +115,18 @@ internal sealed record SegmentHeader
     }
 
     /// <summary>Reads a file's header. Returns null and the reason if it is invalid or does not belong to <paramref name="group"/>.</summary>
-    public static SegmentHeader? TryRead(IDiskFile file, RaftGroupId group, out DamageKind kind, out string problem)
+    public static SegmentHeader? TryRead(IDiskFile file, RaftGroupId group, out CorruptionKind kind, out string problem)
     {
         Span<byte> bytes = stackalloc byte[Length];
         var header = TryRead(bytes[..BlockwiseRead.Read(file, bytes, 0, out var isWhole)], group, out kind, out problem);
-        if (!isWhole) kind = DamageKind.UnreadableEnd;
+        if (!isWhole) kind = CorruptionKind.UnreadableEnd;
         return header;
     }
 
     /// <summary>Parses a header. Returns null and the reason if it is invalid or does not belong to <paramref name="group"/>.</summary>
-    public static SegmentHeader? TryRead(ReadOnlySpan<byte> from, RaftGroupId group, out DamageKind kind, out string problem)
+    public static SegmentHeader? TryRead(ReadOnlySpan<byte> from, RaftGroupId group, out CorruptionKind kind, out string problem)
     {
-        (kind, problem) = (DamageKind.BadSegmentHeader, "");
+        (kind, problem) = (CorruptionKind.BadSegmentHeader, "");
         if (from.Length < Length) return Refuse(out problem, "the segment header is cut off");
         if (!from[..8].SequenceEqual(Magic)) return Refuse(out problem, "the file does not start like a segment");
         if (Crc32C.Compute(from[12..Length]) != BinaryPrimitives.ReadUInt32LittleEndian(from[8..]))
@@ -135,7 +135,7 @@ internal sealed record SegmentHeader
         var version = BinaryPrimitives.ReadUInt16LittleEndian(from[12..]);
         if (version is not (AppendedVersion or RewrittenVersion))
         {
-            kind = DamageKind.UnsupportedFormat;
+            kind = CorruptionKind.UnsupportedFormat;
             return Refuse(out problem, $"segment format {version} is not known to this version");
         }
 
@@ -157,7 +157,7 @@ internal sealed record SegmentHeader
         };
         if (header.Group != group)
         {
-            kind = DamageKind.ForeignGroup;
+            kind = CorruptionKind.ForeignGroup;
             return Refuse(out problem, $"the segment belongs to group {header.Group}");
         }
 

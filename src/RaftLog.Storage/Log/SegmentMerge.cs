@@ -57,7 +57,7 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
         _reader = new SegmentReader(file, pool, ReadBytes, source.Start, source.PreviousTerm, source.WrittenBytes);
         if (_draft is not null) return;
         var header = SegmentHeader.TryRead(file, group, out _, out var problem)
-            ?? throw new LogCorruptException(new LogDamage(DamageKind.BadSegmentHeader, path, 0, source.FirstIndex, problem));
+            ?? throw new LogCorruptException(new LogCorruption(CorruptionKind.BadSegmentHeader, path, 0, source.FirstIndex, problem));
         _draft = new SegmentDraft(files, source, header, options.IndexIntervalBytes);
     }
 
@@ -95,18 +95,18 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
     private void Judge(in LogEntry entry, ReadOnlySpan<byte> payload, EntryFilter filter)
     {
         var verdict = filter(entry, payload, out var replacement);
-        HasChanges |= verdict != EntryVerdict.Keep;
-        if (verdict == EntryVerdict.Replace)
+        HasChanges |= verdict != EntryAction.Keep;
+        if (verdict == EntryAction.Replace)
             Invariant.Check(entry.Kind == EntryKind.Data && BatchFields.Agrees(entry, replacement) && BatchFields.CrcMatches(replacement));
-        if (verdict == EntryVerdict.Drop) Draft.LeaveOut(entry);
-        else Draft.Add(entry, verdict == EntryVerdict.Replace ? replacement : payload);
+        if (verdict == EntryAction.Drop) Draft.LeaveOut(entry);
+        else Draft.Add(entry, verdict == EntryAction.Replace ? replacement : payload);
     }
 
-    private LogDamage DescribeDamage()
+    private LogCorruption DescribeDamage()
     {
         var (source, reader) = (_sources[^1], Reader);
-        if (reader.IsUnsupported) return new LogDamage(DamageKind.UnsupportedFormat, files.LogPath(source), reader.Position, reader.NextIndex, reader.Problem);
+        if (reader.IsUnsupported) return new LogCorruption(CorruptionKind.UnsupportedFormat, files.LogPath(source), reader.Position, reader.NextIndex, reader.Problem);
         var end = Next.Start with { Position = source.WrittenBytes };
-        return new DamageSurvey(files, pool).Examine(source, _smallFile ?? _largeFiles[^1], reader, known: null, end).Damage;
+        return new CorruptRangeFinder(files, pool).Examine(source, _smallFile ?? _largeFiles[^1], reader, known: null, end).Damage;
     }
 }

@@ -25,7 +25,7 @@ public sealed class SegmentRepair : ISegmentReplacement
         (_log, _source, _next, _end, _draft) = (log, source, next, end, draft);
 
     /// <summary>The rest of the corrupt range at which copying has stopped; null if copying can continue.</summary>
-    public LogDamage? Missing { get; private set; }
+    public LogCorruption? Missing { get; private set; }
 
     IReadOnlyList<Segment> ISegmentReplacement.Sources => [_source];
 
@@ -62,7 +62,7 @@ public sealed class SegmentRepair : ISegmentReplacement
 
     /// <summary>Replaces <see cref="Missing"/>, up to the end of <paramref name="range"/>, with one gap entry per term.</summary>
     /// <inheritdoc cref="Step" path="/exception"/>
-    public RewriteStatus Discard(LogDamage range, EpochTable epochs) => Run(() =>
+    public RewriteStatus Discard(LogCorruption range, EpochTable epochs) => Run(() =>
     {
         var until = range.NextIndex < Missing!.NextIndex ? range : Missing;
         foreach (var start in epochs.Rows)
@@ -95,7 +95,7 @@ public sealed class SegmentRepair : ISegmentReplacement
     }
 
     /// <summary>True if the block starts at the range's first entry, and has the indexes and offsets of the range. The caller checks the terms.</summary>
-    public static bool Fits(EntryBlock block, LogDamage range)
+    public static bool Fits(EntryBlock block, LogCorruption range)
     {
         ArgumentNullException.ThrowIfNull(block);
         ArgumentNullException.ThrowIfNull(range);
@@ -110,7 +110,7 @@ public sealed class SegmentRepair : ISegmentReplacement
         return starts && ends;
     }
 
-    private static LogEntry Clip(in LogEntry entry, LogDamage range)
+    private static LogEntry Clip(in LogEntry entry, LogCorruption range)
     {
         var (index, offset) = (LogIndex.Max(entry.Index, range.Index), Offset.Max(entry.BaseOffset, range.Offset));
         var (nextIndex, endOffset) = (LogIndex.Min(entry.LastIndex + 1, range.NextIndex), Offset.Min(entry.EndOffset, range.EndOffset));
@@ -146,7 +146,7 @@ public sealed class SegmentRepair : ISegmentReplacement
         return !_isOvertaken;
     }
 
-    private bool StopAt(LogDamage range)
+    private bool StopAt(LogCorruption range)
     {
         _isOvertaken = range.Index > NextIndex;
         Missing = range with { Index = NextIndex, Offset = Draft.Content.EndOffset };

@@ -53,8 +53,8 @@ internal static class SegmentScan
         using (reader)
         {
             if (outcome == ReadStep.End) return content;
-            throw new LogCorruptException(new LogDamage(
-                DamageKind.BadEntry, files.LogPath(segment), reader.Position, reader.NextIndex, reader.Problem));
+            throw new LogCorruptException(new LogCorruption(
+                CorruptionKind.BadEntry, files.LogPath(segment), reader.Position, reader.NextIndex, reader.Problem));
         }
     }
 
@@ -69,10 +69,10 @@ internal static class SegmentScan
     /// <param name="passedOver">Receives the skipped ranges; may be null.</param>
     /// <exception cref="LogCorruptException">An entry has a newer format.</exception>
     public static SegmentContent LoadWhole(
-        SegmentFiles files, PayloadPool pool, LogOptions options, Segment segment, IDiskFile file, SparseRow? end, EpochTable terms, List<LogDamage>? passedOver = null)
+        SegmentFiles files, PayloadPool pool, LogOptions options, Segment segment, IDiskFile file, SparseRow? end, EpochTable terms, List<LogCorruption>? passedOver = null)
     {
         var content = new SegmentContent(segment);
-        var survey = new DamageSurvey(files, pool);
+        var survey = new CorruptRangeFinder(files, pool);
         while (true)
         {
             var (outcome, reader) = Extend(content, file, pool, segment.WrittenBytes, options);
@@ -80,7 +80,7 @@ internal static class SegmentScan
             {
                 if (outcome == ReadStep.End && (end is not { } next || reader.NextIndex >= next.Index)) return content;
                 if (reader.IsUnsupported)
-                    throw new LogCorruptException(new LogDamage(DamageKind.UnsupportedFormat, files.LogPath(segment), reader.Position, reader.NextIndex, reader.Problem));
+                    throw new LogCorruptException(new LogCorruption(CorruptionKind.UnsupportedFormat, files.LogPath(segment), reader.Position, reader.NextIndex, reader.Problem));
                 var until = end ?? reader.Following with { Position = segment.WrittenBytes };
                 var (damage, behind) = survey.Examine(segment, file, reader, known: null, until);
                 passedOver?.Add(damage);

@@ -45,7 +45,7 @@ internal sealed class SegmentStore(
     public bool IsActiveEvicted => _file?.File is CachedSegmentFile { IsEvicted: true };
 
     /// <summary>Schedules this log's writes and fsyncs fairly with other logs.</summary>
-    public DiskShare Share => field ??= new(services.Scheduler.Turns, options, () => SyncFile(File.File, files.LogPath(Active)));
+    public LogFsyncPacer Share => field ??= new(services.Scheduler.Turns, options, () => SyncFile(File.File, files.LogPath(Active)));
 
     private IDisk Disk => files.Disk;
 
@@ -201,11 +201,11 @@ internal sealed class SegmentStore(
         var active = Active;
         Invariant.Check(active == truncate.Active);
         if (_file is null) Reopen(active, truncate);
-        var content = new KeptPart(files, _pool, options.Current).Of(active, File.File, Content, truncate.From, truncate.EndOffset);
+        var content = new TruncationScan(files, _pool, options.Current).Of(active, File.File, Content, truncate.From, truncate.EndOffset);
         if (content.EndOffset != truncate.EndOffset || content.LastIndex >= truncate.From)
         {
-            throw new LogCorruptException(new LogDamage(
-                DamageKind.BadEntry, files.LogPath(active), content.Bytes, truncate.From, $"the entries to keep end at offset {content.EndOffset}, not {truncate.EndOffset}"));
+            throw new LogCorruptException(new LogCorruption(
+                CorruptionKind.BadEntry, files.LogPath(active), content.Bytes, truncate.From, $"the entries to keep end at offset {content.EndOffset}, not {truncate.EndOffset}"));
         }
 
         var firstTimestampMs = SegmentScan.FirstTimestamp(File.File, active, content.Bytes);

@@ -24,7 +24,7 @@ internal static class SegmentSwap
 
     /// <summary>Completes any swap that was committed before a crash.</summary>
     /// <returns>The corruption that prevents this; null on success.</returns>
-    public static LogDamage? Recover(SegmentFiles files, RaftGroupId group)
+    public static LogCorruption? Recover(SegmentFiles files, RaftGroupId group)
     {
         foreach (var name in files.Disk.ListFiles(files.Directory))
         {
@@ -37,15 +37,15 @@ internal static class SegmentSwap
         return null;
     }
 
-    private static LogDamage? Examine(IDisk disk, string path, RaftGroupId group, LogIndex first, out LogIndex next)
+    private static LogCorruption? Examine(IDisk disk, string path, RaftGroupId group, LogIndex first, out LogIndex next)
     {
         using var file = disk.Open(path, DiskOpenMode.Read);
         var header = SegmentHeader.TryRead(file, group, out var kind, out var problem);
         next = header?.Rewrite?.NextIndex ?? first;
-        if (header is null) return new LogDamage(kind, path, 0, first, problem);
+        if (header is null) return new LogCorruption(kind, path, 0, first, problem);
         return header.FirstIndex == first && header.Rewrite?.Bytes == file.Length
             ? null
-            : new LogDamage(DamageKind.BadSegmentHeader, path, 0, first, "the file's name or length and its header disagree");
+            : new LogCorruption(CorruptionKind.BadSegmentHeader, path, 0, first, "the file's name or length and its header disagree");
     }
 
     private static void Finish(SegmentFiles files, LogIndex first, LogIndex next)

@@ -39,7 +39,7 @@ public sealed class DataDirectory : IDisposable
     private DataDirectory(IDisk disk, DataDirectoryOptions options, IDisposable heldLock, NodeMeta meta)
     {
         Disk = disk;
-        Folders = new FolderNames(disk);
+        Folders = new LogFolderCreator(disk);
         Reserve = new DiskReserve(disk);
         (_location, _bootId, _lock, _meta) = (options.Location, options.BootId, heldLock, meta);
     }
@@ -48,7 +48,7 @@ public sealed class DataDirectory : IDisposable
     public IDisk Disk { get; }
 
     /// <summary>Creates replica folders. Thread-safe.</summary>
-    public FolderNames Folders { get; }
+    public LogFolderCreator Folders { get; }
 
     /// <summary>The space reserved for the writes that free up a full disk.</summary>
     public DiskReserve Reserve { get; }

@@ -8,7 +8,7 @@ namespace RaftLog.Storage.Node;
 /// </summary>
 /// <remarks>
 /// Each thread runs one flush at a time. Urgent flushes go first, and background flushes are limited to a few threads. While fair scheduling is
-/// active (<see cref="DiskTurns"/>), logs with a backlog take turns on one thread.
+/// active (<see cref="FsyncScheduler"/>), logs with a backlog take turns on one thread.
 /// Each flushable is queued at most once, so the number of open replicas bounds the queue. There are more threads than CPUs, because these threads
 /// are cheap and a disk serves several fsyncs in parallel.
 /// Invariant: while a thread is idle, the queues hold only thread-limited work, which a busy thread will pick up. New work is therefore handed
@@ -19,7 +19,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     private const int BackgroundThreadsMax = 2;
 
     /// <summary>The next backlog waits at most this long for its turn. A longer flush is doing other work, such as deleting a large file.</summary>
-    internal static readonly TimeSpan BacklogPatience = TimeSpan.FromMilliseconds(100);
+    internal static readonly TimeSpan BacklogTimeout = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
     private readonly Queue<IFlushable> _urgent = new();
@@ -30,7 +30,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     private readonly WorkerThread<IFlushable>[] _workers;
     private readonly Stack<WorkerThread<IFlushable>> _idle = new();
     private readonly IFlushObserver? _observer;
-    private readonly WritePace _pace;
+    private readonly WriteStallPredictor _pace;
     private IFlushable? _inTurn;
     private TimeSpan _turnBegan;
     private int _inBackground;
@@ -49,7 +49,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         ArgumentOutOfRangeException.ThrowIfNegative(threads);
         _observer = observer;
         _workers = new WorkerThread<IFlushable>[threads > 0 ? threads : Math.Min(8, Math.Max(2, Environment.ProcessorCount * 4))];
-        _pace = new WritePace(pages, clock, _workers.Length);
+        _pace = new WriteStallPredictor(pages, clock, _workers.Length);
         for (var i = 0; i < _workers.Length; i++)
         {
             var number = i;
@@ -75,7 +75,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     }
 
     /// <inheritdoc/>
-    public DiskTurns? Turns { get; init; }
+    public FsyncScheduler? Turns { get; init; }
 
     /// <inheritdoc/>
     public bool TakesSmallWritesAtOnce => _pace.IsFast();
@@ -213,7 +213,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         var sliceBytes = Turns.SliceBytes;
         while (true)
         {
-            if (_backlogged.Count > 0 && (_inTurn is null || Turns.Now - _turnBegan >= BacklogPatience))
+            if (_backlogged.Count > 0 && (_inTurn is null || Turns.Now - _turnBegan >= BacklogTimeout))
             {
                 _turnBegan = Turns.Now;
                 return _inTurn = _backlogged.Dequeue();

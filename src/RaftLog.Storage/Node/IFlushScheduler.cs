@@ -10,7 +10,7 @@ public interface IFlushScheduler
     void Schedule(IFlushable flushable);
 
     /// <summary>The fair fsync scheduler; null if fair scheduling is off.</summary>
-    DiskTurns? Turns => null;
+    FsyncScheduler? Turns => null;
 
     /// <summary>
     /// True if a small write to the page cache is unlikely to block, so a pump may write inline. A blocked pump would stall the connections or ticks

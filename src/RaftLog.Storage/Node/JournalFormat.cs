@@ -21,7 +21,7 @@ internal readonly record struct JournalRecord(RaftGroupId Group, JournalRecordKi
 /// <param name="Slot">The slot number; the first record has slot 1.</param>
 /// <param name="PreviousCrc">The CRC of the record before it, or of the header.</param>
 /// <param name="SyncedSlots">The last slot that was durable when this record was written.</param>
-internal readonly record struct JournalPlace(uint Slot, uint PreviousCrc, uint SyncedSlots);
+internal readonly record struct JournalPosition(uint Slot, uint PreviousCrc, uint SyncedSlots);
 
 /// <summary>
 /// Reads and writes the 64-byte slots of <c>state.journal</c>, all numbers little-endian, uuids in big-endian byte order
@@ -99,7 +99,7 @@ internal static class JournalFormat
     }
 
     /// <summary>Writes a record and returns its CRC, which the next record stores.</summary>
-    public static uint WriteRecord(Span<byte> slot, in JournalRecord record, in JournalPlace place, uint headerCrc)
+    public static uint WriteRecord(Span<byte> slot, in JournalRecord record, in JournalPosition place, uint headerCrc)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(slot[4..], place.PreviousCrc);
         BinaryPrimitives.WriteUInt32LittleEndian(slot[8..], place.Slot);
@@ -126,7 +126,7 @@ internal static class JournalFormat
 
     public static uint CrcOf(ReadOnlySpan<byte> slot) => BinaryPrimitives.ReadUInt32LittleEndian(slot);
 
-    public static JournalPlace ReadPlace(ReadOnlySpan<byte> slot) => new(
+    public static JournalPosition ReadPlace(ReadOnlySpan<byte> slot) => new(
         BinaryPrimitives.ReadUInt32LittleEndian(slot[8..]),
         BinaryPrimitives.ReadUInt32LittleEndian(slot[4..]),
         BinaryPrimitives.ReadUInt32LittleEndian(slot[40..]));

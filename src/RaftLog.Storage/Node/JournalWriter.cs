@@ -90,7 +90,7 @@ internal sealed class JournalWriter : IDisposable
         var crc = _lastCrc;
         for (var i = 0; i < batch.Count; i++)
         {
-            var place = new JournalPlace(Slots + 1 + (uint)i, crc, Slots);
+            var place = new JournalPosition(Slots + 1 + (uint)i, crc, Slots);
             crc = JournalFormat.WriteRecord(_buffer.AsSpan(i * JournalFormat.SlotBytes), batch[i].Record, place, _headerCrc);
         }
 

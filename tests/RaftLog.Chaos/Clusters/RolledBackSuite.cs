@@ -9,7 +9,7 @@ namespace RaftLog.Chaos.Clusters;
 internal sealed class RolledBackSuite(IReadOnlyList<string> broker, Verdict verdict)
 {
     private const string Topic = "kept";
-    private const string AgeFile = "age.json";
+    private const string GenerationFile = "age.json";
     private const int Records = 100;
 
     internal async Task RunAsync()
@@ -65,7 +65,7 @@ internal sealed class RolledBackSuite(IReadOnlyList<string> broker, Verdict verd
         foreach (var file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
         {
             var target = Path.Combine(to, Path.GetRelativePath(from, file));
-            if (!isSnapshot || Path.GetFileName(file) != AgeFile)
+            if (!isSnapshot || Path.GetFileName(file) != GenerationFile)
             {
                 File.Copy(file, target);
                 continue;

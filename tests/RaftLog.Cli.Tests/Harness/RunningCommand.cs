@@ -10,10 +10,10 @@ internal sealed class RunningCommand
     private readonly Transcript _out;
     private readonly Transcript _error;
 
-    internal RunningCommand(string[] words, Surroundings surroundings, Transcript output, Transcript error)
+    internal RunningCommand(string[] words, CliEnvironment cliEnvironment, Transcript output, Transcript error)
     {
         (_out, _error) = (output, error);
-        Ended = RunAsync(words, surroundings);
+        Ended = RunAsync(words, cliEnvironment);
     }
 
     internal Task<Outcome> Ended { get; }
@@ -38,10 +38,10 @@ internal sealed class RunningCommand
         return Ended;
     }
 
-    private async Task<Outcome> RunAsync(string[] words, Surroundings surroundings)
+    private async Task<Outcome> RunAsync(string[] words, CliEnvironment cliEnvironment)
     {
         using var interrupt = new CancellationTokenSource(Patience);
-        var running = Task.Run(() => CliProgram.RunAsync(words, surroundings, interrupt.Token));
+        var running = Task.Run(() => CliProgram.RunAsync(words, cliEnvironment, interrupt.Token));
         if (await Task.WhenAny(running, _interrupt.Task) != running) await interrupt.CancelAsync();
         return new Outcome(string.Join(' ', words), (ExitCode)await running, _out.ToArray(), _error.Text);
     }

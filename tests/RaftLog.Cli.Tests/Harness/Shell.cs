@@ -48,13 +48,13 @@ internal sealed class Shell(string folder)
     internal RunningCommand Start(string[] words, Stream input, Stream? output = null)
     {
         var (results, errors) = (new Transcript(), new Transcript());
-        return new RunningCommand(words, SurroundingsOf(input, results, errors, output), results, errors);
+        return new RunningCommand(words, CliEnvironmentOf(input, results, errors, output), results, errors);
     }
 
-    internal Surroundings SurroundingsOf(Stream input, Transcript results, Transcript errors, Stream? output = null)
+    internal CliEnvironment CliEnvironmentOf(Stream input, Transcript results, Transcript errors, Stream? output = null)
     {
         var typed = new StreamReader(input);
-        return new Surroundings
+        return new CliEnvironment
         {
             In = input,
             Out = output ?? results,

@@ -38,7 +38,7 @@ public partial class BenchTests(LiveCluster live)
     [Fact]
     public async Task A_record_that_is_held_up_counts_from_when_it_was_due()
     {
-        var pace = new Pace(perSecond: 1_000_000_000);
+        var pace = new SendSchedule(perSecond: 1_000_000_000);
         var first = await pace.DueAsync(0, Ct);
         var stalled = Stopwatch.GetTimestamp();
         SpinWait.SpinUntil(() => Stopwatch.GetElapsedTime(stalled) > TimeSpan.FromMilliseconds(1));

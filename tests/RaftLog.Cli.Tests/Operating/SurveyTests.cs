@@ -52,7 +52,7 @@ public class SurveyTests
         {
             Moves = new Dictionary<TopicPartition, Reassignment> { [name] = new() { Replicas = [2, 1, 4], Adding = [2], Removing = [4] } },
         };
-        var resumed = new Relocation(survey, []);
+        var resumed = new ReassignmentRunner(survey, []);
 
         Assert.Equal(name, resumed.FindStray(new HashSet<TopicPartition> { name }, On(1, 4)));
         Assert.Null(resumed.FindStray(new HashSet<TopicPartition> { name }, On(1, 2)));
@@ -65,7 +65,7 @@ public class SurveyTests
     {
         var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [1, 3] }, new PartitionDescription { Leader = 2, Replicas = [2, 3] });
 
-        var relocation = new Relocation(survey, [new Move(new("t", 0), [1, 3], [1, 4]), new Move(new("t", 1), [2, 3], [2, 1])]);
+        var relocation = new ReassignmentRunner(survey, [new PlannedReassignment(new("t", 0), [1, 3], [1, 4]), new PlannedReassignment(new("t", 1), [2, 3], [2, 1])]);
 
         Assert.Equal([4], relocation.EmptyTargets);
     }
@@ -73,9 +73,9 @@ public class SurveyTests
     [Fact]
     public void A_vote_is_handed_on_where_that_keeps_their_number_odd()
     {
-        Assert.True(Votes.Plan(Survey([1, 2, 3]), 3) is { Heir.Id: 4, Voters: 3 });
-        Assert.True(Votes.Plan(Survey([1, 2, 3, 4]), 3) is { Heir: null, Voters: 3 });
-        Assert.Null(Votes.Plan(Survey([1, 2, 3]), 4));
+        Assert.True(VoterPlanner.Plan(Survey([1, 2, 3]), 3) is { Heir.Id: 4, Voters: 3 });
+        Assert.True(VoterPlanner.Plan(Survey([1, 2, 3, 4]), 3) is { Heir: null, Voters: 3 });
+        Assert.Null(VoterPlanner.Plan(Survey([1, 2, 3]), 4));
     }
 
     [Fact]
@@ -84,17 +84,17 @@ public class SurveyTests
         var survey = Survey([1, 2, 3]);
         var ill = survey with { Quorum = survey.Quorum! with { Voters = [Member(1), Member(2) with { LastCaughtUpAt = Now.AddMinutes(-1) }, Member(3)], Observers = [] } };
 
-        Assert.Contains("2 voters, of which 1 keep up", Assert.Throws<CliException>(() => Votes.Plan(ill, 3)).Why, StringComparison.Ordinal);
+        Assert.Contains("2 voters, of which 1 keep up", Assert.Throws<CliException>(() => VoterPlanner.Plan(ill, 3)).Why, StringComparison.Ordinal);
         Assert.Equal("voterBehind", Assert.Single(new Diagnosis(ill).Findings).Code);
     }
 
     private static QuorumMember Member(int id) => new() { Id = id, LastHeardAt = Now, LastCaughtUpAt = Now };
 
     /// <summary>Four brokers that run, and a topic.</summary>
-    private static ClusterSurvey Survey(int[] voters, params PartitionDescription[] partitions)
+    private static ClusterStateSnapshot Survey(int[] voters, params PartitionDescription[] partitions)
     {
         int[] brokers = [1, 2, 3, 4];
-        return new ClusterSurvey(
+        return new ClusterStateSnapshot(
             new ClusterDescription { Brokers = [.. brokers.Select(static id => new BrokerDescription { Id = id })] },
             [new TopicDescription { Name = "t", Partitions = partitions }],
             new QuorumDescription { Leader = 1, Voters = [.. voters.Select(Member)], Observers = [.. brokers.Except(voters).Select(Member)] },

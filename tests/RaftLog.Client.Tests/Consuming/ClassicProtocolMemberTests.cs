@@ -25,7 +25,7 @@ public class ClassicProtocolMemberTests
         Synced(member, 0, 1);
 
         Assert.Equal([0, 1], member.Target.Partitions.Select(static p => p.Partition).Order());
-        Assert.Equal(new MemberStamp("m", 3), member.Stamp);
+        Assert.Equal(new CommitIdentity("m", 3), member.Stamp);
         Assert.Null(member.Next(isDue: false));
         Assert.Equal(3, Say<HeartbeatRequest>(member, isDue: true).GenerationId);
     }

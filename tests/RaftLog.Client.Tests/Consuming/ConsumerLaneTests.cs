@@ -41,11 +41,11 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
             if (record.Partition == 0) await release.Task.WaitAsync(ct);
             Interlocked.Increment(ref handled[record.Partition]);
         });
-        await Waiting.UntilAsync(() => consumer.Flow.Owned.Values.Any(static p => p.Passage.Queued.IsFull));
+        await Waiting.UntilAsync(() => consumer.Flow.Owned.Values.Any(static p => p.FetchState.Queued.IsFull));
 
         await producer.SendAsync(topic, "k", [], new() { Partition = 1 }, Ct);
         await Waiting.UntilAsync(() => Volatile.Read(ref handled[1]) == 1);
-        Assert.InRange(consumer.Flow.Owned[new(topic, 0)].Passage.Cursor.Next, 1, Records - 1);
+        Assert.InRange(consumer.Flow.Owned[new(topic, 0)].FetchState.Cursor.Next, 1, Records - 1);
 
         release.SetResult();
         await Waiting.UntilAsync(() => Volatile.Read(ref handled[0]) == Records);
@@ -68,7 +68,7 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
         // The newcomer subscribes only to the slow record's topic, so that is the partition to hand over.
         await using var newcomer = client.CreateConsumer(Options(shared));
         var next = newcomer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
-        await Waiting.UntilAsync(() => consumer.Flow.Owned[new(shared, 0)].Passage.IsOver);
+        await Waiting.UntilAsync(() => consumer.Flow.Owned[new(shared, 0)].FetchState.IsOver);
         await using var producer = client.CreateProducer<string, int>();
         await producer.SendAsync(shared, "k", 1, ct: Ct);
         await producer.SendAsync(own, "k", 1, ct: Ct);
@@ -91,7 +91,7 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
             handled.Enqueue(record);
             return release.Task.WaitAsync(ct);
         });
-        await Waiting.UntilAsync(() => !handled.IsEmpty && consumer.Flow.Owned.Values.All(static p => p.Passage.HasUnfinished));
+        await Waiting.UntilAsync(() => !handled.IsEmpty && consumer.Flow.Owned.Values.All(static p => p.FetchState.HasUnfinished));
         var paused = handled.Single().Partition;
 
         consumer.Pause([new(topic, paused)]);

@@ -16,25 +16,25 @@ public class WorkLanesTests
     public async Task A_running_handler_counts_as_silence_only_with_a_backlog_and_until_it_ends(int records, int minutes)
     {
         var clock = new FakeTimeProvider();
-        var pulse = new Pulse(clock);
+        var pollTimer = new PollTimer(clock);
         using var begun = new SemaphoreSlim(0);
         using var release = new SemaphoreSlim(0);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var lanes = new WorkLanes<string, int>(HandleAsync, new() { Ordering = Ordering.PerPartition }, pulse, stop, stop.Token) { OnRoom = static () => { } };
-        var passage = new OwnedPartition(new GroupPartition(Guid.Empty, "t", 0), Guid.Empty, 0, 0).Passage;
-        for (var i = 0; i < records; i++) Assert.True(lanes.TryAdd(default, passage, order: 0, batchBytes: 0));
+        var lanes = new WorkLanes<string, int>(HandleAsync, new() { Ordering = Ordering.PerPartition }, pollTimer, stop, stop.Token) { OnRoom = static () => { } };
+        var fetchState = new OwnedPartition(new GroupPartition(Guid.Empty, "t", 0), Guid.Empty, 0, 0).FetchState;
+        for (var i = 0; i < records; i++) Assert.True(lanes.TryAdd(default, fetchState, order: 0, batchBytes: 0));
         await begun.WaitAsync(Ct);
 
         // The feeder serves other partitions.
         clock.Advance(Minute);
-        pulse.Beat();
-        Assert.Equal(Minute * minutes, pulse.Look());
+        pollTimer.Beat();
+        Assert.Equal(Minute * minutes, pollTimer.Look());
 
         // The feeder waits for room, and the handler ends.
         clock.Advance(Minute);
         release.Release();
         await begun.WaitAsync(Ct);
-        Assert.Equal(TimeSpan.Zero, pulse.Look());
+        Assert.Equal(TimeSpan.Zero, pollTimer.Look());
         await lanes.EndAsync();
 
         async ValueTask HandleAsync(ConsumedRecord<string, int> record, CancellationToken ct)

@@ -19,7 +19,7 @@ internal sealed class LineHistory
     private readonly BuilderPool _builders;
     private readonly PayloadPool _pool = new(poisonOnReturn: true);
     private readonly MemoryBudget _budget = new(long.MaxValue);
-    private readonly PartitionLine _line;
+    private readonly PartitionBatchQueue _line;
     private readonly ModelPartition _partition = new();
     private readonly List<(int Value, Delivery Delivery)> _records = [];
     private readonly List<Queue<byte[]>> _broken = [];
@@ -32,8 +32,8 @@ internal sealed class LineHistory
     {
         _random = new Random(seed);
         _builders = new BuilderPool(_settings);
-        var times = new LineTimes(Linger: 5, delivery, Pause: 3, PauseMax: 20);
-        _line = new PartitionLine(new TopicPartition("t", 0), times, BatchBytes, TimeProvider.System, _budget);
+        var times = new ProducerTimeouts(Linger: 5, delivery, Pause: 3, PauseMax: 20);
+        _line = new PartitionBatchQueue(new TopicPartition("t", 0), times, BatchBytes, TimeProvider.System, _budget);
     }
 
     internal async Task RunAsync(bool mayExpire)
@@ -143,15 +143,15 @@ internal sealed class LineHistory
 
     private void Answer(ProducerBatch batch, ErrorCode code, long offset)
     {
-        var verdict = Judgement.Of(code);
-        if (verdict == Verdict.Written)
+        var verdict = ProduceErrorClassifier.Of(code);
+        if (verdict == BatchAttemptOutcome.Written)
         {
             _line.Written(batch, offset, _now);
         }
         else if (_line.NotWritten(batch, verdict, new Problem(code), _now))
         {
-            var problem = batch.IsPartInDoubt && verdict == Verdict.OutOfOrder ? PartitionLine.InDoubt : new Problem(code);
-            if (batch.Count > 1 && Judgement.IsAboutRecords(code)) _line.Replace(batch, batch.Halve(RecordBatchOptions.Plain, _pool), _now);
+            var problem = batch.IsPartInDoubt && verdict == BatchAttemptOutcome.OutOfOrder ? PartitionBatchQueue.InDoubt : new Problem(code);
+            if (batch.Count > 1 && ProduceErrorClassifier.IsAboutRecords(code)) _line.Replace(batch, batch.Halve(RecordBatchOptions.Plain, _pool), _now);
             else _line.Fail(batch, new RaftLogException("Sending", problem, TimeSpan.Zero), _now);
         }
     }

@@ -9,7 +9,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
 /// <summary>A request on its way: what was answered, if anything was yet.</summary>
-internal sealed class Asked : ITicket
+internal sealed class Asked : IRequestHandle
 {
     internal object? Response { get; private set; }
 
@@ -63,7 +63,7 @@ internal sealed class GroupBench : IGroupObserver
     /// <summary>How far the clock's date is off, which is noticed.</summary>
     internal long JumpMs { get; set; }
 
-    internal Moment Now => new(StartUnixMs + UptimeMs + JumpMs, UptimeMs) { IsDateTrusted = JumpMs == 0 };
+    internal DecisionTime Now => new(StartUnixMs + UptimeMs + JumpMs, UptimeMs) { IsDateTrusted = JumpMs == 0 };
 
     internal IReadOnlyList<(byte[] Key, byte[]? Value)> Log => _log.Records;
 

@@ -184,7 +184,7 @@ public class DeleteAndGrowTests
 
         void Refused(int count, int[][] assignments, string text)
         {
-            var growth = new PartitionGrowth { Topic = "t", Count = count, Assignments = [.. assignments.Select(static a => a.ToImmutableArray())] };
+            var growth = new NewPartitionsSpec { Topic = "t", Count = count, Assignments = [.. assignments.Select(static a => a.ToImmutableArray())] };
             var result = controller.Machine.DecideCreatePartitions([growth], false).Result[0];
             Controller.AssertRefused(ErrorCode.InvalidReplicaAssignment, text, result.Error, result.Message);
         }

@@ -128,7 +128,7 @@ public class MetadataMachinePropertyTests
                 Assert.All(elections.Result, static r => Assert.Equal(r.Error == ErrorCode.None, r.Transfer is not null));
                 break;
             case 14:
-                controller.Run(MetadataMachine.DecideKeepWitnesses(controller.Image));
+                controller.Run(MetadataMachine.DecideReconcileWitnesses(controller.Image));
                 break;
             case 15:
                 controller.Run(machine.DecideUncleanElection(null, new([.. Logs(controller, step)], step[5] % 4 == 0 ? [node.Value] : [])));
@@ -140,11 +140,11 @@ public class MetadataMachinePropertyTests
                 break;
             case 17:
                 var (pattern, permission) = ((AclPattern)(3 + (step[3] % 2)), (AclPermission)(2 + (step[5] % 2)));
-                var rule = new AccessRule($"User:{other}", AclResource.Topic, pattern, name, "*", AclOperation.Read, permission);
-                controller.Run(machine.DecideCreateRules([rule, rule with { Principal = AccessRule.Everybody }, rule]));
+                var rule = new StandardAcl($"User:{other}", AclResource.Topic, pattern, name, "*", AclOperation.Read, permission);
+                controller.Run(machine.DecideCreateRules([rule, rule with { Principal = StandardAcl.Everybody }, rule]));
                 break;
             case 18:
-                var filter = new AccessRuleFilter(AclResource.Any, AclPattern.Any, name, null, null, AclOperation.Any, AclPermission.Any);
+                var filter = new StandardAclFilter(AclResource.Any, AclPattern.Any, name, null, null, AclOperation.Any, AclPermission.Any);
                 controller.Run(machine.DecideDeleteRules([filter, filter with { Name = other }]));
                 break;
             case 19:

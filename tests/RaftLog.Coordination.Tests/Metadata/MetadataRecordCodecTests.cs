@@ -35,8 +35,8 @@ public class MetadataRecordCodecTests
         new SurvivorsRecord([new(new(Topic, 1), new(Replica(2), new Term(9), new Offset(10), new Offset(12)))]),
         new SetScramCredentialRecord("alice", ScramMechanism.Sha512, Controller.Credential(ScramMechanism.Sha512)),
         new DeleteScramCredentialRecord("bob", ScramMechanism.Sha256),
-        new AddAccessRuleRecord(new("User:alice", AclResource.Topic, AclPattern.Prefixed, "orders.", "10.1.2.3", AclOperation.Read, AclPermission.Allow)),
-        new DeleteAccessRuleRecord(new("User:*", AclResource.Cluster, AclPattern.Literal, "kafka-cluster", "*", AclOperation.All, AclPermission.Deny)),
+        new AddAclRecord(new("User:alice", AclResource.Topic, AclPattern.Prefixed, "orders.", "10.1.2.3", AclOperation.Read, AclPermission.Allow)),
+        new DeleteAclRecord(new("User:*", AclResource.Cluster, AclPattern.Literal, "kafka-cluster", "*", AclOperation.All, AclPermission.Deny)),
         new SetQuotasRecord(new(new("alice"), QuotaName.Default, null), [new(QuotaKeys.ProducerByteRate, 1024), new(QuotaKeys.RequestPercentage, null)]),
     ];
 

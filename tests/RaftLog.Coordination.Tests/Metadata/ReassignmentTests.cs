@@ -89,11 +89,11 @@ public class ReassignmentTests
         controller.Reassign("t", 0, null);
         controller.Report(1, "t", 0, epoch: 1, [.. target], index: 5);
 
-        controller.Run(MetadataMachine.DecideKeepWitnesses(controller.Image));
+        controller.Run(MetadataMachine.DecideReconcileWitnesses(controller.Image));
 
         Assert.Equal([1, 2, 3], controller.Partition("t").Target.Select(static r => r.Node.Value));
         controller.Report(1, "t", 0, epoch: 1, [1, 2, 3], index: 9);
-        controller.Run(MetadataMachine.DecideKeepWitnesses(controller.Image));
+        controller.Run(MetadataMachine.DecideReconcileWitnesses(controller.Image));
         Assert.False(controller.Partition("t").IsMoving);
     }
 

@@ -71,11 +71,11 @@ public class WitnessTests
         Register(controller, 1, 2);
         controller.Create("t", 3, 2);
         Assert.All(controller.Topic("t").Partitions, static p => Assert.Equal(2, p.Assignment.Length));
-        Assert.Empty(MetadataMachine.DecideKeepWitnesses(controller.Image).Records);
+        Assert.Empty(MetadataMachine.DecideReconcileWitnesses(controller.Image).Records);
 
         Register(controller, 3);
         for (var i = 0; i < 3; i++) Lead(controller, i);
-        KeepWitnesses(controller);
+        ReconcileWitnesses(controller);
 
         Assert.All(controller.Topic("t").Partitions, static p => Assert.Equal((true, false, 3), (p.IsMoving, p.IsReassigning, p.Target.Length)));
     }
@@ -86,11 +86,11 @@ public class WitnessTests
         var controller = Brokers(2);
         controller.Create("t", 1, 2);
         Lead(controller, 0);
-        KeepWitnesses(controller);
+        ReconcileWitnesses(controller);
         Assert.True(controller.Partition("t").LacksWitness);
 
         Register(controller, 3);
-        KeepWitnesses(controller);
+        ReconcileWitnesses(controller);
 
         Assert.Equal(controller.Identity(3).AsWitness(), controller.Partition("t").Target[^1]);
         Assert.Equal(2, controller.Partition("t").Replicas.Length);
@@ -126,10 +126,10 @@ public class WitnessTests
         var moved = 0;
         for (var round = 0; round < 2; round++)
         {
-            KeepWitnesses(controller);
+            ReconcileWitnesses(controller);
             var moving = controller.Topic("t").Partitions.Where(static p => p.IsMoving).ToList();
             Assert.InRange(moving.Count, 1, 100);
-            Assert.Empty(MetadataMachine.DecideKeepWitnesses(controller.Image).Records);
+            Assert.Empty(MetadataMachine.DecideReconcileWitnesses(controller.Image).Records);
             foreach (var partition in moving) Reach(controller, partition.Index);
             moved += moving.Count;
         }
@@ -146,7 +146,7 @@ public class WitnessTests
         Register(controller, 3);
         controller.Run(controller.Machine.DecideFenceBroker(controller.Partition("t").Assignment[1].Node, fenced: true));
 
-        Assert.Empty(MetadataMachine.DecideKeepWitnesses(controller.Image).Records);
+        Assert.Empty(MetadataMachine.DecideReconcileWitnesses(controller.Image).Records);
     }
 
     [Fact]
@@ -155,10 +155,10 @@ public class WitnessTests
         var controller = WithTopic(4);
         var lost = new NodeId(WitnessOf(controller.Partition("t")));
         controller.Run(controller.Machine.DecideFenceBroker(lost, fenced: true));
-        Assert.Empty(MetadataMachine.DecideKeepWitnesses(controller.Image).Records);
+        Assert.Empty(MetadataMachine.DecideReconcileWitnesses(controller.Image).Records);
 
         controller.Run(controller.Machine.DecideUnregisterBroker(lost));
-        KeepWitnesses(controller);
+        ReconcileWitnesses(controller);
 
         Assert.Equal(7 - lost.Value, controller.Partition("t").Target[^1].Node.Value);
         Reach(controller);
@@ -261,7 +261,7 @@ public class WitnessTests
         foreach (var id in ids) Assert.True(controller.Run(controller.Machine.DecideRegisterBroker(Newest(id))).Succeeded);
     }
 
-    private static void KeepWitnesses(Controller controller) => controller.Run(MetadataMachine.DecideKeepWitnesses(controller.Image));
+    private static void ReconcileWitnesses(Controller controller) => controller.Run(MetadataMachine.DecideReconcileWitnesses(controller.Image));
 
     /// <summary>The first replica of a partition reports that it leads, and that all is as it was created.</summary>
     private static void Lead(Controller controller, int partition) => Report(controller, partition, controller.Partition("t", partition).Assignment);

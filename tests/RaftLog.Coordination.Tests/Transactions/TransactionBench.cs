@@ -22,9 +22,9 @@ internal sealed class TransactionBench
 
     internal List<(byte[] Key, byte[]? Value)> Log { get; }
 
-    internal Queue<MarkerOrder> Orders { get; } = [];
+    internal Queue<MarkerWriteRequest> Orders { get; } = [];
 
-    internal Moment Now { get; set; } = new(1_700_000_000_000, 0);
+    internal DecisionTime Now { get; set; } = new(1_700_000_000_000, 0);
 
     internal StoredTransaction Stored => Assert.IsType<StoredTransaction>(Machine.Find(Id));
 
@@ -61,7 +61,7 @@ internal sealed class TransactionBench
     /// <summary>A new producer with an ongoing transaction.</summary>
     internal ProducerIdentity Begin() => Join(Init().Given).Given;
 
-    internal MarkerOrder WriteMarkers()
+    internal MarkerWriteRequest WriteMarkers()
     {
         var order = Orders.Dequeue();
         Take(Machine.DecideMarkersWritten(order, Now));
@@ -81,14 +81,14 @@ internal sealed class TransactionBench
         foreach (var (ticket, response) in decision.Answers)
         {
             Assert.Null(((Asked)ticket).Answer);
-            ((Asked)ticket).Answer = (TransactionAnswer)response;
+            ((Asked)ticket).Answer = (TransactionResponse)response;
         }
     }
 
     /// <summary>A request, and its answer once there is one.</summary>
-    internal sealed class Asked : ITicket
+    internal sealed class Asked : IRequestHandle
     {
-        internal TransactionAnswer? Answer { get; set; }
+        internal TransactionResponse? Answer { get; set; }
 
         internal ErrorCode? Error => Answer?.Error;
 

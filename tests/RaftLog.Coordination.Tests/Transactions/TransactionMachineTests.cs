@@ -163,7 +163,7 @@ public sealed class TransactionMachineTests
     public void The_next_coordinator_grants_what_is_left_of_a_timeout_and_never_more_than_all(long laterMs, long leftMs)
     {
         _bench.Begin();
-        _bench.Now = new Moment(_bench.Now.UnixMs + laterMs, 5);
+        _bench.Now = new DecisionTime(_bench.Now.UnixMs + laterMs, 5);
         _bench.Load(term: 2);
 
         _bench.Pass(leftMs - 1);
@@ -209,7 +209,7 @@ public sealed class TransactionMachineTests
 
         Assert.Equal((Exhausted.Id, short.MaxValue), (marker.ProducerId, marker.ProducerEpoch));
         Assert.Equal(new ProducerIdentity(100, 0), asked.Given);
-        Assert.Equal(how == "succeed" ? TransactionAnswer.Refused(ErrorCode.InvalidProducerIdMapping) : asked.Answer, AskAsOwner().Answer);
+        Assert.Equal(how == "succeed" ? TransactionResponse.Refused(ErrorCode.InvalidProducerIdMapping) : asked.Answer, AskAsOwner().Answer);
         Assert.Equal(ErrorCode.None, bench.Join(asked.Given).Error);
 
         Asked AskAsOwner() => how == "recover" ? bench.Init(Exhausted) : bench.End(Exhausted, commits: how == "commit", isV2: true);

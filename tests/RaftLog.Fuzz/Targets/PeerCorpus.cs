@@ -31,7 +31,7 @@ internal static class PeerCorpus
                 new BeatCodec().Write(buffer, rows);
                 break;
             case FrameType.NodeHeartbeat: FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(random.Next(100), random.NextUInt64())); break;
-            case FrameType.Sleep: FrameEncoder.WriteSleep(buffer, SleepStep.Offer, new SleepTie(Group(random), new Term(random.Next(9)), new LogIndex(random.Next(999)))); break;
+            case FrameType.Sleep: FrameEncoder.WriteSleep(buffer, QuiesceStep.Offer, new SleepTie(Group(random), new Term(random.Next(9)), new LogIndex(random.Next(999)))); break;
             case FrameType.Ping: FrameEncoder.WritePing(buffer, random.NextUInt64()); break;
             case FrameType.Pong: FrameEncoder.WritePong(buffer, random.NextUInt64()); break;
             case FrameType.CallRequest: FrameEncoder.WriteCallRequest(buffer, random.NextUInt64(), 3, Bytes(random, pool)); break;
@@ -54,7 +54,7 @@ internal static class PeerCorpus
         yield return HandshakeCodec.Encode(new Challenge(1, true, identity with { ClusterId = null }, nonce));
         yield return HandshakeCodec.EncodeProof(nonce);
         yield return HandshakeCodec.EncodeWelcome(nonce);
-        yield return HandshakeCodec.Encode(new Refusal(RefusalCode.Cluster, new PeerVersionRange(1, 1), "another cluster"));
+        yield return HandshakeCodec.Encode(new HandshakeRejection(HandshakeRejectionCode.Cluster, new PeerVersionRange(1, 1), "another cluster"));
     }
 
     private static void WriteMessage(FrameBuffer buffer, FrameType type, FuzzRandom random, PayloadPool pool)

@@ -204,7 +204,7 @@ internal sealed class PeerTarget : FuzzTarget
         {
         }
 
-        public void OnSleep(SleepStep step, in SleepTie tie)
+        public void OnSleep(QuiesceStep step, in SleepTie tie)
         {
         }
 

@@ -83,7 +83,7 @@ internal sealed record SegmentCase(
         using var pass = log.Rewriter.Begin(log.FirstIndex, log.Rewriter.RewritableEnd(log.LastIndex), (in _, _, out replacement) =>
         {
             replacement = default;
-            return random.OneIn(2) ? EntryVerdict.Drop : EntryVerdict.Keep;
+            return random.OneIn(2) ? EntryAction.Drop : EntryAction.Keep;
         });
         while (pass.Step(long.MaxValue) == RewriteStatus.More) continue;
     }

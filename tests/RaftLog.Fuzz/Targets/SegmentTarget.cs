@@ -88,9 +88,9 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
             Entries += _served.Count;
             if (!isSound) Refused++;
             OracleException.Require(
-                recovered.Verdict != RecoveryVerdict.Corrupt || (!isSound && _served.Count == 0), "a log that is corrupt serves nothing");
+                recovered.Verdict != RecoveryOutcome.Corrupt || (!isSound && _served.Count == 0), "a log that is corrupt serves nothing");
             ReadAround(recovered.Log, random, written);
-            if (!_isForged && recovered.Verdict != RecoveryVerdict.Corrupt) Judge(recovered, written, checkpoint, isSound, random);
+            if (!_isForged && recovered.Verdict != RecoveryOutcome.Corrupt) Judge(recovered, written, checkpoint, isSound, random);
             recovered.Log.Close();
         }
 

@@ -50,7 +50,7 @@ internal sealed class TokenTarget : FuzzTarget, IKeySource
     }
 
     public override FuzzWorker CreateWorker() => new Worker(
-        TokenRules.Of(new ListenerOAuthOptions { Issuer = "issuer", Audience = "raftlog" }, this, Keys, TimeProvider.System, NullLogger.Instance), ECDsa.Create(_key));
+        OAuthTokenValidator.Of(new ListenerOAuthOptions { Issuer = "issuer", Audience = "raftlog" }, this, Keys, TimeProvider.System, NullLogger.Instance), ECDsa.Create(_key));
 
     public override void Collect(FuzzWorker worker)
     {
@@ -64,7 +64,7 @@ internal sealed class TokenTarget : FuzzTarget, IKeySource
 
     private static string Encode(ReadOnlySpan<byte> bytes) => Base64Url.EncodeToString(bytes);
 
-    private sealed class Worker(TokenRules rules, ECDsa key) : FuzzWorker
+    private sealed class Worker(OAuthTokenValidator rules, ECDsa key) : FuzzWorker
     {
         private static readonly string Original = $"{Encode(Header)}.{Encode(Claims)}";
 
@@ -85,7 +85,7 @@ internal sealed class TokenTarget : FuzzTarget, IKeySource
             if (change == Change.Message) Changed(message, random);
             else _buffer.Load(message);
 
-            var end = new TokenExchange(rules).NextAsync(_buffer.Memory).AsTask().GetAwaiter().GetResult();
+            var end = new OAuthBearerExchange(rules).NextAsync(_buffer.Memory).AsTask().GetAwaiter().GetResult();
 
             if (end.User is null) Refused++;
             else Known++;

@@ -34,7 +34,7 @@ public class HandshakeGoldenTests
         Assert.Equal(Challenge with { Nonce = [] }, challenge! with { Nonce = [] });
         Assert.Equal(Challenge.Nonce, challenge.Nonce);
 
-        var refusal = new Refusal(RefusalCode.Cluster, new PeerVersionRange(1, 1), "another cluster");
+        var refusal = new HandshakeRejection(HandshakeRejectionCode.Cluster, new PeerVersionRange(1, 1), "another cluster");
         Assert.Equal(Golden.Refusal, Convert.ToHexStringLower(HandshakeCodec.Encode(refusal)));
         Assert.True(HandshakeCodec.TryReadRefusal(Convert.FromHexString(Golden.Refusal), out var read));
         Assert.Equal(refusal, read);

@@ -14,16 +14,16 @@ public class HandshakeMatrixTests
     /// <summary>What differs from a pair that fits; the code both ends end with; who finds out first; a word of the advice.</summary>
     public static TheoryData<string, int, bool, string> Misfits => new()
     {
-        { "other cluster", (int)RefusalCode.Cluster, true, "correct the addresses" },
-        { "older dialler", (int)RefusalCode.Version, true, "upgrade" },
-        { "older acceptor", (int)RefusalCode.Version, true, "upgrade" },
-        { "other secret", (int)RefusalCode.Secret, true, "configure the same" },
-        { "dialler without secret", (int)RefusalCode.Secret, true, "configure the same" },
-        { "acceptor without secret", (int)RefusalCode.Secret, true, "configure the same" },
-        { "other node expected", (int)RefusalCode.WrongNode, true, "correct the addresses" },
-        { "itself", (int)RefusalCode.Self, true, "dialled itself" },
-        { "same node id", (int)RefusalCode.Self, true, "node.id" },
-        { "same data directory", (int)RefusalCode.Self, true, "data directory" },
+        { "other cluster", (int)HandshakeRejectionCode.Cluster, true, "correct the addresses" },
+        { "older dialler", (int)HandshakeRejectionCode.Version, true, "upgrade" },
+        { "older acceptor", (int)HandshakeRejectionCode.Version, true, "upgrade" },
+        { "other secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
+        { "dialler without secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
+        { "acceptor without secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
+        { "other node expected", (int)HandshakeRejectionCode.WrongNode, true, "correct the addresses" },
+        { "itself", (int)HandshakeRejectionCode.Self, true, "dialled itself" },
+        { "same node id", (int)HandshakeRejectionCode.Self, true, "node.id" },
+        { "same data directory", (int)HandshakeRejectionCode.Self, true, "data directory" },
     };
 
     [Theory]
@@ -34,10 +34,10 @@ public class HandshakeMatrixTests
 
         var (dialled, accepted) = await RunAsync(dialler, acceptor, expected);
 
-        var atDialler = Assert.IsType<HandshakeRefusedException>(dialled);
-        var atAcceptor = Assert.IsType<HandshakeRefusedException>(accepted);
-        Assert.Equal((RefusalCode)code, atDialler.Code);
-        Assert.Equal((RefusalCode)code, atAcceptor.Code);
+        var atDialler = Assert.IsType<HandshakeRejectedException>(dialled);
+        var atAcceptor = Assert.IsType<HandshakeRejectedException>(accepted);
+        Assert.Equal((HandshakeRejectionCode)code, atDialler.Code);
+        Assert.Equal((HandshakeRejectionCode)code, atAcceptor.Code);
         Assert.Equal(acceptorRefuses, atDialler.IsFromPeer);
         Assert.Contains(advice, atDialler.Message, StringComparison.Ordinal);
         Assert.Equal(atDialler.Message, atAcceptor.Message);
@@ -98,8 +98,8 @@ public class HandshakeMatrixTests
         Assert.True(HandshakeCodec.TryReadProof(await mirror.ReadAsync(HandshakeCodec.ProofType, Token), out var proof));
         await mirror.WriteAsync(HandshakeCodec.EncodeWelcome(proof), Token);
 
-        var refused = Assert.IsType<HandshakeRefusedException>(await dialling);
-        Assert.Equal(RefusalCode.Secret, refused.Code);
+        var refused = Assert.IsType<HandshakeRejectedException>(await dialling);
+        Assert.Equal(HandshakeRejectionCode.Secret, refused.Code);
         Assert.False(refused.IsFromPeer);
     }
 
@@ -119,7 +119,7 @@ public class HandshakeMatrixTests
             await dialler.WriteAsync(HandshakeCodec.EncodeProof(recorded), Token);
 
             if (attempt == 0) Assert.IsType<HandshakeResult>(await accepting);
-            else Assert.Equal(RefusalCode.Secret, Assert.IsType<HandshakeRefusedException>(await accepting).Code);
+            else Assert.Equal(HandshakeRejectionCode.Secret, Assert.IsType<HandshakeRejectedException>(await accepting).Code);
         }
     }
 
@@ -134,8 +134,8 @@ public class HandshakeMatrixTests
         var accepting = CatchAsync(New(Identity(2, "c")).AcceptAsync(Stream(toAcceptor.Reader, toDialler.Writer), Token));
         await toAcceptor.Writer.WriteAsync(Encoding.Latin1.GetBytes(bytes), Token);
 
-        var refused = Assert.IsType<HandshakeRefusedException>(await accepting);
-        Assert.Equal(RefusalCode.Malformed, refused.Code);
+        var refused = Assert.IsType<HandshakeRejectedException>(await accepting);
+        Assert.Equal(HandshakeRejectionCode.Malformed, refused.Code);
         Assert.Contains(named, refused.Message, StringComparison.Ordinal);
         Assert.False((await toDialler.Reader.ReadAsync(Token)).Buffer.IsEmpty);
     }
@@ -186,7 +186,7 @@ public class HandshakeMatrixTests
         {
             return await handshake;
         }
-        catch (HandshakeRefusedException refused)
+        catch (HandshakeRejectedException refused)
         {
             return refused;
         }

@@ -17,7 +17,7 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
     private readonly Lock _gate = new();
     private readonly List<Received> _received = [];
     private readonly List<(NodeId From, Guid Incarnation, SleepDigest Digest)> _heartbeats = [];
-    private readonly List<(NodeId From, Guid Incarnation, SleepStep Step, SleepTie Tie)> _steps = [];
+    private readonly List<(NodeId From, Guid Incarnation, QuiesceStep Step, SleepTie Tie)> _steps = [];
     private int _unreachable;
 
     private TestPeer(PeerTransportOptions options, RecordingLogs logs)
@@ -68,7 +68,7 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         }
     }
 
-    internal (NodeId From, Guid Incarnation, SleepStep Step, SleepTie Tie)[] Steps
+    internal (NodeId From, Guid Incarnation, QuiesceStep Step, SleepTie Tie)[] Steps
     {
         get
         {
@@ -146,7 +146,7 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         Pulse.Beat();
     }
 
-    public void SleepReceived(NodeId from, Guid incarnation, SleepStep step, in SleepTie tie)
+    public void SleepReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
     {
         lock (_gate) _steps.Add((from, incarnation, step, tie));
         Pulse.Beat();

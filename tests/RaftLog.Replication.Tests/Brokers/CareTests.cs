@@ -6,7 +6,7 @@ namespace RaftLog.Replication.Tests.Brokers;
 /// <summary>What a broker keeps beside its groups: the recovery checkpoint, and what it counts.</summary>
 public sealed class CareTests
 {
-    private static readonly ReplicationOptions Caring = new() { CareInterval = TimeSpan.FromSeconds(1), CheckpointInterval = TimeSpan.FromSeconds(5) };
+    private static readonly ReplicationOptions Caring = new() { MaintenanceInterval = TimeSpan.FromSeconds(1), CheckpointInterval = TimeSpan.FromSeconds(5) };
 
     [Fact]
     public void The_checkpoint_follows_what_is_durable_and_is_not_rewritten_while_nothing_is_new()

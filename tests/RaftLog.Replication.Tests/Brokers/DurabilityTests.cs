@@ -176,7 +176,7 @@ public sealed class DurabilityTests
 
     private static readonly ReplicationOptions LittleMemory = new()
     {
-        CareInterval = TimeSpan.FromHours(1),
+        MaintenanceInterval = TimeSpan.FromHours(1),
         UncommittedBytesMax = 4000,
         TuneRaft = options => options with { MaxInflightMessages = 4, MaxAppendBytes = 500 },
     };

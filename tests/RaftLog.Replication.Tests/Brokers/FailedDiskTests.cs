@@ -7,7 +7,7 @@ namespace RaftLog.Replication.Tests.Brokers;
 /// <summary>A replica that a failed sync has stopped comes back while the broker runs, and as safely as by a restart (trap 22).</summary>
 public sealed class FailedDiskTests
 {
-    private static readonly ReplicationOptions Caring = new() { CareInterval = TimeSpan.FromSeconds(1) };
+    private static readonly ReplicationOptions Caring = new() { MaintenanceInterval = TimeSpan.FromSeconds(1) };
 
     [Theory]
     [InlineData(1, true)]

@@ -319,7 +319,7 @@ public sealed class LeadershipTests
     {
         using var cluster = Ready(partitions: 1);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce(0, producerId: 7, sequence: 0).Status);
-        cluster.Run(RefusedBatches.KeptFor + TimeSpan.FromSeconds(1)); // a new leader says nothing of gaps
+        cluster.Run(RejectedBatches.KeptFor + TimeSpan.FromSeconds(1)); // a new leader says nothing of gaps
         cluster.CutBoth(1, 2);
         cluster.CutBoth(1, 3);
         var answers = new Answers();
@@ -332,7 +332,7 @@ public sealed class LeadershipTests
         cluster.Run(3000);
 
         Assert.Equal(ProduceStatus.NotLeader, answers[0].Status);
-        cluster.Run(RefusedBatches.KeptFor);
+        cluster.Run(RejectedBatches.KeptFor);
         Assert.Equal(ProduceStatus.OutOfOrderSequence, cluster.Produce(0, producerId: 7, sequence: 5).Status);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce(0, producerId: 7, sequence: 1).Status);
     }

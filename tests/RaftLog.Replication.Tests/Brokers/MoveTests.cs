@@ -123,7 +123,7 @@ public sealed class MoveTests
     [Fact]
     public void A_move_whose_leader_dies_goes_on_under_the_next_one()
     {
-        using var cluster = Ready(nodes: 4, new ReplicationOptions { CatchUpBytesPerSecond = 20_000, CareInterval = TimeSpan.FromHours(1), TuneRaft = o => o with { MaxAppendBytes = 500 } });
+        using var cluster = Ready(nodes: 4, new ReplicationOptions { CatchUpBytesPerSecond = 20_000, MaintenanceInterval = TimeSpan.FromHours(1), TuneRaft = o => o with { MaxAppendBytes = 500 } });
         Fill(cluster, 100);
         cluster.OpenOn(4);
         SetTarget(cluster, 2, 3, 4);
@@ -188,7 +188,7 @@ public sealed class MoveTests
     [Fact]
     public async Task Catching_up_is_throttled_and_its_progress_shows_while_present_writes_go_on()
     {
-        using var cluster = Ready(nodes: 4, new ReplicationOptions { CatchUpBytesPerSecond = 20_000, CareInterval = TimeSpan.FromHours(1), TuneRaft = o => o with { MaxAppendBytes = 1000 } });
+        using var cluster = Ready(nodes: 4, new ReplicationOptions { CatchUpBytesPerSecond = 20_000, MaintenanceInterval = TimeSpan.FromHours(1), TuneRaft = o => o with { MaxAppendBytes = 1000 } });
         Fill(cluster, 200); // About 40 kB.
         cluster.OpenOn(4);
         SetTarget(cluster, 1, 2, 3, 4);

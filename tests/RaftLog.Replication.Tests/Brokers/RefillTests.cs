@@ -130,7 +130,7 @@ public sealed class RefillTests
     [Fact]
     public void A_damaged_replica_that_cannot_be_set_aside_yet_is_tried_again()
     {
-        using var cluster = Ready(new ReplicationOptions { CareInterval = TimeSpan.FromSeconds(1) });
+        using var cluster = Ready(new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
         Fill(cluster, 80);
         cluster.Run(100);
         var old = cluster[1].Partition();
@@ -456,7 +456,7 @@ public sealed class RefillTests
     private static void RequireRefill(TestNode node)
     {
         var replica = node.Partition().Replica;
-        replica.DamageFound(new LogDamage(DamageKind.BadSnapshot, FolderOf(node), 0, replica.Store.FirstIndex, "planted"));
+        replica.DamageFound(new LogCorruption(CorruptionKind.BadSnapshot, FolderOf(node), 0, replica.Store.FirstIndex, "planted"));
     }
 
     internal static void AssertEqualLogs(TestCluster cluster) => AssertEqualLogs(cluster.Nodes);

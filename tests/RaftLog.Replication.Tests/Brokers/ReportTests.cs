@@ -171,7 +171,7 @@ public sealed class ReportTests
     [Fact]
     public void A_follower_that_answers_and_makes_nothing_durable_falls_out_of_sync_after_the_lag_allowed()
     {
-        using var cluster = Ready(out _, new ReplicationOptions { ReplicaLagMax = TimeSpan.FromSeconds(2), CareInterval = TimeSpan.FromHours(1) });
+        using var cluster = Ready(out _, new ReplicationOptions { ReplicaLagMax = TimeSpan.FromSeconds(2), MaintenanceInterval = TimeSpan.FromHours(1) });
         cluster[3].Flushes = false;
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
 
@@ -188,7 +188,7 @@ public sealed class ReportTests
     [Fact]
     public void A_follower_that_is_always_a_little_behind_under_load_stays_in_sync()
     {
-        using var cluster = Ready(out _, new ReplicationOptions { ReplicaLagMax = TimeSpan.FromSeconds(1), CareInterval = TimeSpan.FromHours(1) });
+        using var cluster = Ready(out _, new ReplicationOptions { ReplicaLagMax = TimeSpan.FromSeconds(1), MaintenanceInterval = TimeSpan.FromHours(1) });
         var partition = cluster[1].Partition();
 
         // A flush of node 3 is always followed by more entries, so that no tick ever finds it at the end.

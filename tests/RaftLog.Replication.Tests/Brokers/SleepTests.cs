@@ -204,7 +204,7 @@ public sealed class SleepTests
     [Fact]
     public void A_group_never_falls_asleep_on_a_minority()
     {
-        using var cluster = new TestCluster(5, new ReplicationOptions { SleepAfter = TimeSpan.FromMilliseconds(200), CareInterval = TimeSpan.FromHours(1) });
+        using var cluster = new TestCluster(5, new ReplicationOptions { SleepAfter = TimeSpan.FromMilliseconds(200), MaintenanceInterval = TimeSpan.FromHours(1) });
         cluster.Run(300);
         cluster.Open();
         cluster.RunUntil(() => cluster.Leader() is not null, 300, "a leader");

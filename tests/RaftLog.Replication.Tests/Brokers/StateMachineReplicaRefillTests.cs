@@ -28,7 +28,7 @@ public sealed class StateMachineReplicaRefillTests
         for (var i = 0; i < commands; i++) Say(cluster, groups, words, $"word {i}");
         var stopped = groups[victim - 1].Replica;
 
-        stopped.DamageFound(new LogDamage(DamageKind.BadSnapshot, "words", 0, stopped.Store.LastIndex, "planted"));
+        stopped.DamageFound(new LogCorruption(CorruptionKind.BadSnapshot, "words", 0, stopped.Store.LastIndex, "planted"));
         cluster.RunUntil(() => groups.Exists(g => g.Status.CanServe) && groups[victim - 1].Replica != stopped, 3000, "a leader, and a replica opened anew");
         Say(cluster, groups, words, "the last word");
         cluster.RunUntil(() => groups[victim - 1].Status is { Health: PartitionHealth.Healthy } s && s.CommitIndex == groups[victim % 3].Status.CommitIndex, 3000, "filled again");
@@ -155,7 +155,7 @@ public sealed class StateMachineReplicaRefillTests
     [InlineData(3)]
     public void A_replica_that_a_failed_sync_has_stopped_goes_on_from_its_own_log(int victim)
     {
-        using var cluster = new TestCluster(options: new ReplicationOptions { CareInterval = TimeSpan.FromSeconds(1) });
+        using var cluster = new TestCluster(options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
         cluster.Run(300);
         var (words, groups) = Open(cluster);
         for (var i = 0; i < 300; i++) Say(cluster, groups, words, $"word {i}");

@@ -22,7 +22,7 @@ internal sealed class TestCluster : IDisposable
 
     internal TestCluster(int nodes = 3, ReplicationOptions? options = null)
     {
-        Options = options ?? new ReplicationOptions { CareInterval = TimeSpan.FromHours(1) };
+        Options = options ?? new ReplicationOptions { MaintenanceInterval = TimeSpan.FromHours(1) };
         TestNode[] all = [.. Enumerable.Range(1, nodes).Select(id => new TestNode(this, new NodeId(id)))];
         Nodes = all;
         foreach (var node in Nodes) node.Start();

@@ -149,7 +149,7 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
     /// <summary>As the broker does, before anything is opened.</summary>
     private void DistrustACopy(ReplicationHost host)
     {
-        var age = DirectoryAge.Load(Disk);
+        var age = DirectoryGeneration.Load(Disk);
         if (age.Doubt is not null)
         {
             var onRecord = host.Doubt.DistrustAllAsync();
@@ -220,7 +220,7 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
             if (IsAlive) cluster.Transmit(node.Id, to, "node heartbeat", host => host.HeartbeatReceived(node.Id, Incarnation, digest));
         }
 
-        public void SendSleep(NodeId to, SleepStep step, in SleepTie tie)
+        public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie)
         {
             var copy = tie;
             if (IsAlive) cluster.Transmit(node.Id, to, step.ToString(), host => host.SleepReceived(node.Id, Incarnation, step, copy));

@@ -198,7 +198,7 @@ public sealed class ThreadedClusterTests
 
         public void SendHeartbeat(NodeId to, SleepDigest digest) => _network.Post(to, host => host.HeartbeatReceived(Id, _incarnation, digest));
 
-        public void SendSleep(NodeId to, SleepStep step, in SleepTie tie)
+        public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie)
         {
             var copy = tie;
             _network.Post(to, host => host.SleepReceived(Id, _incarnation, step, copy));

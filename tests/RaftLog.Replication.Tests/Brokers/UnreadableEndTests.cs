@@ -88,7 +88,7 @@ public sealed class UnreadableEndTests
 
     private static TestCluster Ready(int nodes)
     {
-        var cluster = new TestCluster(nodes, new ReplicationOptions { CareInterval = TimeSpan.FromSeconds(1) });
+        var cluster = new TestCluster(nodes, new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
         cluster.Open(settings: new PartitionSettings());
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 20);

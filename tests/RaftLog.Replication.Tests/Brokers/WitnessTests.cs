@@ -77,7 +77,7 @@ public sealed class WitnessTests
     [Fact]
     public void A_witness_whose_log_cannot_be_read_for_a_while_votes_again_afterwards()
     {
-        using var cluster = Ready(options: new ReplicationOptions { CareInterval = TimeSpan.FromSeconds(1) });
+        using var cluster = Ready(options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
         for (var i = 0; i < 20; i++) Produce(cluster);
         cluster.Run(2000);
         cluster[3].Kill(isNoticed: true);

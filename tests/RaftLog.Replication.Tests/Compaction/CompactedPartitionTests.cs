@@ -19,7 +19,7 @@ public sealed class CompactedPartitionTests : IDisposable
 
     private readonly TestCluster _cluster = new(options: new()
     {
-        CareInterval = TimeSpan.FromMilliseconds(100),
+        MaintenanceInterval = TimeSpan.FromMilliseconds(100),
         Cleaner = new() { Interval = TimeSpan.Zero },
         AbortedTransactionsMax = 1,
     });
@@ -96,7 +96,7 @@ public sealed class CompactedPartitionTests : IDisposable
 
         AllComeToHold("2:b=1");
         _cluster.Run(3000);
-        Assert.Null(_cluster[3].Partition().Replica.Care.Damage);
+        Assert.Null(_cluster[3].Partition().Replica.Corruption.Damage);
         Assert.Single(_cluster[3].Disk.ListDirectories("quarantine"));
     }
 

@@ -51,9 +51,9 @@ internal static class Corruption
     }
 
     /// <summary>The corrupt ranges in a log's files, whatever its cache holds.</summary>
-    internal static List<LogDamage> Find(PartitionLog log)
+    internal static List<LogCorruption> Find(PartitionLog log)
     {
-        var found = new List<LogDamage>();
+        var found = new List<LogCorruption>();
         log.Repairer.FindCorruption(log.FirstIndex, log.LastIndex + 1, long.MaxValue, found);
         return found;
     }

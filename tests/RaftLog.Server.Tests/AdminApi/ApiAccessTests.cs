@@ -125,7 +125,7 @@ public sealed class ApiAccessTests : IDisposable
         var configuration = Load.All($"admin: {{ {admin} }}", []);
         Assert.Empty(configuration.Lines());
         await using var broker = await TestBroker.StartAsync();
-        var gate = new ApiGate(configuration.Options, new AdminAccess(null, null, TimeProvider.System, NullLogger.Instance));
+        var gate = new ApiAccessControl(configuration.Options, new AdminAccess(null, null, TimeProvider.System, NullLogger.Instance));
         var context = new DefaultHttpContext { Request = { Method = "GET", Host = new HostString(host), Headers = { Authorization = login } } };
 
         var problem = await Record.ExceptionAsync(() => gate.AdmitAsync(context, new ApiServices(broker.Handlers, null!, null!, null!, null!, null!))); // the gate asks no broker
@@ -169,7 +169,7 @@ public sealed class ApiAccessTests : IDisposable
         Assert.Equal(("hers", null), (seen.Name, seen.CleanupPolicy));
         Assert.Equal("hers", Assert.Single((await anna.GetAsync<RaftOverview>("raft")).Items).Topic);
         Assert.True(Assert.Single((await anna.GetAsync<Page<GroupSummary>>("groups")).Items) is { Id: "g", Members: null, Topics: [], Lag: null });
-        Assert.DoesNotContain((await anna.GetAsync<Page<ClusterEvent>>("events?limit=1000")).Items, static each => each.Kind is HappeningKind.Audit or HappeningKind.Topic);
+        Assert.DoesNotContain((await anna.GetAsync<Page<ClusterEvent>>("events?limit=1000")).Items, static each => each.Kind is BrokerEventKind.Audit or BrokerEventKind.Topic);
         foreach (var topic in (string[])["secret", "absent"]) (await anna.SendAsync($"topics/{topic}")).AssertProblem(403, $"Describe on topic '{topic}'");
         (await anna.SendAsync("topics/hers/configs")).AssertProblem(403, "DescribeConfigs on topic 'hers'");
         (await anna.SendAsync("brokers/1/configs")).AssertProblem(403, "DescribeConfigs on the cluster");

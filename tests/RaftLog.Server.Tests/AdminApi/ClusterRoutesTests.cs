@@ -22,7 +22,7 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
             Assert.True(overview.Traffic.Sum(static t => t.RecordsIn) >= 3 && overview.Traffic.Sum(static t => t.Produce.Seconds) > 0);
 
             var brokers = (await api.UntilAsync<BrokerList>("brokers", static list => list.Items.Count(static b => b.IsController) == 1)).Items;
-            Assert.All(brokers, static broker => Assert.Equal(Presence.Up, broker.State));
+            Assert.All(brokers, static broker => Assert.Equal(BrokerAvailability.Up, broker.State));
             Assert.Equal(cluster.Kafka.Nodes.Brokers.Select(static b => b.KafkaEndpoints[0].Port), brokers.Select(static b => b.Listeners[0].Port));
 
             var disks = (await api.GetAsync<DiskList>("disks")).Items;
@@ -100,7 +100,7 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
         await cluster.CreateAsync("told");
 
         await cluster.Api.UntilAsync<Page<ClusterEvent>>("events?kind=audit&search=CreateTopics topic told (", static page => page.Total > 0);
-        var told = await cluster.Api.UntilAsync<Page<ClusterEvent>>("events?search=topic told (", static page => page.Items.Any(static each => each.Kind == HappeningKind.Topic));
+        var told = await cluster.Api.UntilAsync<Page<ClusterEvent>>("events?search=topic told (", static page => page.Items.Any(static each => each.Kind == BrokerEventKind.Topic));
 
         Assert.StartsWith("Created topic told ", Assert.Single(told.Items, static each => each.Level == Severity.Info).Message, StringComparison.Ordinal);
     }

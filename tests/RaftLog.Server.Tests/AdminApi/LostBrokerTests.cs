@@ -54,7 +54,7 @@ public sealed class LostBrokerTests
         (await api.SendAsync("topics/lost/records", "{}")).AssertProblem(503, "There is no leader for lost/0");
         await api.UntilAsync<Page<ClusterEvent>>(
             "events?limit=1000",
-            static page => page.Items.Any(static e => e is { Kind: HappeningKind.Election, Topic: "safe" }) && page.Items.Any(static e => e.Message.StartsWith("Broker 3 is fenced", StringComparison.Ordinal)),
+            static page => page.Items.Any(static e => e is { Kind: BrokerEventKind.Election, Topic: "safe" }) && page.Items.Any(static e => e.Message.StartsWith("Broker 3 is fenced", StringComparison.Ordinal)),
             isWhole: false);
     }
 
@@ -83,7 +83,7 @@ public sealed class LostBrokerTests
     public void A_storm_of_elections_pushes_out_only_elections()
     {
         var history = new RecentHistory(new FakeTimeProvider());
-        history.Add(new Happening(HappeningKind.Storage, Microsoft.Extensions.Logging.LogLevel.Error) { Text = "why" });
+        history.Add(new BrokerEvent(BrokerEventKind.Storage, Microsoft.Extensions.Logging.LogLevel.Error) { Text = "why" });
 
         for (var term = 2; term < 1000; term++) history.Elected(new RaftGroupId(Guid.Empty, 0), new Term(term));
 
@@ -93,7 +93,7 @@ public sealed class LostBrokerTests
     }
 
     private static Task<ReadOnlyMemory<byte>> AskAsync(PeerCallDispatcher other, TimeProvider time) =>
-        new PeerQuestion(PeerCallKind.Report, static _ => throw new InvalidOperationException("Another broker is asked."), new NodeId(1), new OnePeer(other), time)
+        new AdminPeerCall(PeerCallKind.Report, static _ => throw new InvalidOperationException("Another broker is asked."), new NodeId(1), new OnePeer(other), time)
             .AskAsync(new NodeId(2), default, TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
 
     private sealed class OnePeer(PeerCallDispatcher calls) : IPeerCalls

@@ -54,8 +54,8 @@ public sealed class NoLeaderCauseTests
         cluster.CreateOn("t", Enumerable.Range(1, states.Count(static state => state is not [_, 'w', ..])).ToArray());
         var (image, topic) = (cluster.Image, cluster.Image.TopicsByName["t"]);
         var (group, voters) = (topic.GroupOf(0), topic.Partitions[0].Assignment);
-        var watch = JsonSerializer.Deserialize(OlderWatchTests.Watch, ApiJson.Default.BrokerWatch)!;
-        SortedDictionary<int, BrokerWatch> watches = [];
+        var watch = JsonSerializer.Deserialize(OlderWatchTests.Watch, ApiJson.Default.BrokerObservation)!;
+        SortedDictionary<int, BrokerObservation> watches = [];
         foreach (var (voter, state) in voters.Zip(states).Where(static each => each.Second != "D"))
         {
             var log = new ReplicaLog(group, voter)
@@ -66,15 +66,15 @@ public sealed class NoLeaderCauseTests
                 LastIndex = new LogIndex(state[^1] == '+' ? 11 : 10),
                 Voters = voters,
             };
-            var figures = new ReplicaFigures(group.TopicId, 0, log.IsSuspect ? ReplicaCondition.Refilling : null, 1, 0, 0, 0, 0, 0);
+            var figures = new ReplicaStats(group.TopicId, 0, log.IsSuspect ? ReplicaCondition.Refilling : null, 1, 0, 0, 0, 0, 0);
             watches[voter.Node.Value] = watch with
             {
-                Replicas = voter.IsWitness ? [] : [new ReplicaWatch(PartitionId.Of(group), figures)],
+                Replicas = voter.IsWitness ? [] : [new ReplicaObservation(PartitionId.Of(group), figures)],
                 Logs = state == "P" ? null : ReplicaLogsCodec.EncodeAnswer([log]).ToArray(),
             };
         }
 
-        var inquiry = new Inquiry(image, new WatchQuestion(TimeSpan.FromSeconds(1), [], null), watches) { Self = 1 };
-        return PartitionCauses.Of(PartitionCase.Of(inquiry, PartitionId.Of(group))!)[0];
+        var snapshot = new DiagnosticSnapshot(image, new ObservationRequest(TimeSpan.FromSeconds(1), [], null), watches) { Self = 1 };
+        return PartitionCauses.Of(PartitionAnalysis.Of(snapshot, PartitionId.Of(group))!)[0];
     }
 }

@@ -31,7 +31,7 @@ public sealed class OlderWatchTests
     [Fact]
     public void A_refused_certificate_is_evidence_in_its_words_and_the_cause_by_its_field()
     {
-        var older = JsonSerializer.Deserialize(Watch, ApiJson.Default.BrokerWatch)!;
+        var older = JsonSerializer.Deserialize(Watch, ApiJson.Default.BrokerObservation)!;
         var newer = older with { Links = [older.Links[0] with { IsCertificateRefused = true }] };
 
         Assert.Null(older.MemberChanges);
@@ -39,10 +39,10 @@ public sealed class OlderWatchTests
         Assert.Equal("certificate", Judge(newer).Code);
     }
 
-    private static (string Code, string Evidence) Judge(BrokerWatch watch)
+    private static (string Code, string Evidence) Judge(BrokerObservation watch)
     {
-        var inquiry = new Inquiry(MetadataImage.Empty, JsonSerializer.Deserialize(Question, ApiJson.Default.WatchQuestion)!, new() { [1] = watch }) { Self = 1 };
-        var cause = Assert.Single(BrokerCauses.Of(inquiry, [1, 2]));
+        var snapshot = new DiagnosticSnapshot(MetadataImage.Empty, JsonSerializer.Deserialize(Question, ApiJson.Default.ObservationRequest)!, new() { [1] = watch }) { Self = 1 };
+        var cause = Assert.Single(BrokerCauses.Of(snapshot, [1, 2]));
         return (cause.Code, cause.Evidence[0]);
     }
 }

@@ -17,7 +17,7 @@ public sealed class ClientAuthConfigTests
     {
         var encrypted = asked.Select(static auth => new ListenerOptions { Security = ListenerSecurity.Tls, Tls = { ClientAuth = auth } });
 
-        var configs = ConfigsInForce.Of(new BrokerOptions { Listeners = [new ListenerOptions(), .. encrypted] });
+        var configs = EffectiveBrokerConfigs.Of(new BrokerOptions { Listeners = [new ListenerOptions(), .. encrypted] });
 
         Assert.Equal(shown, configs.GetValueOrDefault("ssl.client.auth"));
     }

@@ -183,7 +183,7 @@ public sealed class ControlTests
             new(new RaftGroupId(Uuid(8), 0), new Term(1), [], [], [], LogIndex.Zero, Number: 1),
         ];
         RoundTrip(PartitionReportsCodec.Encode(rows), b => PartitionReportsCodec.Encode(PartitionReportsCodec.Decode(b)));
-        RoundTrip(Beat(applied: 5).Encode(), b => BrokerBeat.Decode(b).Encode());
+        RoundTrip(Beat(applied: 5).Encode(), b => BrokerHeartbeatMessage.Decode(b).Encode());
         RoundTrip(ResultCodec.Encode(new(ErrorCode.InvalidRegistration, "why")), b => ResultCodec.Encode(ResultCodec.Decode(b)));
         RoundTrip(ProducerIdBlockCodec.Encode(new(ErrorCode.None, 1000, 1000)), b => ProducerIdBlockCodec.Encode(ProducerIdBlockCodec.Decode(b)));
         RoundTrip(TopicNamesCodec.Encode(["a", "b"]), b => TopicNamesCodec.Encode(TopicNamesCodec.Decode(b)));
@@ -201,9 +201,9 @@ public sealed class ControlTests
         var beat = Beat(applied: 5);
         var bytes = (beat with { Clock = DateTimeOffset.UnixEpoch.AddMilliseconds(77) }).Encode();
 
-        Assert.Equal(77, BrokerBeat.Decode(bytes).Clock?.ToUnixTimeMilliseconds());
+        Assert.Equal(77, BrokerHeartbeatMessage.Decode(bytes).Clock?.ToUnixTimeMilliseconds());
         Assert.Equal(beat.Encode().ToArray(), bytes[..^8].ToArray());
-        Assert.Null(BrokerBeat.Decode(bytes[..^8]).Clock);
+        Assert.Null(BrokerHeartbeatMessage.Decode(bytes[..^8]).Clock);
     }
 
     [Fact]
@@ -288,7 +288,7 @@ public sealed class ControlTests
         return machine.Image;
     }
 
-    private static BrokerBeat Beat(long applied) => new(Uuid(1), Uuid(1), new LogIndex(applied), IsStopping: false);
+    private static BrokerHeartbeatMessage Beat(long applied) => new(Uuid(1), Uuid(1), new LogIndex(applied), IsStopping: false);
 
     private static BrokerImage Broker(int id) => new()
     {

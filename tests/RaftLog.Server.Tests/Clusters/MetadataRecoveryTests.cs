@@ -71,7 +71,7 @@ public sealed class MetadataRecoveryTests
         await scene.KillAsync(1);
         await cluster.CreateAsync("late", 7);
         await scene.ProduceAsync("late");
-        await cluster.DecideAsync(static m => m.DecideCreatePartitions([new PartitionGrowth { Topic = "grown", Count = 2, Assignments = [[7]] }], validateOnly: false));
+        await cluster.DecideAsync(static m => m.DecideCreatePartitions([new NewPartitionsSpec { Topic = "grown", Count = 2, Assignments = [[7]] }], validateOnly: false));
         await cluster.DecideAsync(static m => m.DecideReassign([new("moved", 0, [7])], allowReplicationFactorChange: false));
         await scene.PartitionAsync("moved", static partition => partition is { IsMoving: false, Leader.Value: 7 });
         await scene.PartitionAsync("grown", static partition => partition.Leader.Value == 7);

@@ -159,7 +159,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Creates a topic of one partition on these brokers, and waits until every broker knows who leads it.</summary>
     internal async Task CreateAsync(string name, params int[] brokers)
     {
-        var topic = new Coordination.Metadata.NewTopic { Name = name, Id = ControllerDesk.NewTopicId(), Assignments = [new(0, [.. brokers])] };
+        var topic = new Coordination.Metadata.NewTopic { Name = name, Id = ControllerRpcHandler.NewTopicId(), Assignments = [new(0, [.. brokers])] };
         var created = (await DecideAsync(machine => machine.DecideCreateTopics([topic], validateOnly: false)))[0];
         Assert.True(created.Error is ErrorCode.None or ErrorCode.TopicAlreadyExists, created.Message);
         await EverywhereAsync(name, static partition => !partition.Leader.IsNone);

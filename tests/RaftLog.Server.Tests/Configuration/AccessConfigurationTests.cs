@@ -16,7 +16,7 @@ public class AccessConfigurationTests
 
         Assert.Empty(configuration.Lines());
         Assert.Equal(AuthorizerKind.Acl, configuration.Options.Security.Authorizer);
-        Assert.Equal(["User:admin", "User:CN=ops,O=Acme", "User:first"], AccessChecks.SuperUsersOf(configuration.Options.Security));
+        Assert.Equal(["User:admin", "User:CN=ops,O=Acme", "User:first"], AuthorizationChecks.SuperUsersOf(configuration.Options.Security));
     }
 
     [Fact]

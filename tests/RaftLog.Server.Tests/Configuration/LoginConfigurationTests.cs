@@ -113,9 +113,9 @@ public sealed class LoginConfigurationTests : IDisposable
         File.WriteAllText(full, "secret word\n");
         File.WriteAllText(empty, "\n");
 
-        Assert.Equal(("admin", "secret word"), LoginChecks.ReadAdministrator(With(full)));
-        Assert.Contains("holds no password", Assert.Throws<BrokerStartException>(() => LoginChecks.ReadAdministrator(With(empty))).Message, StringComparison.Ordinal);
-        Assert.Contains("cannot be read", Assert.Throws<BrokerStartException>(() => LoginChecks.ReadAdministrator(With(full + "-gone"))).Message, StringComparison.Ordinal);
+        Assert.Equal(("admin", "secret word"), AuthenticationChecks.ReadAdministrator(With(full)));
+        Assert.Contains("holds no password", Assert.Throws<BrokerStartException>(() => AuthenticationChecks.ReadAdministrator(With(empty))).Message, StringComparison.Ordinal);
+        Assert.Contains("cannot be read", Assert.Throws<BrokerStartException>(() => AuthenticationChecks.ReadAdministrator(With(full + "-gone"))).Message, StringComparison.Ordinal);
 
         static BrokerOptions With(string file) => new()
         {

@@ -23,7 +23,7 @@ public sealed class BadInputTests
         await client.SendRawAsync(prefix);
 
         await client.AssertClosedAsync();
-        await AssertOthersAreServedAsync(broker, ConnectionEnd.Protocol);
+        await AssertOthersAreServedAsync(broker, ConnectionCloseReason.Protocol);
     }
 
     [Theory]
@@ -37,7 +37,7 @@ public sealed class BadInputTests
         await client.SendRawAsync(Encoding.Latin1.GetBytes(start));
 
         await client.AssertClosedAsync();
-        await AssertOthersAreServedAsync(broker, ConnectionEnd.Protocol);
+        await AssertOthersAreServedAsync(broker, ConnectionCloseReason.Protocol);
     }
 
     [Theory]
@@ -52,7 +52,7 @@ public sealed class BadInputTests
         await client.SendFrameAsync(new byte[length]);
 
         await client.AssertClosedAsync();
-        await AssertOthersAreServedAsync(broker, ConnectionEnd.Protocol);
+        await AssertOthersAreServedAsync(broker, ConnectionCloseReason.Protocol);
     }
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class BadInputTests
         await client.SendFrameAsync(Header(key, version, correlationId: 5));
 
         await client.AssertClosedAsync();
-        await AssertOthersAreServedAsync(broker, ConnectionEnd.Protocol);
+        await AssertOthersAreServedAsync(broker, ConnectionCloseReason.Protocol);
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class BadInputTests
 
         using var other = await broker.ConnectAsync();
         Assert.NotNull(await other.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
-        Assert.DoesNotContain(ConnectionEnd.OwnFault, broker.Metrics.Ends);
+        Assert.DoesNotContain(ConnectionCloseReason.OwnFault, broker.Metrics.Ends);
         Assert.DoesNotContain(broker.Metrics.Answered, static answer => answer.Error == ErrorCode.UnknownServerError);
     }
 
@@ -148,7 +148,7 @@ public sealed class BadInputTests
         return header;
     }
 
-    private static async Task AssertOthersAreServedAsync(TestBroker broker, ConnectionEnd expected)
+    private static async Task AssertOthersAreServedAsync(TestBroker broker, ConnectionCloseReason expected)
     {
         using var other = await broker.ConnectAsync();
         Assert.NotNull(await other.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));

@@ -56,7 +56,7 @@ public sealed class LimitTests
         time.Advance(TimeSpan.FromMinutes(2));
 
         await client.AssertEndedAsync();
-        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionEnd.Idle));
+        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionCloseReason.Idle));
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class LimitTests
         time.Advance(TimeSpan.FromMinutes(11));
 
         await client.AssertEndedAsync();
-        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionEnd.Idle));
+        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionCloseReason.Idle));
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class LimitTests
         await AskAsync(client);
 
         await client.SendRawAsync(new byte[] { 0, 0, 1, 0, 0, 3 });
-        await AdvanceUntilAsync(time, broker, ConnectionEnd.Idle, atMost: TimeSpan.FromMinutes(2));
+        await AdvanceUntilAsync(time, broker, ConnectionCloseReason.Idle, atMost: TimeSpan.FromMinutes(2));
 
         await client.AssertClosedAsync();
     }
@@ -105,7 +105,7 @@ public sealed class LimitTests
         await broker.Metrics.WaitForAsync(static metrics => metrics.Opened == 1);
 
         await RawClient.AssertRefusedAsync(broker.EndPoint);
-        while (!broker.Metrics.Ends.Contains(ConnectionEnd.Idle))
+        while (!broker.Metrics.Ends.Contains(ConnectionCloseReason.Idle))
         {
             time.Advance(TimeSpan.FromSeconds(10));
             await Task.Yield();
@@ -181,7 +181,7 @@ public sealed class LimitTests
         Assert.Empty((await client.ReadAsync<FetchResponse>()).Only().Values());
         await client.AssertClosedAsync();
         await stopping;
-        Assert.Equal([ConnectionEnd.Drained], broker.Metrics.Ends);
+        Assert.Equal([ConnectionCloseReason.Drained], broker.Metrics.Ends);
     }
 
     private static async Task<(TestBroker Broker, FakeTimeProvider Time)> StartWithFakeTimeAsync()
@@ -194,7 +194,7 @@ public sealed class LimitTests
         Assert.NotNull(await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
 
     /// <summary>When the broker has seen the last bytes is not known here: time goes on until it has drawn the conclusion.</summary>
-    private static async Task AdvanceUntilAsync(FakeTimeProvider time, TestBroker broker, ConnectionEnd end, TimeSpan atMost)
+    private static async Task AdvanceUntilAsync(FakeTimeProvider time, TestBroker broker, ConnectionCloseReason end, TimeSpan atMost)
     {
         using var other = await broker.ConnectAsync();
         for (var passed = TimeSpan.Zero; passed < atMost && !broker.Metrics.Ends.Contains(end); passed += TimeSpan.FromSeconds(5))

@@ -10,7 +10,7 @@ namespace RaftLog.Server.Tests.Connections;
 /// <summary>Logins over sockets: what passes before them, and how connections end that fail.</summary>
 public sealed class LoginTests
 {
-    private static readonly LoginRules Rules = new([SaslMechanisms.Plain, SaslMechanisms.ScramSha256]);
+    private static readonly SaslListenerSettings Rules = new([SaslMechanisms.Plain, SaslMechanisms.ScramSha256]);
 
     [Theory]
     [InlineData(0)]
@@ -43,7 +43,7 @@ public sealed class LoginTests
 
         Assert.Equal((ErrorCode.SaslAuthenticationFailed, "Authentication failed: Invalid username or password"), (answer.ErrorCode, answer.ErrorMessage));
         await client.AssertClosedAsync();
-        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionEnd.LoginFailed));
+        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionCloseReason.LoginFailed));
     }
 
     [Fact]
@@ -214,7 +214,7 @@ public sealed class LoginTests
     public async Task The_login_of_a_client_that_leaves_while_it_waits_ends_with_it()
     {
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules, ConnectionTime = new FakeTimeProvider() });
-        for (var i = 0; i < FailedLogins.FreeFailures; i++)
+        for (var i = 0; i < AuthenticationBackoff.FreeFailures; i++)
         {
             using var guessing = await broker.ConnectAsync();
             await ChooseAsync(guessing, "PLAIN");
@@ -229,8 +229,8 @@ public sealed class LoginTests
         }
 
         // The clock stands still, so the wait itself has no end.
-        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Count > FailedLogins.FreeFailures);
-        Assert.Single(broker.Metrics.Ends, static end => end == ConnectionEnd.ByClient);
+        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Count > AuthenticationBackoff.FreeFailures);
+        Assert.Single(broker.Metrics.Ends, static end => end == ConnectionCloseReason.ByClient);
     }
 
     [Fact]

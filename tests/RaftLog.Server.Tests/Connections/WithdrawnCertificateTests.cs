@@ -146,6 +146,6 @@ public sealed class WithdrawnCertificateTests : IDisposable
     private bool IsWithdrawn(string pem)
     {
         using var certificate = X509Certificate2.CreateFromPem(pem);
-        return WithdrawnCertificates.Read(_withdrawn).Contains(certificate);
+        return RevocationList.Read(_withdrawn).Contains(certificate);
     }
 }

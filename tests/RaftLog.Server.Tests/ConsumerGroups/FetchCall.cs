@@ -13,7 +13,7 @@ internal sealed class FetchCall(string group) : GroupCall
 
     internal Task<OffsetFetchResponse.Group> Task => _answer.Task;
 
-    internal override GroupDecision Decide(GroupMachine machine, in Moment now) =>
+    internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
         machine.DecideOffsetFetch(new GroupCaller(this, 8, "", ""), new OffsetFetchRequest.Group { GroupId = group, Topics = null }, requireStable: true);
 
     internal override void Answer(object response) => _answer.TrySetResult((OffsetFetchResponse.Group)response);

@@ -180,7 +180,7 @@ public sealed class OffsetTransactionsTests : IDisposable
             return question.Task;
         }
 
-        internal override GroupDecision Decide(GroupMachine machine, in Moment now) => machine.DecideTransactionalCommit(
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => machine.DecideTransactionalCommit(
             new GroupCaller(this, 3, "", ""),
             new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new() { CommittedOffset = position }] }] },
             now);

@@ -17,7 +17,7 @@ public sealed class SharedTopicViewTests
         var before = views.Of(broker.Cluster.Image);
         Assert.Same(before, views.Of(broker.Cluster.Image));
 
-        var rule = new AccessRule("User:anna", AclResource.Topic, AclPattern.Literal, "t", "*", AclOperation.Read, AclPermission.Allow);
+        var rule = new StandardAcl("User:anna", AclResource.Topic, AclPattern.Literal, "t", "*", AclOperation.Read, AclPermission.Allow);
         await broker.Cluster.DecideAsync(machine => machine.DecideCreateRules([rule]), TestContext.Current.CancellationToken);
 
         Assert.NotSame(before, views.Of(broker.Cluster.Image));

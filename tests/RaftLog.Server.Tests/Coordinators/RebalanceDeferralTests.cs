@@ -43,9 +43,9 @@ public sealed class RebalanceDeferralTests : IDisposable
 
     public void Dispose() => _bench.Dispose();
 
-    private sealed class Call(Func<GroupMachine, GroupCaller, Moment, GroupDecision> decide) : GroupCall
+    private sealed class Call(Func<GroupMachine, GroupCaller, DecisionTime, GroupDecision> decide) : GroupCall
     {
-        internal override GroupDecision Decide(GroupMachine machine, in Moment now) => decide(machine, new GroupCaller(this, 5, "", ""), now);
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, new GroupCaller(this, 5, "", ""), now);
 
         internal override void Answer(object response)
         {

@@ -80,7 +80,7 @@ internal sealed class ShardBench : IDisposable
     internal async Task FreeDiskAsync()
     {
         _disk.HealFaults();
-        await _host.CareNowAsync();
+        await _host.RunMaintenanceAsync();
         FlushAll();
     }
 

@@ -72,7 +72,7 @@ public sealed class ProduceDeadlineTests
         var request = Batches.Produce("t", 0, []);
         for (var i = 1; i < partitions; i++) request.TopicData[0].PartitionData.Add(new ProduceRequest.PartitionProduceData { Index = i });
         var services = broker.Handlers with { Deadlines = wheel };
-        var answers = new ProduceAnswers(request, 9, TestClusterMetadata.Listener, services);
+        var answers = new ProduceResponseBuilder(request, 9, TestClusterMetadata.Listener, services);
         return (new ProduceOperation(context, AckLevel.Quorum, answers, services), queue);
     }
 

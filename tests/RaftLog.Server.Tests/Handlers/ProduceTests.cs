@@ -118,7 +118,7 @@ public sealed class ProduceTests
 
         Assert.Equal(ErrorCode.None, (await client.ReadAsync<ProduceResponse>()).Only().ErrorCode);
         await client.AssertClosedAsync();
-        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionEnd.RequestFailed));
+        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionCloseReason.RequestFailed));
     }
 
     [Fact]
@@ -218,7 +218,7 @@ public sealed class ProduceTests
         for (var i = 0; i < 9; i++) batch.Append(1, default, default);
         var rules = new BatchValidationRules { BatchBytesMax = 1 << 20, DecompressedBytesMax = 1 << 20, RequireKeys = true };
 
-        var refusal = BatchRefusal.Of(BatchValidationResult.KeyMissing, batch.ToArray(), rules, new TopicPartition("t", 0), room);
+        var refusal = BatchRejection.Of(BatchValidationResult.KeyMissing, batch.ToArray(), rules, new TopicPartition("t", 0), room);
 
         Assert.Equal(made, refusal.RecordErrors.Count);
         Assert.Contains("due to 9 record errors", refusal.Message, StringComparison.Ordinal);

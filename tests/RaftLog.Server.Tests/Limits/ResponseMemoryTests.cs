@@ -30,7 +30,7 @@ public sealed class ResponseMemoryTests
 
         await stalled.SendAsync(Batches.Fetch("t", 0, 0), 11);
 
-        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionEnd.StalledReader));
+        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionCloseReason.StalledReader));
         Assert.Equal(0, broker.Connections.UnsentBytes);
     }
 

@@ -121,7 +121,7 @@ public sealed class AuditTests
         using var bench = new LoginBench();
         var audit = new AuditTrail(bench.Log, bench.Time);
         var authorizer = new AuditingAuthorizer(new RecordingAuthorizer { Forbids = static (_, name) => name != "mine" }, audit);
-        var context = new RequestContext(new Attempt(), bench.Client, new RequestHeader { RequestApiKey = ApiKey.Fetch, ClientId = "poller" }, bench.Time);
+        var context = new RequestContext(new LocalRequest(), bench.Client, new RequestHeader { RequestApiKey = ApiKey.Fetch, ClientId = "poller" }, bench.Time);
 
         for (var i = 0; i < 100; i++) Assert.False(authorizer.Allows(context, AclOperation.Read, AclResource.Topic, "theirs"));
         Assert.True(authorizer.Allows(context, AclOperation.Read, AclResource.Topic, "mine"));
@@ -148,7 +148,7 @@ public sealed class AuditTests
         Assert.Contains("DeleteTopics topic payments", lines[20], StringComparison.Ordinal);
         Assert.Contains("Metadata 5 more", lines[21], StringComparison.Ordinal);
 
-        RequestContext ContextOf(ApiKey api) => new(new Attempt(), bench.Client, new RequestHeader { RequestApiKey = api }, bench.Time);
+        RequestContext ContextOf(ApiKey api) => new(new LocalRequest(), bench.Client, new RequestHeader { RequestApiKey = api }, bench.Time);
     }
 
     /// <summary>Every request that changes a cluster, with secrets wherever a client may put one. They may be in no line, and in no answer.</summary>
@@ -228,7 +228,7 @@ public sealed class AuditTests
         using var bench = new LoginBench();
         var dropped = 0;
         var metadata = new TestClusterMetadata(Guid.NewGuid(), Coordination.Configs.StaticConfigs.Empty, static (_, _) => { });
-        var records = new OwnRecords(metadata, null!, null!, null!);
+        var records = new InternalProducer(metadata, null!, null!, null!);
         var topic = new AuditTopic("audit", metadata, records, () => Interlocked.Increment(ref dropped), bench.Time, bench.Log.CreateLogger("audit"));
 
         for (var i = 0; i < AuditTopic.EventsMax + 200; i++) topic.Add(new("User:a", bench.Client.Address, "external", "", "Login", "", "", ErrorCode.None));
@@ -268,7 +268,7 @@ public sealed class AuditTests
 
     private static void Answer(AuditTrail audit, LoginBench bench, IWireMessage request, IWireMessage response)
     {
-        var context = new RequestContext(new Attempt(), bench.Client, new RequestHeader { ClientId = "tool" }, bench.Time);
+        var context = new RequestContext(new LocalRequest(), bench.Client, new RequestHeader { ClientId = "tool" }, bench.Time);
         audit.Watch(context, request);
         context.Answered?.Invoke(response);
     }

@@ -24,14 +24,14 @@ internal sealed class LoginBench : IDisposable
     internal LoginBench(Guid? nodeUuid = null)
     {
         _cluster = new TestClusterMetadata(nodeUuid ?? Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
-        Services = new LoginServices(new UserDirectory(() => _cluster.Image, ("admin", "first-secret")), Time, Log.CreateLogger("logins"));
+        Services = new AuthenticationServices(new UserDirectory(() => _cluster.Image, ("admin", "first-secret")), Time, Log.CreateLogger("logins"));
     }
 
     internal FakeTimeProvider Time { get; } = new();
 
     internal RecordedLog Log { get; } = new();
 
-    internal LoginServices Services { get; }
+    internal AuthenticationServices Services { get; }
 
     internal ClientIdentity Client { get; } = new("external", new IPEndPoint(IPAddress.Loopback, 40_000));
 
@@ -40,9 +40,9 @@ internal sealed class LoginBench : IDisposable
 
     public void Dispose() => Log.Dispose();
 
-    internal Login NewLogin(TimeSpan? sessionLifetime = null, IPAddress? from = null) => new(
+    internal SaslAuthenticator NewLogin(TimeSpan? sessionLifetime = null, IPAddress? from = null) => new(
         Services,
-        new LoginRules([Plain, Sha256, Sha512], sessionLifetime),
+        new SaslListenerSettings([Plain, Sha256, Sha512], sessionLifetime),
         from is null ? Client : new ClientIdentity("external", new IPEndPoint(from, 40_000)),
         ClientGone);
 
@@ -55,10 +55,10 @@ internal sealed class LoginBench : IDisposable
         Assert.Equal(ErrorCode.None, Assert.Single(results).Error);
     }
 
-    internal static Task<LoginAnswer> SayAsync(Login login, string token) => login.AnswerAsync(Encoding.UTF8.GetBytes(token));
+    internal static Task<SaslTokenResponse> SayAsync(SaslAuthenticator login, string token) => login.AnswerAsync(Encoding.UTF8.GetBytes(token));
 
     /// <summary>A whole login by SCRAM-SHA-256, from the handshake on.</summary>
-    internal static async Task<LoginAnswer> LogInAsync(Login login, string user, string password)
+    internal static async Task<SaslTokenResponse> LogInAsync(SaslAuthenticator login, string user, string password)
     {
         Assert.Equal((ErrorCode.None, false), login.Choose(Sha256, 1));
         var client = new ScramClient(System.Security.Cryptography.HashAlgorithmName.SHA256, user, password);

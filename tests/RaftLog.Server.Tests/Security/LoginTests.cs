@@ -161,7 +161,7 @@ public sealed class LoginTests : IDisposable
     public async Task Whoever_guesses_waits_longer_each_time_and_right_passwords_wait_as_well()
     {
         await _bench.SetAsync("alice", "secret");
-        for (var i = 0; i < Server.Security.Logins.FailedLogins.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
+        for (var i = 0; i < Server.Security.Logins.AuthenticationBackoff.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
 
         var login = _bench.NewLogin();
         login.Choose(Plain, 1);
@@ -194,9 +194,9 @@ public sealed class LoginTests : IDisposable
     public async Task Connections_of_an_address_that_guesses_wait_side_by_side()
     {
         await _bench.SetAsync("alice", "secret");
-        for (var i = 0; i < Server.Security.Logins.FailedLogins.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
+        for (var i = 0; i < Server.Security.Logins.AuthenticationBackoff.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
 
-        Task<LoginAnswer>[] waiting = [.. Enumerable.Range(0, 5).Select(_ => LogInAsync(_bench.NewLogin(), "alice", "secret"))];
+        Task<SaslTokenResponse>[] waiting = [.. Enumerable.Range(0, 5).Select(_ => LogInAsync(_bench.NewLogin(), "alice", "secret"))];
         Assert.All(waiting, static login => Assert.False(login.IsCompleted));
         _bench.Time.Advance(TimeSpan.FromMilliseconds(100));
 
@@ -237,7 +237,7 @@ public sealed class LoginTests : IDisposable
 
     [Fact]
     public void Log_lines_about_versions_that_are_not_supported_count_as_repeated_whatever_the_number() =>
-        Assert.Equal(Refusal.Version(ApiKey.SaslHandshake, 98).RepeatName, Refusal.Version(ApiKey.SaslHandshake, 99).RepeatName);
+        Assert.Equal(ProtocolViolation.Version(ApiKey.SaslHandshake, 98).RepeatName, ProtocolViolation.Version(ApiKey.SaslHandshake, 99).RepeatName);
 
     [Fact]
     public async Task Whatever_a_client_sends_is_answered()

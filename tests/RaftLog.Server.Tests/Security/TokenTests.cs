@@ -22,7 +22,7 @@ public sealed class TokenTests : IDisposable
     private readonly LoginBench _bench = new();
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-tokens-");
 
-    private TokenRules? _rules;
+    private OAuthTokenValidator? _rules;
 
     private string KeysFile => Path.Combine(_folder.FullName, "keys.json");
 
@@ -139,7 +139,7 @@ public sealed class TokenTests : IDisposable
     public async Task An_empty_key_set_revokes_all_keys(string text, string? user)
     {
         var source = new Source { Text = text };
-        using var rules = TokenRules.Of(Options(), source, KeysOf(Key), _bench.Time, _bench.Log.CreateLogger("keys"));
+        using var rules = OAuthTokenValidator.Of(Options(), source, KeysOf(Key), _bench.Time, _bench.Log.CreateLogger("keys"));
 
         await rules.JudgeAsync(Token(key: OtherKey));
 
@@ -187,7 +187,7 @@ public sealed class TokenTests : IDisposable
     public async Task Keys_at_an_address_are_read_when_there_are_new_ones_but_not_for_every_bad_token()
     {
         var source = new Source { Text = KeysOf(Key) };
-        using var rules = TokenRules.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
+        using var rules = OAuthTokenValidator.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
         Assert.Equal("alice", (await rules.JudgeAsync(Token())).User);
 
         source.Text = KeysOf(OtherKey);
@@ -203,7 +203,7 @@ public sealed class TokenTests : IDisposable
     public async Task An_issuer_that_cannot_be_reached_lets_nobody_in_and_takes_nobodys_key_away()
     {
         var source = new Source();
-        using var rules = TokenRules.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
+        using var rules = OAuthTokenValidator.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
         Assert.Equal("the keys of its token's issuer are not known yet", (await rules.JudgeAsync(Token())).Problem);
         Assert.True(_bench.Log.Says("nobody logs in with a token"));
 
@@ -274,18 +274,18 @@ public sealed class TokenTests : IDisposable
         Assert.Equal("it answers 302", refusal.Message);
     }
 
-    private (Login Login, ClientIdentity Client) NewLogin()
+    private (SaslAuthenticator Login, ClientIdentity Client) NewLogin()
     {
         WriteKeys(Key);
         var client = new ClientIdentity("external", _bench.Client.Address);
-        var login = new Login(_bench.Services, new LoginRules([SaslMechanisms.OAuthBearer]) { Tokens = _rules = Open(Options()) }, client, default);
+        var login = new SaslAuthenticator(_bench.Services, new SaslListenerSettings([SaslMechanisms.OAuthBearer]) { Tokens = _rules = Open(Options()) }, client, default);
         Assert.Equal((ErrorCode.None, false), login.Choose(SaslMechanisms.OAuthBearer, 1));
         return (login, client);
     }
 
     private ListenerOAuthOptions Options() => new() { Issuer = "https://issuer.test", Audience = "raftlog", KeysFile = KeysFile };
 
-    private TokenRules Open(ListenerOAuthOptions options) => TokenRules.Open(options, "listeners.0.sasl.oauth", _bench.Time, _bench.Log.CreateLogger("keys"));
+    private OAuthTokenValidator Open(ListenerOAuthOptions options) => OAuthTokenValidator.Open(options, "listeners.0.sasl.oauth", _bench.Time, _bench.Log.CreateLogger("keys"));
 
     private void WriteKeys(RSA key) => File.WriteAllText(KeysFile, KeysOf(key));
 

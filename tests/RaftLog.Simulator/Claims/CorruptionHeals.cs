@@ -65,9 +65,9 @@ internal sealed class CorruptionHeals(World world, List<Node> nodes, Clients cli
     {
         if (!node.IsUp) return $"node {node.Id} is down; ";
         var replica = node.Partitions[group].Replica;
-        var found = new List<LogDamage>();
+        var found = new List<LogCorruption>();
         replica.Store.Repairer.FindCorruption(replica.Store.FirstIndex, replica.Store.LastIndex + 1, long.MaxValue, found);
         foreach (var damage in found) replica.DamageFound(damage);
-        return (found.FirstOrDefault() ?? replica.Store.Damage ?? replica.Care.Damage) is { } left ? $"node {node.Id}: {left}; " : "";
+        return (found.FirstOrDefault() ?? replica.Store.Damage ?? replica.Corruption.Damage) is { } left ? $"node {node.Id}: {left}; " : "";
     }
 }

@@ -10,7 +10,7 @@ namespace RaftLog.Simulator.Compaction;
 internal sealed class CompactionSwarm(DeterministicRandom random)
 {
     private readonly int _keys = 2 + random.Next(random.Chance(0.3) ? 10 : 150);
-    private readonly int _careMs = 150 + random.Next(600);
+    private readonly int _maintenanceMs = 150 + random.Next(600);
 
     private readonly CompactionSettings _settings = new()
     {
@@ -27,7 +27,7 @@ internal sealed class CompactionSwarm(DeterministicRandom random)
         BytesPerSecond = random.Chance(0.3) ? 20_000 + random.Next(200_000) : double.MaxValue,
     };
 
-    internal ReplicationOptions Apply(ReplicationOptions options) => options with { CareInterval = TimeSpan.FromMilliseconds(_careMs), Cleaner = _cleaner };
+    internal ReplicationOptions Apply(ReplicationOptions options) => options with { MaintenanceInterval = TimeSpan.FromMilliseconds(_maintenanceMs), Cleaner = _cleaner };
 
     /// <summary>Trims stand for retention: by a clock that jumps, it would delete segments of gaps that nobody asked to go.</summary>
     internal PartitionSettings Apply(PartitionSettings settings) => settings with { Compaction = _settings, DeletesOldSegments = false };

@@ -18,7 +18,7 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
     internal void FollowOrigin(Node node, int group, bool isInMemory)
     {
         var replica = node.Partitions[group].Replica;
-        var isOvertaken = isInMemory && replica.Store.Damage is { Kind: Storage.Log.DamageKind.Overtaken };
+        var isOvertaken = isInMemory && replica.Store.Damage is { Kind: Storage.Log.CorruptionKind.Overtaken };
         if (node.IsBeyondRepair(group) || !(replica.Origin.IsLeftBehind || isOvertaken)) return;
         world.Statistics.Sometimes("copy left behind by compaction");
         lost.Lose(node, group);

@@ -35,10 +35,10 @@ internal sealed class Coordinator
 
     internal bool IsAlive => Node.Incarnation == _incarnation;
 
-    private Moment Now => new(Clients.FirstTimestampMs + _clockErrorMs + (_world.Now / World.Ms(1)), _world.Now / World.Ms(1));
+    private DecisionTime Now => new(Clients.FirstTimestampMs + _clockErrorMs + (_world.Now / World.Ms(1)), _world.Now / World.Ms(1));
 
     /// <summary>Sends it a request, which arrives only as long as <paramref name="isWanted"/>. The answer is the caller's to carry back.</summary>
-    internal void Ask(TransactionRequest request, Func<bool> isWanted, Action<TransactionAnswer> answered) => ToSelf(() =>
+    internal void Ask(TransactionRequest request, Func<bool> isWanted, Action<TransactionResponse> answered) => ToSelf(() =>
     {
         if (isWanted()) CarryOut(_machine.Decide(new Ticket(answered), request, Now));
     });
@@ -64,7 +64,7 @@ internal sealed class Coordinator
         After(_world.Random.Next(10), () =>
         {
             if (!_log.TryCommit(_term, count)) return;
-            foreach (var (ticket, answer) in answers) ((Ticket)ticket).Answered((TransactionAnswer)answer);
+            foreach (var (ticket, answer) in answers) ((Ticket)ticket).Answered((TransactionResponse)answer);
             foreach (var order in orders)
             {
                 if (order.Cause == TransactionEndCause.TimedOut) _world.Statistics.Sometimes("transaction timed out");
@@ -74,7 +74,7 @@ internal sealed class Coordinator
         });
     }
 
-    private void SendMarkers(MarkerOrder order, List<int> owed)
+    private void SendMarkers(MarkerWriteRequest order, List<int> owed)
     {
         if (owed.Count == 0 || _courier.IsClosed) return;
         var kind = order.Transaction.RaisedEpoch ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch;
@@ -89,7 +89,7 @@ internal sealed class Coordinator
         if (_log.Term.Value - _term.Value < 3) After(RetryMs, () => SendMarkers(order, owed));
     }
 
-    private void MarkerAnswered(MarkerOrder order, List<int> owed, int group, ProduceOutcome outcome)
+    private void MarkerAnswered(MarkerWriteRequest order, List<int> owed, int group, ProduceOutcome outcome)
     {
         _world.Note("marker", group, order.Marker.ProducerId, (long)outcome.Status, outcome.BaseOffset.Value);
         if (outcome.IsDuplicate) _world.Statistics.Sometimes("repeated marker recognised");
@@ -102,5 +102,5 @@ internal sealed class Coordinator
         if (outcome.Status == ProduceStatus.Ok && owed.Remove(group) && owed.Count == 0) CarryOut(_machine.DecideMarkersWritten(order, Now));
     }
 
-    private sealed record Ticket(Action<TransactionAnswer> Answered) : ITicket;
+    private sealed record Ticket(Action<TransactionResponse> Answered) : IRequestHandle;
 }

@@ -108,7 +108,7 @@ internal sealed class TransactionalProducer(World world, Courier courier, Func<C
         var step = ++_step;
         Repeat(() => coordinator()?.Ask(request, () => isProtocolV2 || step == _step, answer => ReplyIn(step, () => Take(answer))));
 
-        void Take(TransactionAnswer answer)
+        void Take(TransactionResponse answer)
         {
             world.Note(request.GetType().Name, number, _transaction, (long)answer.Error, answer.Producer.Epoch);
             if (answer.Error == ErrorCode.ConcurrentTransactions) return;

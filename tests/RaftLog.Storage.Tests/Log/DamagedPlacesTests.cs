@@ -217,12 +217,12 @@ public class DamagedPlacesTests
     /// <summary>Opens it as one that has nobody else does; null when the disk does not give back the end, and may do so later.</summary>
     private static LogHarness? TryOpen(SimulatedDisk disk, LogCheckpoint? checkpoint)
     {
-        foreach (var tolerance in (DamageTolerance[])[DamageTolerance.None, DamageTolerance.KeepsEnd, DamageTolerance.GoesOnBehindEnd])
+        foreach (var tolerance in (CorruptionTolerance[])[CorruptionTolerance.None, CorruptionTolerance.KeepsEnd, CorruptionTolerance.GoesOnBehindEnd])
         {
             var opened = new LogHarness(disk, Options, checkpoint, tailBytes: 0, tolerance: tolerance);
             if (opened.Recovered.Damage is null) return opened;
             opened.Log.Close();
-            if (opened.Recovered.Damage is not { Kind: DamageKind.UnreadableEnd }) continue;
+            if (opened.Recovered.Damage is not { Kind: CorruptionKind.UnreadableEnd }) continue;
             Assert.True(disk.Counters.UnreadableSectors > 0);
             return null;
         }

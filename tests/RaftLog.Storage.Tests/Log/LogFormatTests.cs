@@ -60,7 +60,7 @@ public class LogFormatTests
         log.AppendCommand(3, 0xAB, 0xCD);
         log.Flush();
 
-        var image = LogDamageTests.ReadEntries(disk, log);
+        var image = LogCorruptionTests.ReadEntries(disk, log);
 
         Assert.Equal(GoldenSegment, Convert.ToHexString(image));
     }

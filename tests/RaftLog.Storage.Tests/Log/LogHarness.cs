@@ -20,7 +20,7 @@ internal sealed class LogHarness : ILogObserver
     private readonly ManualFlushScheduler _flusher = new();
 
     public LogHarness(IDisk disk, LogOptions? options = null, LogCheckpoint? checkpoint = null, long tailBytes = 1 << 20, RaftGroupId? group = null,
-        DamageTolerance tolerance = DamageTolerance.None, IFlushScheduler? scheduler = null, long freeDiskBytesMin = 0)
+        CorruptionTolerance tolerance = CorruptionTolerance.None, IFlushScheduler? scheduler = null, long freeDiskBytesMin = 0)
     {
         Pool = new PayloadPool(poisonOnReturn: true);
         Budget = new TailCacheBudget(tailBytes);

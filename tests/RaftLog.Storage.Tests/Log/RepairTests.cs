@@ -23,7 +23,7 @@ public sealed class RepairTests
             Filled(disk).Log.Close();
             var first = 1 + (4 * segment);
             Overwrite(disk, first, position, Math.Min(length, SegmentBytes - position));
-            var log = new LogHarness(disk, tolerance: DamageTolerance.KeepsEnd);
+            var log = new LogHarness(disk, tolerance: CorruptionTolerance.KeepsEnd);
 
             Repair(log, first, twin);
 
@@ -82,8 +82,8 @@ public sealed class RepairTests
 
         var checkpoint = log.Log.Close();
         Overwrite(_disk, 17, 128 + 100, 1);
-        log = new LogHarness(_disk, checkpoint: checkpoint, tolerance: DamageTolerance.KeepsEnd);
-        log.Log.Repairer.CloseLog(new LogDamage(DamageKind.BadEntry, "", 0, new LogIndex(17), "planted"));
+        log = new LogHarness(_disk, checkpoint: checkpoint, tolerance: CorruptionTolerance.KeepsEnd);
+        log.Log.Repairer.CloseLog(new LogCorruption(CorruptionKind.BadEntry, "", 0, new LogIndex(17), "planted"));
 
         Repair(log, 17, twin);
 
@@ -118,7 +118,7 @@ public sealed class RepairTests
     {
         var log = Filled(_disk, tailBytes: 0, segmentBytes: 1 << 20);
         Overwrite(_disk, 9, 128 + 425 + 100, 1);
-        var skipped = new List<LogDamage>();
+        var skipped = new List<LogCorruption>();
 
         var status = log.Log.Rewriter.Begin(log.Log.FirstIndex, new LogIndex(17), Keeping(static _ => false), segmentSkipped: skipped.Add).Finish();
 

@@ -199,7 +199,7 @@ public class RewriteFaultTests
         disk.FlipBit(PathOf(1, ".log"), position, 1);
         var (batches, damaged) = (0, 0);
 
-        new LogHarness(disk, tolerance: DamageTolerance.KeepsEnd).Log.Replay(
+        new LogHarness(disk, tolerance: CorruptionTolerance.KeepsEnd).Log.Replay(
             new LogIndex(1), (in LogEntry entry, ReadOnlySpan<byte> _) => batches += entry.Kind == EntryKind.Data ? 1 : 0, _ => damaged++);
 
         Assert.Equal((4, places), (batches, damaged));
@@ -218,7 +218,7 @@ public class RewriteFaultTests
         using (var file = disk.Open(PathOf(9, ".log"), DiskOpenMode.ReadWrite)) file.SetLength(file.Length - 64);
         if (!isShorter) disk.DeleteFile(PathOf(9, ".log"));
 
-        Assert.Equal(DamageKind.Missing, new LogHarness(disk).Recovered.Damage?.Kind);
+        Assert.Equal(CorruptionKind.Missing, new LogHarness(disk).Recovered.Damage?.Kind);
     }
 
     [Fact]

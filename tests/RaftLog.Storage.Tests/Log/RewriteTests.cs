@@ -178,7 +178,7 @@ public class RewriteTests
             BinaryPrimitives.WriteInt32BigEndian(emptied.AsSpan(8), 49);
             BinaryPrimitives.WriteUInt32BigEndian(emptied.AsSpan(17), RecordBatch.ComputeCrc(emptied));
             replacement = emptied;
-            return entry.Index.Value switch { 5 => EntryVerdict.Replace, 9 => EntryVerdict.Keep, _ => EntryVerdict.Drop };
+            return entry.Index.Value switch { 5 => EntryAction.Replace, 9 => EntryAction.Keep, _ => EntryAction.Drop };
         }).Finish();
         using var batches = new BatchLease();
 
@@ -202,7 +202,7 @@ public class RewriteTests
             var batch = new byte[80];
             LogHarness.WriteBatch(batch, entry.BaseOffset, entry.Term.Value, records: 1, 0, 0);
             replacement = batch;
-            return EntryVerdict.Replace;
+            return EntryAction.Replace;
         }).Finish());
 
         Assert.Equal(before, log.Contents());

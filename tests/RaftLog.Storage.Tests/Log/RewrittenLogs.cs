@@ -24,7 +24,7 @@ internal static class RewrittenLogs
     public static EntryFilter Keeping(Func<long, bool> keeps) => (in LogEntry entry, ReadOnlySpan<byte> _, out ReadOnlySpan<byte> replacement) =>
     {
         replacement = default;
-        return keeps(entry.Index.Value) ? EntryVerdict.Keep : EntryVerdict.Drop;
+        return keeps(entry.Index.Value) ? EntryAction.Keep : EntryAction.Drop;
     };
 
     public static LogRewrite Begin(this LogHarness log, EntryFilter filter, long mergeSpanMs = long.MaxValue) =>

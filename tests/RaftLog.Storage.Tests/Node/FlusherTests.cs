@@ -69,7 +69,7 @@ public sealed class FlusherTests
     public void Backlogs_take_turns_and_leave_the_threads_to_modest_logs_as_long_as_there_are_any()
     {
         var time = new FakeTimeProvider();
-        var turns = new DiskTurns(time);
+        var turns = new FsyncScheduler(time);
         turns.BeginModest();
         turns.EndModest(turns.Now);
         using var flusher = new Flusher(threads: 4) { Turns = turns };
@@ -81,12 +81,12 @@ public sealed class FlusherTests
         Assert.Equal(3, flusher.Waiting);
 
         // One that hangs loses its turn.
-        time.Advance(Flusher.BacklogPatience);
+        time.Advance(Flusher.BacklogTimeout);
         modest.Release.Set();
         Assert.True(second.Entered.WaitOne(Patience));
         Assert.Equal(2, flusher.Waiting);
 
-        time.Advance(DiskTurns.Expectation);
+        time.Advance(FsyncScheduler.Expectation);
         first.Release.Set();
         Assert.True(third.Entered.WaitOne(Patience) && fourth.Entered.WaitOne(Patience));
     }

@@ -84,11 +84,11 @@ public sealed class ReplacingInTwoStepsTests
     public void An_age_that_had_no_name_for_a_moment_is_found_with_what_is_known_of_others()
     {
         var (disk, peer) = (new TwoStepDisk(new SimulatedDisk(1)), Guid.NewGuid());
-        var age = DirectoryAge.Load(disk);
+        var age = DirectoryGeneration.Load(disk);
         age.Grow();
         age.Remember(peer, incarnation: Guid.NewGuid(), age: 7);
 
-        var found = DirectoryAge.Load(new TwoStepDisk(disk.KilledBetween[DirectoryAge.Path]));
+        var found = DirectoryGeneration.Load(new TwoStepDisk(disk.KilledBetween[DirectoryGeneration.Path]));
         Assert.Equal((1, 7, null), (found.Current, found.HighestBefore(peer, Guid.NewGuid()), found.Doubt));
     }
 

@@ -477,7 +477,7 @@ public sealed class StateJournalTests
         var slot = new byte[JournalFormat.SlotBytes];
         var record = new JournalRecord(
             new RaftGroupId(ReplicaUuid, 258), JournalRecordKind.State, new JournaledReplica(new Term(5), new NodeId(7), NodeUuid, ReplicaFlags.Suspect));
-        JournalFormat.WriteRecord(slot, record, new JournalPlace(2, 0x01020304, 1), headerCrc);
+        JournalFormat.WriteRecord(slot, record, new JournalPosition(2, 0x01020304, 1), headerCrc);
 
         Assert.Equal(
             "524C534A" + "0100" + "0000" + "11111111222233334444555555555555" + "0300000000000000" + new string('0', 56),

@@ -16,7 +16,7 @@ namespace RaftLog.Client.Consuming.Classic;
 internal sealed class ClassicProtocolMember(GroupSettings settings, Func<ClusterView> view) : IGroupMember
 {
     private readonly bool _isCooperative = settings.Assignors is [StickyAssignor.Name];
-    private readonly Holdings _holdings = new();
+    private readonly OwnershipTracker _ownership = new();
     private IReadOnlyList<string> _topics = settings.Topics;
     private bool _hasNewTopics;
     private List<GroupSubscription> _members = [];
@@ -42,7 +42,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 
     public GroupTarget Target { get; private set; } = GroupTarget.Nothing();
 
-    public MemberStamp? Stamp => _generation >= 0 ? new MemberStamp(_memberId, _generation) : null;
+    public CommitIdentity? Stamp => _generation >= 0 ? new CommitIdentity(_memberId, _generation) : null;
 
     public TimeSpan Interval { get; } = settings.SessionTimeout / 15;
 
@@ -51,7 +51,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     public bool HasLeft { get; private set; }
 
     /// <summary>True while it rejoins without any partitions.</summary>
-    internal bool IsJoiningEmptyHanded => _phase is Phase.Joining or Phase.Syncing && _holdings.With(Target).Count == 0;
+    internal bool IsJoiningEmptyHanded => _phase is Phase.Joining or Phase.Syncing && _ownership.With(Target).Count == 0;
 
     /// <summary>True if its next request is a join.</summary>
     internal bool IsAboutToJoin => _phase == Phase.Joining && !_isLeaving && !Target.IsLost;
@@ -106,7 +106,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 
     public GroupTarget Pursue()
     {
-        _holdings.Pursue(Target);
+        _ownership.Pursue(Target);
         return Target;
     }
 
@@ -118,7 +118,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
             Target = GroupTarget.Nothing();
         }
 
-        _holdings.Held = held;
+        _ownership.Held = held;
         if (_phase == Phase.Releasing && ReferenceEquals(reached, Target) && held.Count == 0) _phase = Phase.Joining;
         RejoinIfReleased();
     }
@@ -132,7 +132,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     private JoinGroupRequest Join()
     {
         _hasNewTopics = false;
-        _claimed = _holdings.With(Target);
+        _claimed = _ownership.With(Target);
         var subscription = GroupSubscription.Encode(_topics, _claimed, _generation);
         return new JoinGroupRequest
         {
@@ -235,7 +235,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     private void Rebalance()
     {
         if (_phase == Phase.Releasing) return;
-        if (_isCooperative || _holdings.With(Target).Count == 0)
+        if (_isCooperative || _ownership.With(Target).Count == 0)
         {
             _phase = Phase.Joining;
             return;
@@ -250,7 +250,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     /// </summary>
     private void RejoinIfReleased()
     {
-        if (_phase == Phase.Stable && _isCooperative && !_claimed.IsSubsetOf(_holdings.With(Target))) _phase = Phase.Joining;
+        if (_phase == Phase.Stable && _isCooperative && !_claimed.IsSubsetOf(_ownership.With(Target))) _phase = Phase.Joining;
     }
 
     private void Depart()
@@ -264,7 +264,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     private void Lose()
     {
         (_phase, _generation, _leads, _members, _missing) = (Phase.Joining, -1, false, [], []);
-        _holdings.Clear();
+        _ownership.Clear();
         Target = GroupTarget.Lost();
     }
 

@@ -283,7 +283,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
         if (_stored is not null) yield return new ClassicGroupRecord(Id, _stored);
     }
 
-    internal override IEnumerable<ITicket> TakeWaiting()
+    internal override IEnumerable<IRequestHandle> TakeWaiting()
     {
         foreach (var member in _members.Values)
         {

@@ -28,10 +28,10 @@ internal sealed class ClassicMember
     public bool IsNew { get; set; }
 
     /// <summary>The pending JoinGroup request.</summary>
-    public ITicket? AwaitingJoin { get; set; }
+    public IRequestHandle? AwaitingJoin { get; set; }
 
     /// <summary>The pending SyncGroup request.</summary>
-    public ITicket? AwaitingSync { get; set; }
+    public IRequestHandle? AwaitingSync { get; set; }
 
     /// <summary>True if the member has exactly these protocols, with the same metadata.</summary>
     internal bool Offers(ImmutableArray<MemberProtocol> protocols)

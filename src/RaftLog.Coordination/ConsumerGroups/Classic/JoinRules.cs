@@ -11,7 +11,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     private const short MemberIdRequiredFromVersion = 4;
     private const short SkipAssignmentFromVersion = 9;
 
-    internal void Decide(in GroupCaller caller, JoinGroupRequest request, in Moment now)
+    internal void Decide(in GroupCaller caller, JoinGroupRequest request, in DecisionTime now)
     {
         var error = Check(request);
         if (error != ErrorCode.None)
@@ -69,7 +69,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     }
 
     /// <summary>Handles a JoinGroup for which a member id has already been generated.</summary>
-    internal void Decide(in GroupCaller caller, JoinGroupRequest request, string memberId, in Moment now)
+    internal void Decide(in GroupCaller caller, JoinGroupRequest request, string memberId, in DecisionTime now)
     {
         request.MemberId = memberId;
         Decide(caller, request, now);
@@ -107,7 +107,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         };
     }
 
-    private void JoinAsNew(in Join join, in Moment now)
+    private void JoinAsNew(in Join join, in DecisionTime now)
     {
         if (join.Request.GroupInstanceId is { } instanceId)
         {
@@ -129,7 +129,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         Refuse(join.Caller, memberId, ErrorCode.MemberIdRequired);
     }
 
-    private void Add(in Join join, string memberId, in Moment now)
+    private void Add(in Join join, string memberId, in DecisionTime now)
     {
         var member = new ClassicMember
         {
@@ -152,12 +152,12 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     }
 
     /// <summary>Replaces a restarted static member, without a rebalance if possible (KP-63).</summary>
-    private void Replace(in Join join, string oldId, string newId, in Moment now)
+    private void Replace(in Join join, string oldId, string newId, in DecisionTime now)
     {
         var group = join.Group;
         var leaderBefore = group.LeaderId ?? "";
         var old = group.Find(oldId)!; // found by instance id
-        rebalances.AnswerJoin(old, JoinAnswers.Failed(oldId, ErrorCode.FencedInstanceId));
+        rebalances.AnswerJoin(old, JoinGroupResponses.Failed(oldId, ErrorCode.FencedInstanceId));
         rebalances.AnswerSync(old, new SyncGroupResponse { ErrorCode = ErrorCode.FencedInstanceId });
         var member = group.ReplaceStatic(old, newId, join.Caller.ClientId, join.Caller.ClientHost);
         context.Observer.MemberJoined(MemberIdentity.Of(group, member), group.MembersCount);
@@ -175,7 +175,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         context.Decision.Append(group.ToRecord());
         var isLeader = group.IsLeader(newId);
         var knowsSkipping = join.Caller.Version >= SkipAssignmentFromVersion;
-        var answer = JoinAnswers.Generation(group, newId, withMembers: isLeader && knowsSkipping);
+        var answer = JoinGroupResponses.Generation(group, newId, withMembers: isLeader && knowsSkipping);
         answer.SkipAssignment = isLeader && knowsSkipping;
 
         // Hide the leadership from an older client: it would compute a new assignment, which a stable group ignores (KIP-814).
@@ -183,7 +183,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         context.Decision.Answer(join.Caller.Ticket, answer);
     }
 
-    private void Rejoin(in Join join, in Moment now)
+    private void Rejoin(in Join join, in DecisionTime now)
     {
         var (group, request) = (join.Group, join.Request);
         var error = group.CheckMember(request.MemberId, request.GroupInstanceId);
@@ -220,24 +220,24 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         }
     }
 
-    private void Update(in Join join, ClassicMember member, GroupRebalanceReason reason, in Moment now)
+    private void Update(in Join join, ClassicMember member, GroupRebalanceReason reason, in DecisionTime now)
     {
         // The client has abandoned any earlier JoinGroup. Fail that request now, or it would never complete.
-        rebalances.AnswerJoin(member, JoinAnswers.Failed(member.Id, ErrorCode.RebalanceInProgress));
+        rebalances.AnswerJoin(member, JoinGroupResponses.Failed(member.Id, ErrorCode.RebalanceInProgress));
         join.Group.Update(member, join.Protocols, RebalanceTimeoutOf(join.Request), join.Request.SessionTimeoutMs);
 
         member.AwaitingJoin = join.Caller.Ticket;
         rebalances.PrepareOrComplete(join.Group, reason, now);
     }
 
-    private void Repeat(in Join join, ClassicMember member, bool withMembers, in Moment now)
+    private void Repeat(in Join join, ClassicMember member, bool withMembers, in DecisionTime now)
     {
         rebalances.Touch(join.Group, member, now);
-        context.Decision.Answer(join.Caller.Ticket, JoinAnswers.Generation(join.Group, member.Id, withMembers));
+        context.Decision.Answer(join.Caller.Ticket, JoinGroupResponses.Generation(join.Group, member.Id, withMembers));
     }
 
     private void Refuse(in GroupCaller caller, string memberId, ErrorCode error) =>
-        context.Decision.Answer(caller.Ticket, JoinAnswers.Failed(memberId, error));
+        context.Decision.Answer(caller.Ticket, JoinGroupResponses.Failed(memberId, error));
 
     private readonly record struct Join(
         ClassicGroup Group, GroupCaller Caller, JoinGroupRequest Request, ImmutableArray<MemberProtocol> Protocols);

@@ -9,7 +9,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
 {
     private const short MandatoryProtocolFromVersion = 5;
 
-    internal void DecideSync(in GroupCaller caller, SyncGroupRequest request, in Moment now)
+    internal void DecideSync(in GroupCaller caller, SyncGroupRequest request, in DecisionTime now)
     {
         var group = context.FindClassic(request.GroupId);
         var error = Check(group, caller.Version, request);
@@ -34,13 +34,13 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         if (group.IsLeader(member.Id)) Assign(group, request, now);
     }
 
-    internal void DecideHeartbeat(in GroupCaller caller, HeartbeatRequest request, in Moment now)
+    internal void DecideHeartbeat(in GroupCaller caller, HeartbeatRequest request, in DecisionTime now)
     {
         context.Decision.NeedNotWait();
         context.Decision.Answer(caller.Ticket, new HeartbeatResponse { ErrorCode = Heartbeat(request, now) });
     }
 
-    internal void DecideLeave(in GroupCaller caller, LeaveGroupRequest request, in Moment now)
+    internal void DecideLeave(in GroupCaller caller, LeaveGroupRequest request, in DecisionTime now)
     {
         var leaving = caller.Version < 3 ? [new LeaveGroupRequest.MemberIdentity { MemberId = request.MemberId }] : request.Members;
         var response = new LeaveGroupResponse();
@@ -101,7 +101,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
     /// <summary>
     /// Persists the leader's assignment before any member receives it (KP-62). Members that the leader omitted get an empty assignment.
     /// </summary>
-    private void Assign(ClassicGroup group, SyncGroupRequest request, in Moment now)
+    private void Assign(ClassicGroup group, SyncGroupRequest request, in DecisionTime now)
     {
         var assignments = new Dictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
         foreach (var row in request.Assignments) assignments[row.MemberId] = row.Assignment;
@@ -126,7 +126,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         context.Observer.RebalanceCompleted(group.Id, group.Generation, group.MembersCount);
     }
 
-    private ErrorCode Heartbeat(HeartbeatRequest request, in Moment now)
+    private ErrorCode Heartbeat(HeartbeatRequest request, in DecisionTime now)
     {
         if (request.GroupId.Length == 0) return ErrorCode.InvalidGroupId;
         if (context.FindClassic(request.GroupId) is not { } group) return ErrorCode.UnknownMemberId;

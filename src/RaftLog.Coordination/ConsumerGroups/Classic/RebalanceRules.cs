@@ -9,14 +9,14 @@ namespace RaftLog.Coordination.ConsumerGroups.Classic;
 internal sealed class RebalanceRules(GroupContext context)
 {
     /// <summary>Starts a rebalance, or tries to complete the join phase if it is already in progress.</summary>
-    internal void PrepareOrComplete(ClassicGroup group, GroupRebalanceReason reason, in Moment now)
+    internal void PrepareOrComplete(ClassicGroup group, GroupRebalanceReason reason, in DecisionTime now)
     {
         if (group.State == ClassicGroupState.PreparingRebalance) CompleteIfAllJoined(group, now);
         else Prepare(group, reason, now);
     }
 
     /// <summary>Enters PreparingRebalance, so that every member must rejoin.</summary>
-    internal void Prepare(ClassicGroup group, GroupRebalanceReason reason, in Moment now)
+    internal void Prepare(ClassicGroup group, GroupRebalanceReason reason, in DecisionTime now)
     {
         // Members that are waiting for an assignment of the old generation must rejoin.
         if (group.State == ClassicGroupState.CompletingRebalance) FailSyncs(group, ErrorCode.RebalanceInProgress, now);
@@ -45,14 +45,14 @@ internal sealed class RebalanceRules(GroupContext context)
     }
 
     /// <summary>Ends the join phase if all members have joined. An initial rebalance always waits out its delay.</summary>
-    internal void CompleteIfAllJoined(ClassicGroup group, in Moment now)
+    internal void CompleteIfAllJoined(ClassicGroup group, in DecisionTime now)
     {
         if (group.State == ClassicGroupState.PreparingRebalance && group.PreviousState != ClassicGroupState.Empty && group.HasEverybodyJoined)
             CompleteJoin(group, now);
     }
 
     /// <summary>Handles the join timeout: extends the initial delay or ends the join phase.</summary>
-    internal void JoinTimedOut(ClassicGroup group, in Moment now)
+    internal void JoinTimedOut(ClassicGroup group, in DecisionTime now)
     {
         if (group.State != ClassicGroupState.PreparingRebalance) return;
         if (group.PreviousState == ClassicGroupState.Empty && group.SomebodyJoined && group.InitialDelayLeftMs > 0)
@@ -68,7 +68,7 @@ internal sealed class RebalanceRules(GroupContext context)
     }
 
     /// <summary>Handles the sync timeout: removes members that have not sent SyncGroup.</summary>
-    internal void SyncTimedOut(ClassicGroup group, in Moment now)
+    internal void SyncTimedOut(ClassicGroup group, in DecisionTime now)
     {
         if (group.State is not (ClassicGroupState.CompletingRebalance or ClassicGroupState.Stable) || group.PendingSync.Count == 0) return;
         var late = new MemberDeparture(GroupRebalanceReason.SyncTimedOut, group.RebalanceTimeoutMs);
@@ -77,7 +77,7 @@ internal sealed class RebalanceRules(GroupContext context)
     }
 
     /// <summary>Handles a member's session timeout.</summary>
-    internal void SessionTimedOut(ClassicGroup group, string memberId, in Moment now)
+    internal void SessionTimedOut(ClassicGroup group, string memberId, in DecisionTime now)
     {
         if (group.PendingMembers.Contains(memberId))
         {
@@ -96,7 +96,7 @@ internal sealed class RebalanceRules(GroupContext context)
     }
 
     /// <summary>Starts or advances a rebalance after a member was removed.</summary>
-    internal void MemberGone(ClassicGroup group, GroupRebalanceReason reason, in Moment now)
+    internal void MemberGone(ClassicGroup group, GroupRebalanceReason reason, in DecisionTime now)
     {
         if (group.State is ClassicGroupState.Stable or ClassicGroupState.CompletingRebalance) Prepare(group, reason, now);
         else CompleteIfAllJoined(group, now);
@@ -107,23 +107,23 @@ internal sealed class RebalanceRules(GroupContext context)
     {
         context.Timers.Cancel(SessionTimer(group, memberId));
         if (group.Remove(memberId) is not { } member) return;
-        AnswerJoin(member, JoinAnswers.Failed("", ErrorCode.UnknownMemberId));
+        AnswerJoin(member, JoinGroupResponses.Failed("", ErrorCode.UnknownMemberId));
         AnswerSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.UnknownMemberId });
         context.Observer.MemberLeft(MemberIdentity.Of(group, member), departure, group.MembersCount);
     }
 
     /// <summary>Restarts the member's session timer.</summary>
-    internal void Touch(ClassicGroup group, ClassicMember member, in Moment now) => Touch(group, member, member.SessionTimeoutMs, now);
+    internal void Touch(ClassicGroup group, ClassicMember member, in DecisionTime now) => Touch(group, member, member.SessionTimeoutMs, now);
 
     /// <summary>Restarts the member's session timer with the given timeout.</summary>
-    internal void Touch(ClassicGroup group, ClassicMember member, int timeoutMs, in Moment now) =>
+    internal void Touch(ClassicGroup group, ClassicMember member, int timeoutMs, in DecisionTime now) =>
         context.Timers.Set(SessionTimer(group, member.Id), now.UptimeMs + timeoutMs);
 
     /// <summary>Cancels the session timer of a member id that is no longer in use.</summary>
     internal void Forget(ClassicGroup group, string memberId) => context.Timers.Cancel(SessionTimer(group, memberId));
 
     /// <summary>Registers a pending member, which must rejoin with its new id within the session timeout.</summary>
-    internal void AwaitPending(ClassicGroup group, string memberId, int sessionTimeoutMs, in Moment now)
+    internal void AwaitPending(ClassicGroup group, string memberId, int sessionTimeoutMs, in DecisionTime now)
     {
         group.PendingMembers.Add(memberId);
         context.Timers.Set(SessionTimer(group, memberId), now.UptimeMs + sessionTimeoutMs);
@@ -154,7 +154,7 @@ internal sealed class RebalanceRules(GroupContext context)
     }
 
     /// <summary>Clears all assignments and fails the pending SyncGroup requests.</summary>
-    internal void FailSyncs(ClassicGroup group, ErrorCode error, in Moment now)
+    internal void FailSyncs(ClassicGroup group, ErrorCode error, in DecisionTime now)
     {
         foreach (var member in group.Members)
         {
@@ -177,7 +177,7 @@ internal sealed class RebalanceRules(GroupContext context)
 
     private static GroupTimer SessionTimer(ClassicGroup group, string memberId) => new(group.Id, GroupTimerKind.ClassicSession, memberId);
 
-    private void CompleteJoin(ClassicGroup group, in Moment now)
+    private void CompleteJoin(ClassicGroup group, in DecisionTime now)
     {
         context.Timers.Cancel(JoinTimer(group));
 
@@ -202,7 +202,7 @@ internal sealed class RebalanceRules(GroupContext context)
 
         foreach (var member in group.Members)
         {
-            AnswerJoin(member, JoinAnswers.Generation(group, member.Id, group.IsLeader(member.Id)));
+            AnswerJoin(member, JoinGroupResponses.Generation(group, member.Id, group.IsLeader(member.Id)));
             Touch(group, member, now);
             member.IsNew = false;
             group.PendingSync.Add(member.Id);

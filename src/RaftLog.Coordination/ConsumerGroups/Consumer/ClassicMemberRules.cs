@@ -12,15 +12,15 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 /// REBALANCE_IN_PROGRESS and rejoins, reporting its owned partitions in its subscription.
 /// </summary>
 internal sealed class ClassicMemberRules(
-    GroupContext context, ProgressRules progress, DepartureRules departures, MigrationRules migrations, ConsumerTimers timers, JoinRules joins)
+    GroupContext context, GroupEpochRules progress, DepartureRules departures, MigrationRules migrations, ConsumerTimers timers, JoinRules joins)
 {
     private const short MemberIdRequiredFromVersion = 4;
 
-    internal void DecideJoin(in GroupCaller caller, ConsumerGroup group, JoinGroupRequest request, in Moment now)
+    internal void DecideJoin(in GroupCaller caller, ConsumerGroup group, JoinGroupRequest request, in DecisionTime now)
     {
         if (Check(group, request, out var subscription) is var error and not ErrorCode.None)
         {
-            context.Decision.Answer(caller.Ticket, JoinAnswers.Failed(request.MemberId, error));
+            context.Decision.Answer(caller.Ticket, JoinGroupResponses.Failed(request.MemberId, error));
             return;
         }
 
@@ -28,7 +28,7 @@ internal sealed class ClassicMemberRules(
         if (isUnknown && request.GroupInstanceId is null && caller.Version >= MemberIdRequiredFromVersion)
         {
             // KIP-394. No rebalance waits for pending members here, so the id need not be tracked.
-            context.Decision.Answer(caller.Ticket, JoinAnswers.Failed(context.NewMemberId(caller.ClientId), ErrorCode.MemberIdRequired));
+            context.Decision.Answer(caller.Ticket, JoinGroupResponses.Failed(context.NewMemberId(caller.ClientId), ErrorCode.MemberIdRequired));
             return;
         }
 
@@ -47,7 +47,7 @@ internal sealed class ClassicMemberRules(
         var owned = migrations.SetOf(subscription!.OwnedPartitions.Select(static row => (row.Topic, row.Partitions)));
         if (!progress.TryReconcile(group, memberId, owned, now))
         {
-            context.Decision.Answer(caller.Ticket, JoinAnswers.Failed(memberId, ErrorCode.UnknownMemberId));
+            context.Decision.Answer(caller.Ticket, JoinGroupResponses.Failed(memberId, ErrorCode.UnknownMemberId));
             return;
         }
 
@@ -64,7 +64,7 @@ internal sealed class ClassicMemberRules(
         });
     }
 
-    internal void DecideSync(in GroupCaller caller, ConsumerGroup group, SyncGroupRequest request, in Moment now)
+    internal void DecideSync(in GroupCaller caller, ConsumerGroup group, SyncGroupRequest request, in DecisionTime now)
     {
         var error = CheckMember(group, request.MemberId, request.GroupInstanceId, request.GenerationId, out var member);
         if (error == ErrorCode.None) error = CheckSync(group, member!, request, now); // non-null on success
@@ -84,7 +84,7 @@ internal sealed class ClassicMemberRules(
         });
     }
 
-    internal void DecideHeartbeat(in GroupCaller caller, ConsumerGroup group, HeartbeatRequest request, in Moment now)
+    internal void DecideHeartbeat(in GroupCaller caller, ConsumerGroup group, HeartbeatRequest request, in DecisionTime now)
     {
         var error = CheckMember(group, request.MemberId, request.GroupInstanceId, request.GenerationId, out var member);
         if (error == ErrorCode.None)
@@ -101,7 +101,7 @@ internal sealed class ClassicMemberRules(
         context.Decision.Answer(caller.Ticket, new HeartbeatResponse { ErrorCode = error });
     }
 
-    internal void DecideLeave(in GroupCaller caller, ConsumerGroup group, LeaveGroupRequest request, in Moment now)
+    internal void DecideLeave(in GroupCaller caller, ConsumerGroup group, LeaveGroupRequest request, in DecisionTime now)
     {
         var isSingle = caller.Version < 3;
         var leaving = isSingle ? [new LeaveGroupRequest.MemberIdentity { MemberId = request.MemberId }] : request.Members;
@@ -200,7 +200,7 @@ internal sealed class ClassicMemberRules(
         return generation == member.Current.Epoch ? ErrorCode.None : ErrorCode.IllegalGeneration;
     }
 
-    private ErrorCode CheckSync(ConsumerGroup group, ConsumerMember member, SyncGroupRequest request, in Moment now)
+    private ErrorCode CheckSync(ConsumerGroup group, ConsumerMember member, SyncGroupRequest request, in DecisionTime now)
     {
         if (request.ProtocolType is not null && request.ProtocolType != EmbeddedConsumerProtocol.ProtocolType) return ErrorCode.InconsistentGroupProtocol;
         if (request.ProtocolName is not null && request.ProtocolName != member.Metadata.Classic!.Protocols[0].Name) // validated earlier

@@ -195,7 +195,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     }
 
     /// <summary>Always empty: requests of either protocol complete as soon as their records are committed.</summary>
-    internal override IEnumerable<ITicket> TakeWaiting() => [];
+    internal override IEnumerable<IRequestHandle> TakeWaiting() => [];
 
     private static ErrorCode CheckEpoch(ConsumerMember member, int epoch)
     {

@@ -4,7 +4,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>Handles ConsumerGroupDescribe.</summary>
-internal sealed class ConsumerGroupDescriptions(GroupContext context, ProgressRules progress)
+internal sealed class ConsumerGroupDescriptions(GroupContext context, GroupEpochRules progress)
 {
     private const sbyte ClassicMember = 0;
     private const sbyte ConsumerProtocolMember = 1;

@@ -13,7 +13,7 @@ internal sealed class ConsumerGroupRules
     {
         _context = context;
         _timers = new ConsumerTimers(context);
-        var progress = new ProgressRules(context, _timers);
+        var progress = new GroupEpochRules(context, _timers);
         var migrations = new MigrationRules(context, progress, rebalances, _timers);
         Departures = new DepartureRules(context, progress, _timers, migrations);
         Heartbeats = new HeartbeatRules(context, progress, Departures, migrations, _timers);
@@ -30,7 +30,7 @@ internal sealed class ConsumerGroupRules
     internal ConsumerGroupDescriptions Descriptions { get; }
 
     /// <summary>Restarts all member timers when the coordinator becomes leader.</summary>
-    internal void BeginLeading(in Moment now)
+    internal void BeginLeading(in DecisionTime now)
     {
         foreach (var group in _context.Groups.Values.OfType<ConsumerGroup>())
         {

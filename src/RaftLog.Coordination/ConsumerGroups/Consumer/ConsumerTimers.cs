@@ -6,7 +6,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 internal sealed class ConsumerTimers(GroupContext context)
 {
     /// <summary>Restarts the member's session timer.</summary>
-    internal void Touch(ConsumerGroup group, ConsumerMember member, in Moment now) =>
+    internal void Touch(ConsumerGroup group, ConsumerMember member, in DecisionTime now) =>
         Set(group, member, GroupTimerKind.ConsumerSession, SessionTimeoutMs(member), now);
 
     /// <summary>The timeout that expired for a member removed for this reason; 0 if the reason is not a timeout.</summary>
@@ -18,7 +18,7 @@ internal sealed class ConsumerTimers(GroupContext context)
     };
 
     /// <summary>Starts the revocation timer if the member has unrevoked partitions, and cancels it otherwise.</summary>
-    internal void AwaitRevocation(ConsumerGroup group, ConsumerMember member, in Moment now)
+    internal void AwaitRevocation(ConsumerGroup group, ConsumerMember member, in DecisionTime now)
     {
         if (member.Current.State == MemberState.UnrevokedPartitions)
             Set(group, member, GroupTimerKind.ConsumerRevocation, member.Metadata.RebalanceTimeoutMs, now);
@@ -27,14 +27,14 @@ internal sealed class ConsumerTimers(GroupContext context)
     }
 
     /// <summary>Starts a classic member's rejoin timer, unless it is already running.</summary>
-    internal void AwaitRejoin(ConsumerGroup group, ConsumerMember member, in Moment now)
+    internal void AwaitRejoin(ConsumerGroup group, ConsumerMember member, in DecisionTime now)
     {
         if (context.Timers.IsSet(new GroupTimer(group.Id, GroupTimerKind.ConsumerRejoin, member.Id))) return;
         Set(group, member, GroupTimerKind.ConsumerRejoin, member.Metadata.RebalanceTimeoutMs, now);
     }
 
     /// <summary>Starts the sync timer after a classic member has joined.</summary>
-    internal void AwaitSync(ConsumerGroup group, ConsumerMember member, in Moment now)
+    internal void AwaitSync(ConsumerGroup group, ConsumerMember member, in DecisionTime now)
     {
         Cancel(group, member.Id, GroupTimerKind.ConsumerRejoin);
         Set(group, member, GroupTimerKind.ConsumerSync, member.Metadata.RebalanceTimeoutMs, now);
@@ -60,7 +60,7 @@ internal sealed class ConsumerTimers(GroupContext context)
 
     private int SessionTimeoutMs(ConsumerMember member) => member.Metadata.Classic?.SessionTimeoutMs ?? context.Settings.Consumer.SessionTimeoutMs;
 
-    private void Set(ConsumerGroup group, ConsumerMember member, GroupTimerKind kind, int delayMs, in Moment now) =>
+    private void Set(ConsumerGroup group, ConsumerMember member, GroupTimerKind kind, int delayMs, in DecisionTime now) =>
         context.Timers.Set(new GroupTimer(group.Id, kind, member.Id), now.UptimeMs + delayMs);
 
     private void Cancel(ConsumerGroup group, string memberId, GroupTimerKind kind) => context.Timers.Cancel(new GroupTimer(group.Id, kind, memberId));

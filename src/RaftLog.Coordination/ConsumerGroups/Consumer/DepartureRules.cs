@@ -4,10 +4,10 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>Removes consumer group members that leave or time out.</summary>
-internal sealed class DepartureRules(GroupContext context, ProgressRules progress, ConsumerTimers timers, MigrationRules migrations)
+internal sealed class DepartureRules(GroupContext context, GroupEpochRules progress, ConsumerTimers timers, MigrationRules migrations)
 {
     /// <summary>Removes members and releases their partitions immediately, since they have left or timed out.</summary>
-    internal void Remove(ConsumerGroup group, IReadOnlyCollection<ConsumerMember> members, GroupRebalanceReason reason, in Moment now)
+    internal void Remove(ConsumerGroup group, IReadOnlyCollection<ConsumerMember> members, GroupRebalanceReason reason, in DecisionTime now)
     {
         if (members.Count == 0) return;
         foreach (var member in members)
@@ -31,7 +31,7 @@ internal sealed class DepartureRules(GroupContext context, ProgressRules progres
     }
 
     /// <summary>Removes a member whose timer has expired.</summary>
-    internal void TimedOut(GroupTimerKind kind, string groupId, string memberId, in Moment now)
+    internal void TimedOut(GroupTimerKind kind, string groupId, string memberId, in DecisionTime now)
     {
         if (context.FindConsumer(groupId) is not { } group || group.Find(memberId) is not { } member) return;
         var reason = kind switch

@@ -9,7 +9,7 @@ internal static class HeartbeatChecks
     private const short OwnIdFromVersion = 1;
 
     /// <summary>Returns the validation error, or null if the request is valid.</summary>
-    internal static Refusal? Check(short version, ConsumerGroupHeartbeatRequest request, ConsumerGroupSettings settings)
+    internal static GroupRequestError? Check(short version, ConsumerGroupHeartbeatRequest request, ConsumerGroupSettings settings)
     {
         if (request.GroupId.Length == 0) return Invalid("GroupId can't be empty.");
         if (request.MemberId.Length == 0 && (version >= OwnIdFromVersion || request.MemberEpoch != 0)) return Invalid("MemberId can't be empty.");
@@ -18,7 +18,7 @@ internal static class HeartbeatChecks
         if (request.ServerAssignor is { } assignor && !settings.Assignors.Contains(assignor))
         {
             var supported = string.Join(", ", settings.Assignors);
-            return new Refusal(ErrorCode.UnsupportedAssignor, $"ServerAssignor {assignor} is not supported. Supported assignors: {supported}.");
+            return new GroupRequestError(ErrorCode.UnsupportedAssignor, $"ServerAssignor {assignor} is not supported. Supported assignors: {supported}.");
         }
 
         return request.MemberEpoch switch
@@ -31,10 +31,10 @@ internal static class HeartbeatChecks
     }
 
     /// <summary>The error for a group that has reached its maximum size.</summary>
-    internal static Refusal IsFull(int membersMax) => new(
+    internal static GroupRequestError IsFull(int membersMax) => new(
         ErrorCode.GroupMaxSizeReached, $"The consumer group has reached its maximum capacity of {membersMax} members.");
 
-    private static Refusal? CheckJoin(ConsumerGroupHeartbeatRequest request)
+    private static GroupRequestError? CheckJoin(ConsumerGroupHeartbeatRequest request)
     {
         if (request.RebalanceTimeoutMs == -1) return Invalid("RebalanceTimeoutMs must be provided in first request.");
         if (request.TopicPartitions is not { Count: 0 }) return Invalid("TopicPartitions must be empty when (re-)joining.");
@@ -43,5 +43,5 @@ internal static class HeartbeatChecks
             : null;
     }
 
-    private static Refusal Invalid(string message) => new(ErrorCode.InvalidRequest, message);
+    private static GroupRequestError Invalid(string message) => new(ErrorCode.InvalidRequest, message);
 }

@@ -8,26 +8,26 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>ConsumerGroupHeartbeat: joining, staying in and leaving a consumer group (KIP-848).</summary>
 internal sealed class HeartbeatRules(
-    GroupContext context, ProgressRules progress, DepartureRules departures, MigrationRules migrations, ConsumerTimers timers)
+    GroupContext context, GroupEpochRules progress, DepartureRules departures, MigrationRules migrations, ConsumerTimers timers)
 {
     private const int JoinEpoch = 0;
 
     /// <summary>The heartbeat interval of a member that has no partitions because a subscribed topic does not exist yet.</summary>
     private const int AwaitingTopicIntervalMs = 500;
 
-    internal void Decide(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in Moment now)
+    internal void Decide(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in DecisionTime now)
     {
         var refusal = HeartbeatChecks.Check(caller.Version, request, context.Settings.Consumer);
         if (refusal is null) refusal = request.MemberEpoch < JoinEpoch ? Leave(caller, request, now) : Stay(caller, request, lookup, now);
         if (refusal is not null) context.Decision.Answer(caller.Ticket, Answer(refusal));
     }
 
-    internal static ConsumerGroupHeartbeatResponse Answer(Refusal refusal) => new() { ErrorCode = refusal.Error, ErrorMessage = refusal.Message };
+    internal static ConsumerGroupHeartbeatResponse Answer(GroupRequestError refusal) => new() { ErrorCode = refusal.Error, ErrorMessage = refusal.Message };
 
-    private static Refusal Unknown(string groupId, string memberId) =>
+    private static GroupRequestError Unknown(string groupId, string memberId) =>
         new(ErrorCode.UnknownMemberId, $"Member {memberId} is not a member of group {groupId}.");
 
-    private Refusal? Leave(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, in Moment now)
+    private GroupRequestError? Leave(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, in DecisionTime now)
     {
         if (context.FindConsumer(request.GroupId) is not { } group) return Unknown(request.GroupId, request.MemberId);
         var member = request.InstanceId is { } instanceId ? group.FindStatic(instanceId) : group.Find(request.MemberId);
@@ -39,10 +39,10 @@ internal sealed class HeartbeatRules(
         return null;
     }
 
-    private static Refusal Fenced(ConsumerGroupHeartbeatRequest request) =>
+    private static GroupRequestError Fenced(ConsumerGroupHeartbeatRequest request) =>
         new(ErrorCode.FencedInstanceId, $"Static member {request.MemberId} with instance id {request.InstanceId} was fenced by a different member.");
 
-    private Refusal? Stay(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in Moment now)
+    private GroupRequestError? Stay(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in DecisionTime now)
     {
         var isJoining = request.MemberEpoch == JoinEpoch;
         var owned = request.TopicPartitions is { } rows ? SetOf(rows) : null;
@@ -62,7 +62,7 @@ internal sealed class HeartbeatRules(
         var memberId = request.MemberId.Length > 0 ? request.MemberId : context.NewMemberId(caller.ClientId);
         var record = new ConsumerMemberRecord(request.GroupId, memberId, metadata);
         if (known?.Metadata != metadata && GroupRecordCodec.SizeOf(record) > context.Settings.RecordBytesMax)
-            return new Refusal(ErrorCode.InvalidRequest, "The subscription is too large to be stored.");
+            return new GroupRequestError(ErrorCode.InvalidRequest, "The subscription is too large to be stored.");
         if (group is null && migrations.TryBegin(request.GroupId, now, out group) is { } inconvertible) return inconvertible;
 
         if (isJoining) TakePlace(group!, request, memberId); // created above if missing
@@ -70,7 +70,7 @@ internal sealed class HeartbeatRules(
         if (lookup is not null && lookup.Pattern == metadata.Pattern) progress.StoreMatches(group!, lookup, now);
         progress.Refresh(group!, reason, now);
         if (!progress.TryReconcile(group!, memberId, owned, now))
-            return new Refusal(ErrorCode.FencedMemberEpoch, $"Member {memberId} is in a state this coordinator does not know and has to join again.");
+            return new GroupRequestError(ErrorCode.FencedMemberEpoch, $"Member {memberId} is in a state this coordinator does not know and has to join again.");
         AnswerMember(caller, request, group!, known, memberId, now);
         return null;
     }
@@ -78,29 +78,29 @@ internal sealed class HeartbeatRules(
     private static PartitionSet SetOf(List<ConsumerGroupHeartbeatRequest.TopicPartitionsRow> rows) =>
         PartitionSet.Of(rows.SelectMany(static row => row.Partitions.Select(partition => new TopicIdPartition(row.TopicId, partition))));
 
-    private static Refusal? CheckNewPattern(ConsumerGroup? group, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup)
+    private static GroupRequestError? CheckNewPattern(ConsumerGroup? group, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup)
     {
         if (lookup is null || request.SubscribedTopicRegex is null || group?.FindPattern(lookup.Pattern) is not null) return null;
-        if (lookup.Result is null) return new Refusal(ErrorCode.CoordinatorLoadInProgress, "Too many regular expressions are waiting to be matched. Try again.");
+        if (lookup.Result is null) return new GroupRequestError(ErrorCode.CoordinatorLoadInProgress, "Too many regular expressions are waiting to be matched. Try again.");
         if (lookup.Result.Problem is not { } problem) return null;
 
         // The message must fit into a protocol string.
         var shown = lookup.Pattern.Length > PatternCompiler.LengthMax ? "..." : lookup.Pattern;
-        return new Refusal(ErrorCode.InvalidRegularExpression, $"SubscribedTopicRegex `{shown}` is not a valid regular expression: {problem}.");
+        return new GroupRequestError(ErrorCode.InvalidRegularExpression, $"SubscribedTopicRegex `{shown}` is not a valid regular expression: {problem}.");
     }
 
     /// <summary>Returns the other member that currently holds the request's instance id, or null.</summary>
     private static ConsumerMember? FormerSelf(ConsumerGroup? group, ConsumerGroupHeartbeatRequest request) =>
         request.InstanceId is { } instanceId && group?.FindStatic(instanceId) is { } present && present.Id != request.MemberId ? present : null;
 
-    private Refusal? CheckJoining(ConsumerGroup group, ConsumerGroupHeartbeatRequest request)
+    private GroupRequestError? CheckJoining(ConsumerGroup group, ConsumerGroupHeartbeatRequest request)
     {
         if (FormerSelf(group, request) is { } former)
         {
             // A classic static member shuts down without notifying the coordinator, so the new member replaces it, as in the classic protocol.
             return former.IsClassic || former.Current.Epoch == ConsumerMember.AwayEpoch
                 ? null
-                : new Refusal(
+                : new GroupRequestError(
                     ErrorCode.UnreleasedInstanceId,
                     $"Static member {request.MemberId} with instance id {request.InstanceId} cannot join the group because the instance id is owned by "
                     + $"member {former.Id}.");
@@ -111,7 +111,7 @@ internal sealed class HeartbeatRules(
             : null;
     }
 
-    private static Refusal? CheckMember(ConsumerGroup group, ConsumerGroupHeartbeatRequest request, PartitionSet? owned)
+    private static GroupRequestError? CheckMember(ConsumerGroup group, ConsumerGroupHeartbeatRequest request, PartitionSet? owned)
     {
         if (request.InstanceId is { } instanceId)
         {
@@ -124,7 +124,7 @@ internal sealed class HeartbeatRules(
         if (epoch == member.Current.Epoch) return null;
         if (epoch > member.Current.Epoch)
         {
-            return new Refusal(
+            return new GroupRequestError(
                 ErrorCode.FencedMemberEpoch,
                 $"The consumer group member has a greater member epoch ({epoch}) than the one known by the group coordinator ({member.Current.Epoch}).");
         }
@@ -132,7 +132,7 @@ internal sealed class HeartbeatRules(
         // The response with the newer epoch may have been lost. Accept the previous epoch if the member owns only partitions that are still assigned
         // to it.
         if (epoch == member.Current.PreviousEpoch && owned is not null && owned.IsSubsetOf(member.Current.Assigned)) return null;
-        return new Refusal(
+        return new GroupRequestError(
             ErrorCode.FencedMemberEpoch,
             $"The consumer group member has a smaller member epoch ({epoch}) than the one known by the group coordinator ({member.Current.Epoch}).");
     }
@@ -182,7 +182,7 @@ internal sealed class HeartbeatRules(
     }
 
     private void AnswerMember(
-        in GroupCaller caller, ConsumerGroupHeartbeatRequest request, ConsumerGroup group, ConsumerMember? before, string memberId, in Moment now)
+        in GroupCaller caller, ConsumerGroupHeartbeatRequest request, ConsumerGroup group, ConsumerMember? before, string memberId, in DecisionTime now)
     {
         var member = group.Find(memberId)!; // stored by Put
         timers.Touch(group, member, now);

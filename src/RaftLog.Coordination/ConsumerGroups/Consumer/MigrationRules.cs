@@ -9,13 +9,13 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 /// Migrates groups online between the two protocols (KIP-848). A classic group is upgraded when the first consumer-protocol member joins, and
 /// downgraded when the last one leaves. In between, members of both protocols coexist.
 /// </summary>
-internal sealed class MigrationRules(GroupContext context, ProgressRules progress, RebalanceRules rebalances, ConsumerTimers timers)
+internal sealed class MigrationRules(GroupContext context, GroupEpochRules progress, RebalanceRules rebalances, ConsumerTimers timers)
 {
     private static readonly string?[] UsualAssignors = ["range", "roundrobin", "sticky", "cooperative-sticky"];
 
     /// <summary>Creates the group for a joining consumer-protocol member, or upgrades the existing classic group.</summary>
     /// <returns>The error, or null on success.</returns>
-    internal Refusal? TryBegin(string groupId, in Moment now, out ConsumerGroup? group)
+    internal GroupRequestError? TryBegin(string groupId, in DecisionTime now, out ConsumerGroup? group)
     {
         group = null;
         if (context.FindClassic(groupId) is not { State: not ClassicGroupState.Empty } classic)
@@ -43,7 +43,7 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
     /// <summary>
     /// Converts a group with only classic members to a classic group, and starts a rebalance so that the members take over assignment.
     /// </summary>
-    internal void Downgrade(ConsumerGroup group, in Moment now)
+    internal void Downgrade(ConsumerGroup group, in DecisionTime now)
     {
         var members = group.Members.ToList();
         foreach (var member in members) timers.Stop(group, member.Id);
@@ -115,7 +115,7 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
             EmbeddedAssignment(member));
     }
 
-    private Refusal? CheckUpgrade(ClassicGroup classic, out List<Migrant> migrants)
+    private GroupRequestError? CheckUpgrade(ClassicGroup classic, out List<MigratingMember> migrants)
     {
         migrants = [];
         if (!context.Settings.Consumer.IsUpgradeEnabled) return NotConvertible(classic, "the migration policy does not let classic groups become consumer groups");
@@ -134,20 +134,20 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
 
             // A custom assignor's user data would be lost. The standard assignors' user data holds nothing that the coordinator does not know.
             if (assignment.UserData is { IsEmpty: false } && !UsualAssignors.Contains(classic.ProtocolName)) return NotConvertible(classic, "its members use an assignor of their own");
-            migrants.Add(new Migrant(member, subscription, assignment));
+            migrants.Add(new MigratingMember(member, subscription, assignment));
         }
 
         return null;
     }
 
-    private static Refusal NotConvertible(ClassicGroup classic, string why) =>
+    private static GroupRequestError NotConvertible(ClassicGroup classic, string why) =>
         new(ErrorCode.GroupIdNotFound, $"Group {classic.Id} is not a consumer group, and {why}.");
 
-    private ConsumerGroup Upgrade(ClassicGroup classic, List<Migrant> migrants, in Moment now)
+    private ConsumerGroup Upgrade(ClassicGroup classic, List<MigratingMember> migrants, in DecisionTime now)
     {
         foreach (var member in classic.Members)
         {
-            rebalances.AnswerJoin(member, JoinAnswers.Failed(member.Id, ErrorCode.RebalanceInProgress));
+            rebalances.AnswerJoin(member, JoinGroupResponses.Failed(member.Id, ErrorCode.RebalanceInProgress));
             rebalances.AnswerSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.RebalanceInProgress });
         }
 
@@ -185,5 +185,5 @@ internal sealed class MigrationRules(GroupContext context, ProgressRules progres
     };
 
     /// <summary>A classic member with its parsed subscription and assignment.</summary>
-    private readonly record struct Migrant(ClassicMember Member, ConsumerProtocolSubscription Subscription, ConsumerProtocolAssignment Assignment);
+    private readonly record struct MigratingMember(ClassicMember Member, ConsumerProtocolSubscription Subscription, ConsumerProtocolAssignment Assignment);
 }

@@ -10,7 +10,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
 {
     private const long None = -1;
 
-    internal void DecideCommit(in GroupCaller caller, OffsetCommitRequest request, bool isTransactional, in Moment now)
+    internal void DecideCommit(in GroupCaller caller, OffsetCommitRequest request, bool isTransactional, in DecisionTime now)
     {
         var error = CheckCommit(caller.Version, request, isTransactional);
 
@@ -158,7 +158,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     }
 
     /// <summary>Deletes a group's expired offsets, and the group itself if it has no offsets or members left (KIP-211).</summary>
-    internal void DecideExpiry(Group group, in Moment now)
+    internal void DecideExpiry(Group group, in DecisionTime now)
     {
         var isSomethingLeft = context.Offsets.HasUnstable(group.Id);
         var expired = 0;
@@ -178,7 +178,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         if (!isSomethingLeft && group.IsDeserted) group.AppendEnd(context.Decision);
     }
 
-    private bool IsExpired(Group group, string topic, int partition, CommittedOffset committed, in Moment now)
+    private bool IsExpired(Group group, string topic, int partition, CommittedOffset committed, in DecisionTime now)
     {
         if (context.Offsets.IsUnstable(group.Id, topic, partition)) return false;
         if (IsOfFormerTopic(topic, committed)) return true;
@@ -207,7 +207,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     }
 
     /// <summary>In a classic group, an offset commit counts as a heartbeat.</summary>
-    private void Touch(OffsetCommitRequest request, in Moment now)
+    private void Touch(OffsetCommitRequest request, in DecisionTime now)
     {
         if (context.FindClassic(request.GroupId) is { State: ClassicGroupState.Stable or ClassicGroupState.PreparingRebalance } group
             && group.Find(request.MemberId) is { } member)

@@ -42,7 +42,7 @@ internal static class AutoCreation
             {
                 Name = topic.Name,
                 Error = ErrorCode.UnknownTopicOrPartition,
-                Message = MetadataTexts.UnknownTopicOrPartition,
+                Message = MetadataErrorMessages.UnknownTopicOrPartition,
             });
         }
 

@@ -8,7 +8,7 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal static class PartitionAddition
 {
     public static Decision<ImmutableArray<CreatePartitionsResult>> Decide(
-        MetadataImage image, ImmutableArray<PartitionGrowth> topics, bool validateOnly, ReplicaLimit limit, TopicVeto? veto = null)
+        MetadataImage image, ImmutableArray<NewPartitionsSpec> topics, bool validateOnly, ReplicaLimit limit, TopicMutationCheck? veto = null)
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         var results = ImmutableArray.CreateBuilder<CreatePartitionsResult>(topics.Length);
@@ -18,7 +18,7 @@ internal static class PartitionAddition
         foreach (var growth in topics.DistinctBy(static topic => topic.Topic, StringComparer.Ordinal))
         {
             var result = repeated.Contains(growth.Topic)
-                ? Refuse(growth, ErrorCode.InvalidRequest, MetadataTexts.DuplicateTopicName)
+                ? Refuse(growth, ErrorCode.InvalidRequest, MetadataErrorMessages.DuplicateTopicName)
                 : Check(image, growth, ref added, out var record) ?? Grow(record!);
             results.Add(result);
 
@@ -38,12 +38,12 @@ internal static class PartitionAddition
     }
 
     private static CreatePartitionsResult? Check(
-        MetadataImage image, PartitionGrowth growth, ref long added, out AddPartitionsRecord? record)
+        MetadataImage image, NewPartitionsSpec growth, ref long added, out AddPartitionsRecord? record)
     {
         record = null;
         if (!image.TryGetTopic(growth.Topic, out var topic))
         {
-            return Refuse(growth, ErrorCode.UnknownTopicOrPartition, MetadataTexts.UnknownTopicOrPartition);
+            return Refuse(growth, ErrorCode.UnknownTopicOrPartition, MetadataErrorMessages.UnknownTopicOrPartition);
         }
 
         if (topic.IsInternal)
@@ -64,7 +64,7 @@ internal static class PartitionAddition
         added += count;
         if (added > TopicCreation.PartitionsPerRequestMax)
         {
-            return Refuse(growth, ErrorCode.PolicyViolation, MetadataTexts.TooManyPartitions(added));
+            return Refuse(growth, ErrorCode.PolicyViolation, MetadataErrorMessages.TooManyPartitions(added));
         }
 
         return growth.Assignments is { } assignments
@@ -73,7 +73,7 @@ internal static class PartitionAddition
     }
 
     private static CreatePartitionsResult? Place(
-        MetadataImage image, TopicImage topic, PartitionGrowth growth, int count, out AddPartitionsRecord? record)
+        MetadataImage image, TopicImage topic, NewPartitionsSpec growth, int count, out AddPartitionsRecord? record)
     {
         record = null;
         if (ReplicaPlacement.Refuse(image, topic.ReplicationFactor) is { } reason)
@@ -89,7 +89,7 @@ internal static class PartitionAddition
     private static CreatePartitionsResult? PlaceAsGiven(
         MetadataImage image,
         TopicImage topic,
-        PartitionGrowth growth,
+        NewPartitionsSpec growth,
         ImmutableArray<ImmutableArray<int>> assignments,
         int count,
         out AddPartitionsRecord? record)
@@ -118,6 +118,6 @@ internal static class PartitionAddition
         return null;
     }
 
-    private static CreatePartitionsResult Refuse(PartitionGrowth growth, ErrorCode error, string? message) =>
+    private static CreatePartitionsResult Refuse(NewPartitionsSpec growth, ErrorCode error, string? message) =>
         new(growth.Topic, error, message);
 }

@@ -23,7 +23,7 @@ internal static class PartitionReporting
 
         if (rows.Length > RowsMax) return Refuse(ErrorCode.InvalidRequest, $"A report has at most {RowsMax} partitions.");
         var states = ImmutableArray.CreateBuilder<PartitionStateRow>();
-        var ended = ImmutableArray.CreateBuilder<EndedMove>();
+        var ended = ImmutableArray.CreateBuilder<EndedReassignment>();
         foreach (var row in rows.DistinctBy(static row => row.Group))
         {
             if (!image.TryGetPartition(row.Group, out var partition)) continue;

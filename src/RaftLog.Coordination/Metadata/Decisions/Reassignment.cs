@@ -57,7 +57,7 @@ internal sealed class Reassignment(MetadataImage image)
     /// Also restores a partition whose voters differ from its assignment. This can happen because a cancellation is based on the last report, and the
     /// leader may have changed the voters since.
     /// </remarks>
-    public ImmutableArray<MetadataRecord> KeepWitnesses()
+    public ImmutableArray<MetadataRecord> ReconcileWitnesses()
     {
         var room = WitnessMovesMax - image.TopicsById.Values.Sum(static topic => topic.Partitions.Count(static p => p.IsMoving && !p.IsReassigning));
         foreach (var topic in image.TopicsById.Values.OrderBy(static topic => topic.Id))
@@ -114,7 +114,7 @@ internal sealed class Reassignment(MetadataImage image)
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         if (_targets.Count > 0) records.Add(new SetTargetsRecord([.. _targets.Select(static row => new PartitionTarget(row.Key, row.Value))]));
-        if (_ended.Count > 0) records.Add(new ClearTargetsRecord([.. _ended.Select(static row => new EndedMove(row.Key, row.Value))]));
+        if (_ended.Count > 0) records.Add(new ClearTargetsRecord([.. _ended.Select(static row => new EndedReassignment(row.Key, row.Value))]));
         return records.ToImmutable();
     }
 

@@ -8,7 +8,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>Handles CreateTopics (key 19) and auto-creation, with Kafka's validation order and error messages.</summary>
-internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, ReplicaLimit? limit = null, TopicVeto? veto = null)
+internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, ReplicaLimit? limit = null, TopicMutationCheck? veto = null)
 {
     /// <summary>Kafka's limit on the partitions one request may create. It also bounds the size of a log entry.</summary>
     public const int PartitionsPerRequestMax = 10_000;
@@ -28,8 +28,8 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
             .Where(static group => group.Skip(1).Any()).Select(static group => group.Key).ToHashSet(StringComparer.Ordinal);
         foreach (var topic in topics.DistinctBy(static topic => topic.Name, StringComparer.Ordinal))
         {
-            var result = repeated.Contains(topic.Name) ? Failed(topic, ErrorCode.InvalidRequest, MetadataTexts.DuplicateTopicName)
-                : asked > PartitionsPerRequestMax ? Failed(topic, ErrorCode.PolicyViolation, MetadataTexts.TooManyPartitions(asked))
+            var result = repeated.Contains(topic.Name) ? Failed(topic, ErrorCode.InvalidRequest, MetadataErrorMessages.DuplicateTopicName)
+                : asked > PartitionsPerRequestMax ? Failed(topic, ErrorCode.PolicyViolation, MetadataErrorMessages.TooManyPartitions(asked))
                 : Create(topic);
             _results.Add(validateOnly ? result with { TopicId = Guid.Empty } : result);
         }
@@ -192,7 +192,7 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
             Name = topic.Name,
             TopicId = topic.Id,
             Message = _image.FormatLevel >= ClusterFeatures.WitnessLevel && created.Partitions.Any(static partition => partition.LacksWitness)
-                ? MetadataTexts.NoWitness(created.ReplicationFactor)
+                ? MetadataErrorMessages.NoWitness(created.ReplicationFactor)
                 : null,
             Partitions = partitions.Length,
             ReplicationFactor = created.ReplicationFactor,

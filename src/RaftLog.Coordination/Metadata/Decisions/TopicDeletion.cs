@@ -9,7 +9,7 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal static class TopicDeletion
 {
     public static Decision<ImmutableArray<DeleteTopicResult>> Decide(
-        MetadataImage image, ImmutableArray<TopicToDelete> topics, BrokerSettings settings, TopicVeto? veto = null)
+        MetadataImage image, ImmutableArray<TopicToDelete> topics, BrokerSettings settings, TopicMutationCheck? veto = null)
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         var results = ImmutableArray.CreateBuilder<DeleteTopicResult>(topics.Length);
@@ -51,17 +51,17 @@ internal static class TopicDeletion
         var (name, id) = asked;
         if (name is null && id == Guid.Empty) return Refuse(ErrorCode.InvalidRequest, "Neither topic name nor id were specified.");
         if (name is not null && id != Guid.Empty) return Refuse(ErrorCode.InvalidRequest, "You may not specify both topic name and topic id.");
-        if (name is not null && repeatedNames.Contains(name)) return Refuse(ErrorCode.InvalidRequest, MetadataTexts.DuplicateTopicName);
+        if (name is not null && repeatedNames.Contains(name)) return Refuse(ErrorCode.InvalidRequest, MetadataErrorMessages.DuplicateTopicName);
         if (name is null && repeatedIds.Contains(asked)) return Refuse(ErrorCode.InvalidRequest, "Duplicate topic id.");
         if (!settings.DeleteTopicEnable) return Refuse(ErrorCode.TopicDeletionDisabled, "Topic deletion is disabled. Set deleteTopics: true in broker.yaml to allow it.");
         TopicImage? found;
         if (name is not null)
         {
-            if (!image.TryGetTopic(name, out found)) return Refuse(ErrorCode.UnknownTopicOrPartition, MetadataTexts.UnknownTopicOrPartition);
+            if (!image.TryGetTopic(name, out found)) return Refuse(ErrorCode.UnknownTopicOrPartition, MetadataErrorMessages.UnknownTopicOrPartition);
         }
         else if (!image.TryGetTopic(id, out found))
         {
-            return Refuse(ErrorCode.UnknownTopicId, MetadataTexts.UnknownTopicId);
+            return Refuse(ErrorCode.UnknownTopicId, MetadataErrorMessages.UnknownTopicId);
         }
 
         if (found.IsInternal)

@@ -100,7 +100,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
 
         // The other replicas rejoin as new replicas, through an ordinary reassignment.
         var targets = ImmutableArray.CreateBuilder<PartitionTarget>();
-        var ended = ImmutableArray.CreateBuilder<EndedMove>();
+        var ended = ImmutableArray.CreateBuilder<EndedReassignment>();
         foreach (var (group, (partition, survivor, lastIndex)) in _chosen)
         {
             var wanted = partition.IsMoving ? partition.Target : partition.Assignment;

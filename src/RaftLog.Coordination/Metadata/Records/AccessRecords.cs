@@ -2,7 +2,7 @@ namespace RaftLog.Coordination.Metadata.Records;
 
 /// <summary>Adds a new ACL.</summary>
 /// <param name="Rule">The ACL.</param>
-public sealed record AddAccessRuleRecord(AccessRule Rule) : MetadataRecord
+public sealed record AddAclRecord(StandardAcl Rule) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.AddAccessRule;
@@ -10,7 +10,7 @@ public sealed record AddAccessRuleRecord(AccessRule Rule) : MetadataRecord
 
 /// <summary>Deletes an existing ACL.</summary>
 /// <param name="Rule">The ACL, identified by all of its fields.</param>
-public sealed record DeleteAccessRuleRecord(AccessRule Rule) : MetadataRecord
+public sealed record DeleteAclRecord(StandardAcl Rule) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.DeleteAccessRule;

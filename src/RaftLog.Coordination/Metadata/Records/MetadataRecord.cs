@@ -66,10 +66,10 @@ public enum MetadataRecordType
     /// <summary><see cref="DeleteScramCredentialRecord"/></summary>
     DeleteScramCredential = 20,
 
-    /// <summary><see cref="AddAccessRuleRecord"/></summary>
+    /// <summary><see cref="AddAclRecord"/></summary>
     AddAccessRule = 21,
 
-    /// <summary><see cref="DeleteAccessRuleRecord"/></summary>
+    /// <summary><see cref="DeleteAclRecord"/></summary>
     DeleteAccessRule = 22,
 
     /// <summary><see cref="SetQuotasRecord"/></summary>

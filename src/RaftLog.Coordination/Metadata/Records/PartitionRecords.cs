@@ -50,11 +50,11 @@ public sealed record SurvivorsRecord(ImmutableArray<SurvivorRow> Rows) : Metadat
 /// <summary>A completed or cancelled reassignment.</summary>
 /// <param name="Group">The partition.</param>
 /// <param name="IsReached">True if the target becomes the assignment; false if the assignment is unchanged.</param>
-public readonly record struct EndedMove(RaftGroupId Group, bool IsReached);
+public readonly record struct EndedReassignment(RaftGroupId Group, bool IsReached);
 
 /// <summary>Ends reassignments.</summary>
 /// <param name="Rows">Partitions with a reassignment in progress, without duplicates.</param>
-public sealed record ClearTargetsRecord(ImmutableArray<EndedMove> Rows) : MetadataRecord
+public sealed record ClearTargetsRecord(ImmutableArray<EndedReassignment> Rows) : MetadataRecord
 {
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.ClearTargets;

@@ -119,7 +119,7 @@ internal static class PartitionMapping
         .. layout.Rows.Select(static row =>
         {
             Require(row.Partition >= 0, "partition");
-            return new EndedMove(new RaftGroupId(row.TopicId, row.Partition), row.IsReached);
+            return new EndedReassignment(new RaftGroupId(row.TopicId, row.Partition), row.IsReached);
         }),
     ]);
 

@@ -388,7 +388,7 @@ internal sealed partial class DeleteScramCredentialLayout
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 21)]
-internal sealed partial class AddAccessRuleLayout
+internal sealed partial class AddAclLayout
 {
     [Field("0+")]
     public partial string Principal { get; set; }
@@ -413,7 +413,7 @@ internal sealed partial class AddAccessRuleLayout
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 22)]
-internal sealed partial class DeleteAccessRuleLayout
+internal sealed partial class DeleteAclLayout
 {
     [Field("0+")]
     public partial string Principal { get; set; }

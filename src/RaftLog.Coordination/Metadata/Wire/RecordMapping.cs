@@ -51,8 +51,8 @@ internal static class RecordMapping
             case MetadataVotersRecord r: return new MetadataVotersLayout { NodeIds = [.. r.Nodes] };
             case SetScramCredentialRecord r: return UserMapping.ToLayout(r);
             case DeleteScramCredentialRecord r: return new DeleteScramCredentialLayout { User = r.User, Mechanism = (sbyte)r.Mechanism };
-            case AddAccessRuleRecord r: return AccessMapping.ToLayout(r);
-            case DeleteAccessRuleRecord r: return AccessMapping.ToLayout(r);
+            case AddAclRecord r: return AclRecordMapping.ToLayout(r);
+            case DeleteAclRecord r: return AclRecordMapping.ToLayout(r);
             case SetQuotasRecord r: return QuotaMapping.ToLayout(r);
             default: throw new InvariantBrokenException($"No layout for {record.Type}");
         }
@@ -82,8 +82,8 @@ internal static class RecordMapping
             case MetadataRecordType.MetadataVoters: return FromLayout(Keep(MetadataVotersLayout.Read(ref reader, version), out layout));
             case MetadataRecordType.SetScramCredential: return UserMapping.FromLayout(Keep(SetScramCredentialLayout.Read(ref reader, version), out layout));
             case MetadataRecordType.DeleteScramCredential: return UserMapping.FromLayout(Keep(DeleteScramCredentialLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.AddAccessRule: return AccessMapping.FromLayout(Keep(AddAccessRuleLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.DeleteAccessRule: return AccessMapping.FromLayout(Keep(DeleteAccessRuleLayout.Read(ref reader, version), out layout));
+            case MetadataRecordType.AddAccessRule: return AclRecordMapping.FromLayout(Keep(AddAclLayout.Read(ref reader, version), out layout));
+            case MetadataRecordType.DeleteAccessRule: return AclRecordMapping.FromLayout(Keep(DeleteAclLayout.Read(ref reader, version), out layout));
             case MetadataRecordType.SetQuotas: return QuotaMapping.FromLayout(Keep(SetQuotasLayout.Read(ref reader, version), out layout));
             default: throw new InvariantBrokenException($"No layout for {type}");
         }

@@ -16,20 +16,20 @@ internal sealed class BrokerReports
 
     private readonly HandlerServices _services;
     private readonly LocalReporter _reporter;
-    private readonly PeerQuestion _question;
+    private readonly AdminPeerCall _question;
 
     internal BrokerReports(HandlerServices services, LocalReporter reporter, IPeerCalls peers, PeerCallDispatcher calls)
     {
         (_services, _reporter) = (services, reporter);
-        _question = new PeerQuestion(PeerCallKind.Report, AnswerAsync, services.Cluster.SelfId, peers, services.Time);
+        _question = new AdminPeerCall(PeerCallKind.Report, AnswerAsync, services.Cluster.SelfId, peers, services.Time);
         _question.Register(calls);
     }
 
     /// <returns>The reports in broker id order, and the brokers that returned none.</returns>
-    internal async Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(ApiRequest request, ReportQuestion question)
+    internal async Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(ApiRequest request, BrokerReportRequest question)
     {
         var client = request.Caller.Client;
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(question with { Principal = client.Principal, Address = client.Address.Address.ToString() }, ApiJson.Default.ReportQuestion);
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(question with { Principal = client.Principal, Address = client.Address.Address.ToString() }, ApiJson.Default.BrokerReportRequest);
         var answers = await Task.WhenAll(request.Image.Brokers.Values.Select(broker => AskAsync(broker, bytes, question.Watch?.Duration, request.Aborted)));
         return ([.. answers.OfType<BrokerReport>()], [.. answers.OfType<Gap>()]);
     }
@@ -56,7 +56,7 @@ internal sealed class BrokerReports
 
     private async Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> call)
     {
-        var question = JsonSerializer.Deserialize(call.Span, ApiJson.Default.ReportQuestion) ?? throw new InvalidDataException("A question that is null.");
+        var question = JsonSerializer.Deserialize(call.Span, ApiJson.Default.BrokerReportRequest) ?? throw new InvalidDataException("A question that is null.");
         return JsonSerializer.SerializeToUtf8Bytes(await _reporter.ReportAsync(question), ApiJson.Default.BrokerReport);
     }
 }

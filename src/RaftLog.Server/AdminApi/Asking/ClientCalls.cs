@@ -18,8 +18,8 @@ internal sealed class ClientCalls
     /// <summary>The timeout passed to the handler in mutating requests.</summary>
     internal const int ChangeTimeoutMs = 10_000;
 
-    private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ChangePatience = TimeSpan.FromMilliseconds(ChangeTimeoutMs) + ReadPatience;
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromMilliseconds(ChangeTimeoutMs) + ReadTimeout;
 
     /// <summary>
     /// The maximum throttle delay. With no connection to mute, throttling delays the response instead, and must stay below the request timeout.
@@ -28,19 +28,19 @@ internal sealed class ClientCalls
 
     private readonly HandlerServices _services;
     private readonly ApiTable _apis;
-    private readonly PeerQuestion _question;
+    private readonly AdminPeerCall _question;
 
     internal ClientCalls(HandlerServices services, ApiTable apis, IPeerCalls peers, PeerCallDispatcher calls)
     {
         (_services, _apis) = (services, apis);
-        _question = new PeerQuestion(PeerCallKind.HandleAsClient, AnswerAsync, services.Cluster.SelfId, peers, services.Time);
+        _question = new AdminPeerCall(PeerCallKind.HandleAsClient, AnswerAsync, services.Cluster.SelfId, peers, services.Time);
         _question.Register(calls);
     }
 
     /// <summary>Sends a read-only request.</summary>
     /// <exception cref="ApiException">The broker does not respond.</exception>
     internal Task<TResponse> AskAsync<TResponse>(ApiRequest asker, NodeId broker, IWireMessage request, short version)
-        where TResponse : class, IKafkaMessage<TResponse> => CallAsync<TResponse>(asker.Caller, broker, request, version, ReadPatience, asker.Aborted);
+        where TResponse : class, IKafkaMessage<TResponse> => CallAsync<TResponse>(asker.Caller, broker, request, version, ReadTimeout, asker.Aborted);
 
     /// <summary>Sends a mutating request and records its outcome in the audit log, even if the caller has disconnected.</summary>
     /// <param name="caller">The caller that requested the change.</param>
@@ -56,7 +56,7 @@ internal sealed class ClientCalls
     {
         try
         {
-            var response = await CallAsync<TResponse>(caller, broker, request, version, ChangePatience, CancellationToken.None);
+            var response = await CallAsync<TResponse>(caller, broker, request, version, ChangeTimeout, CancellationToken.None);
             caller.Audit(TResponse.Api, told.Resource, told.Change, outcomeOf(response));
             return response;
         }

@@ -19,12 +19,12 @@ internal sealed class CorruptionCalls
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
 
     private readonly HandlerServices _services;
-    private readonly PeerQuestion _question;
+    private readonly AdminPeerCall _question;
 
     internal CorruptionCalls(HandlerServices services, IPeerCalls peers, PeerCallDispatcher calls)
     {
         _services = services;
-        _question = new PeerQuestion(PeerCallKind.CorruptRanges, RespondAsync, services.Cluster.SelfId, peers, services.Time);
+        _question = new AdminPeerCall(PeerCallKind.CorruptRanges, RespondAsync, services.Cluster.SelfId, peers, services.Time);
         _question.Register(calls);
     }
 

@@ -54,7 +54,7 @@ internal static class Leaders
 
         async Task<IEnumerable<ListOffsetsResponse.ListOffsetsPartitionResponse>> AskAsync(NodeId leader, List<int> led)
         {
-            if (leader.IsNone) throw NoLeader(Hosting.ReplicaCensus.Some(led.ConvertAll(partition => $"{topic.Name}/{partition}")));
+            if (leader.IsNone) throw NoLeader(Hosting.ReplicaHealthSnapshot.Some(led.ConvertAll(partition => $"{topic.Name}/{partition}")));
             var question = new ListOffsetsRequest
             {
                 ReplicaId = -1,

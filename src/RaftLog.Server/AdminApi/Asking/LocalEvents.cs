@@ -15,15 +15,15 @@ internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory histor
     private readonly bool _readsLog = caller.MayReadLog();
 
     /// <returns>The candidate events for the page, and the number that match the filters.</returns>
-    internal Page<ClusterEvent> List(EventQuestion question)
+    internal Page<ClusterEvent> List(EventListQuery question)
     {
         var events = history.List()
-            .Where(happening => (question.Kind is null ? !happening.IsAside : happening.Kind == question.Kind) && SeverityOf(happening.Level) >= question.Level)
+            .Where(brokerEvent => (question.Kind is null ? !brokerEvent.IsAside : brokerEvent.Kind == question.Kind) && SeverityOf(brokerEvent.Level) >= question.Level)
             .Select(Tell)
             .OfType<ClusterEvent>()
             .Where(each => Paging.Finds(question.Search, each.Message))
             .ToList();
-        return new Page<ClusterEvent>(question.Paging.Cut(events, EventQuestion.PlaceOf), events.Count, null, []);
+        return new Page<ClusterEvent>(question.Paging.Cut(events, EventListQuery.PlaceOf), events.Count, null, []);
     }
 
     private static Severity SeverityOf(LogLevel level) => level switch
@@ -34,13 +34,13 @@ internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory histor
     };
 
     /// <returns>Null if the caller may not see the event, or it is an election in a deleted topic.</returns>
-    private ClusterEvent? Tell(Happening happening)
+    private ClusterEvent? Tell(BrokerEvent brokerEvent)
     {
         var self = cluster.SelfId.Value;
         var told = new ClusterEvent(
-            $"{self}-{history.StartedAtMs}-{happening.Number}", happening.TimeMs, self, SeverityOf(happening.Level), happening.Kind, happening.Text, happening.Topic,
-            Partition: null, happening.ConsumerGroup);
-        if (happening.Election is not var (group, term)) return _readsLog || happening.EventId == Hosting.Log.FenceChangedId ? told : null;
+            $"{self}-{history.StartedAtMs}-{brokerEvent.Number}", brokerEvent.TimeMs, self, SeverityOf(brokerEvent.Level), brokerEvent.Kind, brokerEvent.Text, brokerEvent.Topic,
+            Partition: null, brokerEvent.ConsumerGroup);
+        if (brokerEvent.Election is not var (group, term)) return _readsLog || brokerEvent.EventId == Hosting.Log.FenceChangedId ? told : null;
         if (group == RaftGroupId.ClusterMetadata) return told with { Message = $"Broker {self} is the controller in term {term.Value}." };
         return cluster.Image.TryGetTopic(group.TopicId, out var topic) && caller.Sees(topic.Name)
             ? told with { Message = $"Broker {self} leads {topic.Name}/{group.Partition} in term {term.Value}.", Topic = topic.Name, Partition = group.Partition }

@@ -13,17 +13,17 @@ namespace RaftLog.Server.AdminApi.Asking;
 /// Builds this broker's contribution to a page of consumer groups. As with ListGroups, Describe on the cluster reveals every group's name and state.
 /// Members require Describe on the group, and offsets also on the topic.
 /// </summary>
-internal sealed class LocalGroups(HandlerServices services, PartitionEnds ends, Caller caller)
+internal sealed class LocalGroups(HandlerServices services, HighWatermarkFetcher ends, Caller caller)
 {
     /// <summary>
     /// Shorter than the requesting broker's timeout, so a hung leader leaves only the affected lags unknown and does not fail the whole report.
     /// </summary>
-    private static readonly TimeSpan EndsPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EndsTimeout = TimeSpan.FromSeconds(1);
 
     private readonly GroupMetricsSource _source = new(services.Groups, ends);
     private readonly Dictionary<string, bool> _seenTopics = [];
 
-    internal async Task<GroupShare> ListAsync(GroupQuestion question)
+    internal async Task<PartialGroupPage> ListAsync(GroupListQuery question)
     {
         var coordinated = services.Groups.Led.Count(static shard => shard.State == ShardState.Active);
         var isByLag = question.Paging.Key == "lag";
@@ -35,10 +35,10 @@ internal sealed class LocalGroups(HandlerServices services, PartitionEnds ends, 
         if (!isByLag) groups = question.Paging.Cut(groups, group => question.PlaceOf(Outline(group, lag: null)));
         if (!takesAllOffsets) groups = await WithOffsetsAsync(groups);
 
-        using var patience = new CancellationTokenSource(EndsPatience, services.Time);
+        using var patience = new CancellationTokenSource(EndsTimeout, services.Time);
         var known = await ends.FindAsync(groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(), patience.Token);
         var page = question.Paging.Cut(groups.Select(group => (Group: group, Summary: Outline(group, LagOf(group, known)))), each => question.PlaceOf(each.Summary));
-        return new GroupShare(page.ConvertAll(each => each.Summary with { Topics = TopicsOf(each.Group) }), total, coordinated);
+        return new PartialGroupPage(page.ConvertAll(each => each.Summary with { Topics = TopicsOf(each.Group) }), total, coordinated);
     }
 
     private static TopicPartition PartitionOf(OffsetSample offset) => new(offset.Topic, offset.Partition);
@@ -59,7 +59,7 @@ internal sealed class LocalGroups(HandlerServices services, PartitionEnds ends, 
         group.GroupId, group.Type == GroupType.Classic ? "classic" : "consumer", group.StateName, services.Cluster.SelfId.Value, Sees(group) ? group.Members : null, Topics: [], lag);
 
     private long? LagOf(GroupSample group, IReadOnlyDictionary<TopicPartition, long> known) =>
-        Figures.Sum(OffsetsOf(group).Select(offset => known.TryGetValue(PartitionOf(offset), out var end) ? Figures.Lag(offset.Position, end) : null));
+        NullableMath.Sum(OffsetsOf(group).Select(offset => known.TryGetValue(PartitionOf(offset), out var end) ? NullableMath.Lag(offset.Position, end) : null));
 
     private List<string> TopicsOf(GroupSample group) => [.. OffsetsOf(group).Select(static offset => offset.Topic).Distinct().Order(StringComparer.Ordinal)];
 

@@ -12,17 +12,17 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.AdminApi.Asking;
 
 /// <summary>Builds this broker's report from published partition status and existing metrics. It does not wake quiesced groups.</summary>
-internal sealed class LocalReporter(BrokerNode node, ClusterMember member, HandlerServices services, PartitionEnds ends, BrokerMetrics metrics)
+internal sealed class LocalReporter(BrokerNode node, ClusterMember member, HandlerServices services, HighWatermarkFetcher ends, BrokerMetrics metrics)
 {
     private const int LargestCount = 10;
 
     private int Self => services.Cluster.SelfId.Value;
 
-    internal async Task<BrokerReport> ReportAsync(ReportQuestion question)
+    internal async Task<BrokerReport> ReportAsync(BrokerReportRequest question)
     {
         var client = new ClientIdentity(AdminAccess.Listener, new IPEndPoint(IPAddress.Parse(question.Address), 0)) { Principal = question.Principal };
         var caller = new Caller(client, services);
-        var watch = question.Watch is { } wanted ? await new LocalWatch(node, member, services, metrics).WatchAsync(wanted, () => Disk(new ReplicaCensus(node, member))) : null;
+        var watch = question.Watch is { } wanted ? await new LocalBrokerSampler(node, member, services, metrics).WatchAsync(wanted, () => Disk(new ReplicaHealthSnapshot(node, member))) : null;
         return new BrokerReport(
             Self,
             question.Vitals ? Vitals() : null,
@@ -32,41 +32,41 @@ internal sealed class LocalReporter(BrokerNode node, ClusterMember member, Handl
             watch);
     }
 
-    private BrokerVitals Vitals()
+    private BrokerStatusReport Vitals()
     {
         var (recordsIn, bytesIn, bytesOut) = metrics.Topics.Sample().All;
         var produce = metrics.Requests.TotalOf((short)Protocol.ApiKey.Produce);
         var produceWait = metrics.Requests.TotalOf((short)Protocol.ApiKey.Produce, RequestPhase.Wait);
         var (won, lost, leaderChanges) = metrics.Raft.Elections;
-        var census = new ReplicaCensus(node, member);
+        var replicaHealth = new ReplicaHealthSnapshot(node, member);
         var metadata = services.Quorum.Status;
-        return new BrokerVitals(
+        return new BrokerStatusReport(
             BuildIdentity.Version,
             new Traffic(
                 Self, metrics.History.StartedAtMs, services.Time.GetUtcNow().ToUnixTimeMilliseconds(), (long)bytesIn, (long)bytesOut, (long)recordsIn,
                 Durations.Of(produce), Durations.Of(produceWait), Durations.Of(metrics.Raft.Commits), Durations.Of(metrics.Storage.Syncs)),
-            Disk(census),
+            Disk(replicaHealth),
             new ElectionCounts(Self, won, lost, leaderChanges),
-            [.. BrokerHealth.Checks(node, member, census).Select(static check => new BrokerCheck(check.Name, check.IsPassed, check.Detail))],
+            [.. BrokerHealth.Checks(node, member, replicaHealth).Select(static check => new BrokerCheck(check.Name, check.IsPassed, check.Detail))],
             [.. node.Host.FollowerLags.Select(static lag => new FollowerLag(lag.Follower.Value, lag.Entries))],
-            census.UnderMinInSync() is [_, ..] names ? ReplicaCensus.Some(names) : null,
+            replicaHealth.UnderMinInSync() is [_, ..] names ? ReplicaHealthSnapshot.Some(names) : null,
             metadata.Term.Value,
             metadata.LastIndex.Value);
     }
 
-    private DiskUse Disk(ReplicaCensus census)
+    private DiskUse Disk(ReplicaHealthSnapshot replicaHealth)
     {
         List<ReplicaSize> sizes = [.. node.Host.Partitions.Select(static each => new ReplicaSize(each.Name.Topic, each.Name.Partition, each.SizeInBytes))];
         var space = node.Options.Node.IsInMemory ? null : node.Host.Space;
         var reserve = new DiskSpaceMonitor(node.Options.Storage.MinFreeDisk).RefuseBelow(space?.Total ?? long.MaxValue);
         return new DiskUse(
-            Self, node.Partitions.Path, space?.Total, space?.Free, reserve, sizes.Sum(static size => size.Bytes), census.IsDiskFull(),
+            Self, node.Partitions.Path, space?.Total, space?.Free, reserve, sizes.Sum(static size => size.Bytes), replicaHealth.IsDiskFull(),
             [.. sizes.OrderByDescending(static size => size.Bytes).ThenBy(static size => size.Topic, StringComparer.Ordinal).ThenBy(static size => size.Partition).Take(LargestCount)]);
     }
 
-    private List<ReplicaFigures> Replicas(HashSet<Guid> topics) =>
+    private List<ReplicaStats> Replicas(HashSet<Guid> topics) =>
     [
-        .. node.Host.Partitions.Where(each => topics.Contains(each.Id.TopicId)).Select(ReplicaFigures.Of),
-        .. member.Unopened.Where(each => topics.Contains(each.Group.TopicId)).Select(static each => ReplicaFigures.OfUnopened(each.Group)),
+        .. node.Host.Partitions.Where(each => topics.Contains(each.Id.TopicId)).Select(ReplicaStats.Of),
+        .. member.Unopened.Where(each => topics.Contains(each.Group.TopicId)).Select(static each => ReplicaStats.OfUnopened(each.Group)),
     ];
 }

@@ -1,7 +1,7 @@
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Hosting.Control;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
-using static RaftLog.Server.Wording;
+using static RaftLog.Server.DisplayFormat;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
@@ -18,12 +18,12 @@ internal static class BrokerCauses
     private const string PeerSection = "cluster.listener.tls";
 
     /// <summary>Finds problems on and between the given brokers, excluding disk problems.</summary>
-    internal static IEnumerable<Cause> Of(Inquiry inquiry, IReadOnlyCollection<int> brokers) =>
+    internal static IEnumerable<Cause> Of(DiagnosticSnapshot snapshot, IReadOnlyCollection<int> brokers) =>
     [
-        .. brokers.SelectMany(broker => Certificates(inquiry, broker)),
-        .. brokers.Select(broker => Absence(inquiry, broker)).OfType<Cause>(),
-        .. brokers.SelectMany(broker => BrokenLinks(inquiry, broker, brokers)),
-        .. brokers.SelectMany(broker => Clock(inquiry, broker)),
+        .. brokers.SelectMany(broker => Certificates(snapshot, broker)),
+        .. brokers.Select(broker => Absence(snapshot, broker)).OfType<Cause>(),
+        .. brokers.SelectMany(broker => BrokenLinks(snapshot, broker, brokers)),
+        .. brokers.SelectMany(broker => Clock(snapshot, broker)),
     ];
 
     internal static Cause DiskFull(int broker, DiskUse disk, Severity severity, IEnumerable<string> more)
@@ -32,50 +32,50 @@ internal static class BrokerCauses
             ? [$"{Bytes(free)} of {Bytes(total)} are free at {disk.Path}, and produces are refused below {Bytes(disk.ReserveBytes)} (storage.minFreeDisk). Replicas take {Bytes(disk.LogBytes)}."]
             : [];
         if (disk.Largest.Count > 0) evidence.Add($"The largest: {List(disk.Largest.Take(3).Select(static size => $"{size.Topic}/{size.Partition} ({Bytes(size.Bytes)})"))}.");
-        return new Cause(severity, "diskFull", Troubles.FullDisk(broker), [.. evidence, .. more], Troubles.ForFullDisk, "raftlog topic list", broker);
+        return new Cause(severity, "diskFull", DiagnosticMessages.FullDisk(broker), [.. evidence, .. more], DiagnosticMessages.ForFullDisk, "raftlog topic list", broker);
     }
 
     /// <summary>Reports a slow disk. Returns null if the disk is fast or was idle.</summary>
-    /// <param name="inquiry">The collected observations.</param>
+    /// <param name="snapshot">The collected observations.</param>
     /// <param name="broker">The broker whose disk to check.</param>
     /// <param name="isStalled">True if a replica waited for this disk throughout the observation window.</param>
-    internal static Cause? SlowDisk(Inquiry inquiry, int broker, bool isStalled = false)
+    internal static Cause? SlowDisk(DiagnosticSnapshot snapshot, int broker, bool isStalled = false)
     {
-        if (!inquiry.Watches.TryGetValue(broker, out var watch)) return null;
+        if (!snapshot.Watches.TryGetValue(broker, out var watch)) return null;
 
         // Any disk has an occasional slow fsync, so use a higher threshold when there are few samples.
         var isSlow = watch.MeanSync >= (watch.Syncs.Count >= SyncsMin ? Long : Long * 10);
         if (!isSlow && !isStalled) return null;
-        List<string> evidence = isStalled ? [$"Records have waited for it for all of {Duration(inquiry.Duration)}."] : [];
+        List<string> evidence = isStalled ? [$"Records have waited for it for all of {Duration(snapshot.Duration)}."] : [];
         if (watch.MeanSync is { } mean) evidence.Add($"A sync takes {Duration(mean)} there, over {Count(watch.Syncs.Count, "sync")}.");
-        var others = inquiry.Watches.Where(other => other.Key != broker && other.Value.MeanSync is not null).ToList();
+        var others = snapshot.Watches.Where(other => other.Key != broker && other.Value.MeanSync is not null).ToList();
         if (others.Count > 0) evidence.Add($"Elsewhere it takes {List(others.Select(static other => $"{Duration(other.Value.MeanSync.GetValueOrDefault())} on broker {other.Key}"))}.");
         return new Cause(
             Severity.Warning, "slowDisk", $"The disk of broker {broker} is slow.", evidence,
             $"Look at the device of {watch.Disk.Path} on that machine: who else uses it, whether a volume has used up its IOPS, whether it is failing.", "iostat -x 1", broker);
     }
 
-    private static Cause? Absence(Inquiry inquiry, int broker)
+    private static Cause? Absence(DiagnosticSnapshot snapshot, int broker)
     {
-        if (inquiry.Watches.ContainsKey(broker) || inquiry.Unwatched.Contains(broker)) return null;
-        var links = inquiry.LinksTo(broker).ToList();
+        if (snapshot.Watches.ContainsKey(broker) || snapshot.Unwatched.Contains(broker)) return null;
+        var links = snapshot.LinksTo(broker).ToList();
         List<string> evidence = [.. links.Where(static each => !each.Link.IsUp).GroupBy(static each => each.Link.Failure, static each => each.From)
             .Select(static same => Ended($"{Capital(Brokers(same))} cannot reach it{(same.Key is null ? "" : $": {same.Key}")}"))];
-        if (inquiry.IsFenced(broker)) evidence.Add("The controller does not hear it, and has fenced it.");
+        if (snapshot.IsFenced(broker)) evidence.Add("The controller does not hear it, and has fenced it.");
         if (links.Exists(static each => each.Link.IsCertificateRefused)) return Distrust(broker, evidence);
-        if (broker != inquiry.Self && !links.Exists(static each => each.Link.IsUp))
-            return new Cause(Severity.Warning, "brokerDown", Troubles.Down(broker), evidence, Troubles.ForDown(broker), "raftlog cluster nodes", broker);
+        if (broker != snapshot.Self && !links.Exists(static each => each.Link.IsUp))
+            return new Cause(Severity.Warning, "brokerDown", DiagnosticMessages.Down(broker), evidence, DiagnosticMessages.ForDown(broker), "raftlog cluster nodes", broker);
 
         return new Cause(
             Severity.Warning, "brokerSilent", $"Broker {broker} runs, and does not answer.",
-            [.. inquiry.Missing.Where(gap => gap.Broker == broker).Select(static gap => Ended(gap.Reason)), .. evidence], Troubles.ForSilence, Broker: broker);
+            [.. snapshot.Missing.Where(gap => gap.Broker == broker).Select(static gap => Ended(gap.Reason)), .. evidence], DiagnosticMessages.ForSilence, Broker: broker);
     }
 
     /// <summary>Finds broken links between brokers that both responded. Both directions fail together and are reported once.</summary>
-    private static IEnumerable<Cause> BrokenLinks(Inquiry inquiry, int broker, IReadOnlyCollection<int> brokers)
+    private static IEnumerable<Cause> BrokenLinks(DiagnosticSnapshot snapshot, int broker, IReadOnlyCollection<int> brokers)
     {
-        if (!inquiry.Watches.ContainsKey(broker)) yield break;
-        foreach (var (from, link) in inquiry.LinksTo(broker).Where(each => !each.Link.IsUp && brokers.Contains(each.From)))
+        if (!snapshot.Watches.ContainsKey(broker)) yield break;
+        foreach (var (from, link) in snapshot.LinksTo(broker).Where(each => !each.Link.IsUp && brokers.Contains(each.From)))
         {
             string[] evidence = link.Failure is { } failure ? [Ended($"Broker {from} cannot reach broker {broker}: {failure}")] : [];
             yield return link.IsCertificateRefused ? Distrust(broker, evidence) : new Cause(
@@ -88,9 +88,9 @@ internal static class BrokerCauses
         Severity.Warning, "certificate", $"Broker {broker} is shut out, because of a certificate.", evidence,
         $"Give it a valid certificate of the cluster's authority, in the files of {PeerSection}, and check the clocks. No restart is needed.", Broker: broker);
 
-    private static IEnumerable<Cause> Certificates(Inquiry inquiry, int broker)
+    private static IEnumerable<Cause> Certificates(DiagnosticSnapshot snapshot, int broker)
     {
-        if (!inquiry.Watches.TryGetValue(broker, out var watch)) yield break;
+        if (!snapshot.Watches.TryGetValue(broker, out var watch)) yield break;
         foreach (var (section, end) in watch.Certificates.Where(each => each.At <= watch.Clock))
         {
             var who = section == PeerSection ? "other brokers" : "clients";
@@ -101,22 +101,22 @@ internal static class BrokerCauses
         }
     }
 
-    private static IEnumerable<Cause> Clock(Inquiry inquiry, int broker)
+    private static IEnumerable<Cause> Clock(DiagnosticSnapshot snapshot, int broker)
     {
-        if (!inquiry.Watches.TryGetValue(broker, out var watch)) yield break;
-        var (usual, reference) = inquiry.Watches.OrderBy(static each => each.Value.Clock).ElementAt((inquiry.Watches.Count - 1) / 2);
+        if (!snapshot.Watches.TryGetValue(broker, out var watch)) yield break;
+        var (usual, reference) = snapshot.Watches.OrderBy(static each => each.Value.Clock).ElementAt((snapshot.Watches.Count - 1) / 2);
         var ahead = watch.Clock - reference.Clock;
         if (ahead.Duration() > BrokerClocks.DifferenceMax)
         {
             yield return new Cause(
                 Severity.Warning, "clock", $"The clock of broker {broker} is {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} that of broker {usual}.",
-                [$"It shows {Time(watch.Clock)}, which is off by {Duration(ahead.Duration())}."], Troubles.ForClock, Broker: broker);
+                [$"It shows {Time(watch.Clock)}, which is off by {Duration(ahead.Duration())}."], DiagnosticMessages.ForClock, Broker: broker);
         }
         else if (!watch.IsClockSteady)
         {
             yield return new Cause(
                 Severity.Warning, "clock", $"The clock of broker {broker} has jumped, or its machine has slept.",
-                ["It deletes nothing by age until its clock has been steady for 10 minutes, or for a day after a leap of more than a day."], Troubles.ForClock, Broker: broker);
+                ["It deletes nothing by age until its clock has been steady for 10 minutes, or for a day after a leap of more than a day."], DiagnosticMessages.ForClock, Broker: broker);
         }
     }
 }

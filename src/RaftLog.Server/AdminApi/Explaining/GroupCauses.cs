@@ -1,6 +1,6 @@
 using RaftLog.Server.AdminApi.Shapes;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
-using static RaftLog.Server.Wording;
+using static RaftLog.Server.DisplayFormat;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
@@ -9,7 +9,7 @@ internal static class GroupCauses
 {
     /// <param name="group">The observations of the group.</param>
     /// <param name="coordinator">The partition that stores the group's offsets.</param>
-    internal static List<Cause> Of(GroupCase group, PartitionCase? coordinator)
+    internal static List<Cause> Of(GroupAnalysis group, PartitionAnalysis? coordinator)
     {
         var by = group.Positions.ToLookup(static each => each.Progress);
         List<int> leaders = [.. group.Positions.Select(static each => each.Partition?.Leader).Append(coordinator?.Leader).OfType<int>().Distinct().Order()];
@@ -23,12 +23,12 @@ internal static class GroupCauses
             .. MemberCauses.Of(group),
             .. Unread(group),
             .. Overtaken([.. by[Progress.Overtaken]]),
-            .. BrokerCauses.Of(group.Inquiry, leaders),
+            .. BrokerCauses.Of(group.Snapshot, leaders),
         ];
     }
 
     /// <summary>Explains a group that could not be described in one or both samples.</summary>
-    internal static Explanation<PositionTrend> WithoutCoordinator(Inquiry inquiry, string group, PartitionCase? coordinator, ApiException problem, bool isBack)
+    internal static Explanation<PositionTrend> WithoutCoordinator(DiagnosticSnapshot snapshot, string group, PartitionAnalysis? coordinator, ApiException problem, bool isBack)
     {
         var causes = coordinator is null ? [] : PartitionCauses.Of(coordinator);
         if (!causes.Exists(static cause => cause.Severity == Severity.Error))
@@ -40,23 +40,23 @@ internal static class GroupCauses
         var answer = isBack
             ? $"Group '{group}' had no coordinator when the watch began, and has one again."
             : $"Group '{group}' has no coordinator, so it can neither commit nor rebalance. It is kept in {coordinator?.Name ?? "a partition that is gone"}.";
-        return inquiry.Conclude<PositionTrend>(_ => answer, causes, []);
+        return snapshot.Conclude<PositionTrend>(_ => answer, causes, []);
     }
 
     /// <summary>Returns the latest membership changes recorded by any coordinator.</summary>
-    internal static IEnumerable<string> Lately(GroupCase group) =>
-        group.Inquiry.Watches.Values.SelectMany(static watch => watch.MemberChanges ?? []).OrderBy(static each => each.At).TakeLast(NamedMax)
+    internal static IEnumerable<string> Lately(GroupAnalysis group) =>
+        group.Snapshot.Watches.Values.SelectMany(static watch => watch.MemberChanges ?? []).OrderBy(static each => each.At).TakeLast(NamedMax)
             .Select(static each => Ended($"{Time(each.At)} {each.Line}"));
 
-    private static IEnumerable<Position> Some(IEnumerable<Position> positions) => positions.OrderByDescending(static each => each.Lag).Take(NamedMax);
+    private static IEnumerable<GroupPartitionProgress> Some(IEnumerable<GroupPartitionProgress> positions) => positions.OrderByDescending(static each => each.Lag).Take(NamedMax);
 
-    private static Cause Unreadable(GroupCase group, Position position) => new(
+    private static Cause Unreadable(GroupAnalysis group, GroupPartitionProgress position) => new(
         Severity.Error, "damaged", $"The record at offset {position.Next} of {position.Name} cannot be read from the disk.", [$"The lag there is {RecordCount(position.Lag)}."],
         "Where another replica has it, that one takes over. Otherwise move the group past the offsets that the broker's log names; see docs/operating/corruption.md.",
         $"raftlog group describe {Word(group.Group.Id)}", position.Partition?.Leader);
 
     /// <summary>Reports partitions that are stalled because they are unassigned or the group keeps rebalancing.</summary>
-    private static IEnumerable<Cause> Unread(GroupCase group)
+    private static IEnumerable<Cause> Unread(GroupAnalysis group)
     {
         var waiting = group.Positions.FindAll(each => each.Progress is Progress.Stands or Progress.Overtaken && (each.Member is null || group.IsUnsettled));
         if (waiting.Count == 0) yield break;
@@ -83,7 +83,7 @@ internal static class GroupCauses
         }
     }
 
-    private static IEnumerable<Cause> Overtaken(List<Position> positions)
+    private static IEnumerable<Cause> Overtaken(List<GroupPartitionProgress> positions)
     {
         if (positions.Count == 0) yield break;
         yield return new Cause(

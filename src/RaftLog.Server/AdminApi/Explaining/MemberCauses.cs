@@ -1,7 +1,7 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.Shapes;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
-using static RaftLog.Server.Wording;
+using static RaftLog.Server.DisplayFormat;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
@@ -17,11 +17,11 @@ internal static class MemberCauses
     /// <summary>Healthy consumers commit more often than this.</summary>
     private static readonly TimeSpan CommitsApartMax = TimeSpan.FromSeconds(90);
 
-    internal static List<Cause> Of(GroupCase group)
+    internal static List<Cause> Of(GroupAnalysis group)
     {
         List<Cause> causes = [];
-        List<List<Position>> slow = [], quick = [];
-        var paused = QuotaCause.Find(group.Inquiry, QuotaKeys.ConsumerByteRate).ToList();
+        List<List<GroupPartitionProgress>> slow = [], quick = [];
+        var paused = QuotaCause.Find(group.Snapshot, QuotaKeys.ConsumerByteRate).ToList();
 
         // Consumers with manually assigned partitions are not group members, and are treated as a single member.
         foreach (var own in group.Positions.GroupBy(static each => each.Member?.Id).Select(static same => same.ToList()).OrderByDescending(static own => own.Sum(static each => each.Lag)))
@@ -29,7 +29,7 @@ internal static class MemberCauses
             var behind = own.FindAll(static each => each.Progress is Progress.Moves or Progress.Stands or Progress.NeverCommitted);
             var poisoned = behind.Select(each => Retried(group, each)).OfType<Cause>().ToList();
             if (behind.Count == 0) quick.Add(own);
-            else if (paused.Find(each => each.Pause.Client == own[0].Client) is { } quota) causes.Add(quota.Tell(group.Inquiry, isClientKnown: true));
+            else if (paused.Find(each => each.Pause.Client == own[0].Client) is { } quota) causes.Add(quota.Tell(group.Snapshot, isClientKnown: true));
             else if (poisoned.Count > 0) causes.AddRange(poisoned);
             else if (behind.Exists(static each => each.Progress == Progress.Moves)) slow.Add(own);
             else if (own[0].Member is not null && !group.IsUnsettled) causes.Add(Standing(group, own, behind));
@@ -41,15 +41,15 @@ internal static class MemberCauses
         return [.. causes.GroupBy(static cause => cause.Code).SelectMany(static same => same.Take(NamedMax))];
     }
 
-    private static string Who(Position position) => position.Client is { } client ? $"member {client}" : "a consumer that is no member";
+    private static string Who(GroupPartitionProgress position) => position.Client is { } client ? $"member {client}" : "a consumer that is no member";
 
-    private static string Names(IEnumerable<Position> positions) => List(positions.Select(static each => each.Name));
+    private static string Names(IEnumerable<GroupPartitionProgress> positions) => List(positions.Select(static each => each.Name));
 
     /// <summary>
     /// Detects a poison record: the group's next record is fetched repeatedly but never committed. The record predates the observation window, so
     /// other consumers that tail the partition have already passed it.
     /// </summary>
-    private static Cause? Retried(GroupCase group, Position position)
+    private static Cause? Retried(GroupAnalysis group, GroupPartitionProgress position)
     {
         var reader = position.Readers
             .Where(each => position.Client is null || group.IsUnsettled || each.Client == position.Client)
@@ -59,21 +59,21 @@ internal static class MemberCauses
         var who = reader.Client == position.Client ? Capital(Who(position)) : "A consumer";
         return Poison(
             group, position, $"It fails on a record of {position.Name}, at offset {position.Next} or soon after, and tries again and again.",
-            [$"{who} fetched that offset {reader.Times} times in {Duration(group.Inquiry.Duration)}, and nothing was committed.", .. group.IsUnsettled ? GroupCauses.Lately(group) : []]);
+            [$"{who} fetched that offset {reader.Times} times in {Duration(group.Snapshot.Duration)}, and nothing was committed.", .. group.IsUnsettled ? GroupCauses.Lately(group) : []]);
     }
 
-    private static Cause Poison(GroupCase group, Position position, string message, IEnumerable<string> evidence) => new(
+    private static Cause Poison(GroupAnalysis group, GroupPartitionProgress position, string message, IEnumerable<string> evidence) => new(
         Severity.Error, "poisonRecord", message, [.. evidence, Waiting(position)],
         "Look at the record, and at the consumer's log. If it is this one and may be skipped, stop the consumers and run: "
         + $"raftlog group seek {Word(group.Group.Id)} -t {Word(position.After.Topic)} -p {position.After.Partition} --to @{position.Next + 1}",
         Show(position));
 
-    private static string Show(Position position) => $"raftlog consume {Word(position.After.Topic)} -p {position.After.Partition} --from @{position.Next} -n 1 -o wide";
+    private static string Show(GroupPartitionProgress position) => $"raftlog consume {Word(position.After.Topic)} -p {position.After.Partition} --from @{position.Next} -n 1 -o wide";
 
     /// <summary>Explains a member that has not committed in any partition where it lags.</summary>
-    private static Cause Standing(GroupCase group, List<Position> own, List<Position> behind)
+    private static Cause Standing(GroupAnalysis group, List<GroupPartitionProgress> own, List<GroupPartitionProgress> behind)
     {
-        var (who, during) = (Capital(Who(own[0])), Duration(group.Inquiry.Duration));
+        var (who, during) = (Capital(Who(own[0])), Duration(group.Snapshot.Duration));
         var standing = behind.FindAll(static each => each.Progress == Progress.Stands);
         if (standing.Count == 0)
         {
@@ -103,17 +103,17 @@ internal static class MemberCauses
                 Show(standing.MaxBy(static each => each.Age) ?? standing[0]));
     }
 
-    private static string Waiting(Position position) =>
+    private static string Waiting(GroupPartitionProgress position) =>
         $"The lag in {position.Name} is {RecordCount(position.Lag)}, from offset {position.Next} on{(position.Age is { } age ? $", which is {Duration(age)} old" : "")}.";
 
-    private static string Fetching(Position position) => position.Fetches switch
+    private static string Fetching(GroupPartitionProgress position) => position.Fetches switch
     {
         null => $"It was not seen to fetch {position.Name}.",
         { Times: >= RetriesMin } own => $"It fetched offset {own.RepeatedOffset} of {position.Name} {own.Times} times.",
         var own => $"It has fetched {position.Name} up to offset {own.Offset}.",
     };
 
-    private static Cause Lagging(GroupCase group, List<Position> own, List<List<Position>> quick)
+    private static Cause Lagging(GroupAnalysis group, List<GroupPartitionProgress> own, List<List<GroupPartitionProgress>> quick)
     {
         var (read, written, lag) = Sums(own);
         var usual = quick.Average(static other => Sums(other).Written);
@@ -131,7 +131,7 @@ internal static class MemberCauses
             $"raftlog group lag {Word(group.Group.Id)}");
     }
 
-    private static Cause AllSlow(GroupCase group, List<Position> positions)
+    private static Cause AllSlow(GroupAnalysis group, List<GroupPartitionProgress> positions)
     {
         var (read, written, lag) = Sums(positions);
         if (read > written) return new Cause(Severity.Info, "catchingUp", "It is working off a backlog.", [Outlook(read, written, lag)], "Wait, or add members to be there sooner.");
@@ -142,7 +142,7 @@ internal static class MemberCauses
             members < partitions ? "Add members, or make them quicker." : "More members would get no partition: add partitions first, or make the members quicker.");
     }
 
-    private static (double Read, double Written, long Lag) Sums(List<Position> positions) =>
+    private static (double Read, double Written, long Lag) Sums(List<GroupPartitionProgress> positions) =>
         (positions.Sum(static each => each.Read), positions.Sum(static each => each.Written), positions.Sum(static each => each.Lag));
 
     private static string Outlook(double read, double written, long lag) =>

@@ -1,24 +1,24 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.Shapes;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
-using static RaftLog.Server.Wording;
+using static RaftLog.Server.DisplayFormat;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
 /// <summary>Explains a partition without a leader, by the <see cref="ElectionForecast"/> for its voters.</summary>
 internal sealed class NoLeaderCause
 {
-    private readonly PartitionCase _partition;
+    private readonly PartitionAnalysis _partition;
     private readonly List<ReplicaLog> _reported;
     private readonly List<ReplicaIdentity> _voters;
 
     // The log with the newest configuration; null when only the metadata has that.
     private readonly ReplicaLog? _current;
 
-    private NoLeaderCause(PartitionCase partition)
+    private NoLeaderCause(PartitionAnalysis partition)
     {
         _partition = partition;
-        _reported = [.. partition.Inquiry.LogsOf(partition.Id)];
+        _reported = [.. partition.Snapshot.LogsOf(partition.Id)];
 
         // The metadata misses a membership change if the last leader failed before reporting it.
         _current = Newest(_reported.Where(log => log.LastIndex >= partition.Image.State.ConfigurationIndex && !log.IsRefilling && !log.HasMissedConfiguration));
@@ -27,7 +27,7 @@ internal sealed class NoLeaderCause
 
     /// <param name="partition">The leaderless partition.</param>
     /// <param name="hasOtherCauses">True when faults of its brokers or replicas are reported too.</param>
-    internal static Cause Of(PartitionCase partition, bool hasOtherCauses) => new NoLeaderCause(partition).Explain(hasOtherCauses);
+    internal static Cause Of(PartitionAnalysis partition, bool hasOtherCauses) => new NoLeaderCause(partition).Explain(hasOtherCauses);
 
     private static ReplicaLog? Newest(IEnumerable<ReplicaLog> logs) =>
         logs.Where(static log => !log.IsDamaged && !log.Replica.IsWitness).MaxBy(static log => (log.LastTerm.Value, log.LastIndex.Value));
@@ -39,7 +39,7 @@ internal sealed class NoLeaderCause
         List<string> evidence = [.. _voters.Select(voter => $"Broker {voter.Node} {WhyNoVote(voter) ?? DescribeVote(LogOf(voter))}.")];
         if (!Elects(logs)) return new Cause(Severity.Error, "noMajority", Problem(unable), evidence, Advice(logs, unable));
         var terms = _voters.Max(voter => _partition.ReplicaOn(voter.Node.Value)?.Terms ?? 0);
-        if (terms > 0) evidence.Add($"The term rose by {terms} in {Duration(_partition.Inquiry.Duration)}.");
+        if (terms > 0) evidence.Add($"The term rose by {terms} in {Duration(_partition.Snapshot.Duration)}.");
         return new Cause(
             Severity.Error, "noElection", $"Enough voters of {_partition.Name} are there, and have not agreed on a leader.", evidence,
             hasOtherCauses ? "They must reach each other, and their disks must store a vote. Fix the other causes listed here." : "An election takes a moment: ask again.");
@@ -77,13 +77,13 @@ internal sealed class NoLeaderCause
 
     private string? WhyNoVote(ReplicaIdentity voter)
     {
-        if (!_partition.Inquiry.IsThere(voter.Node.Value)) return "is not there";
+        if (!_partition.Snapshot.IsThere(voter.Node.Value)) return "is not there";
         if (_partition.IsLost(voter)) return "has lost its replica with its data directory";
         var log = _reported.Find(log => log.Replica == voter);
         var trouble = TroubleOf(voter);
         if (trouble is ReplicaCondition.Failed or ReplicaCondition.Offline) return "cannot open its replica";
         if (log?.IsDamaged ?? trouble == ReplicaCondition.Damaged) return "has a corrupt replica";
-        var reportsLogs = _partition.Inquiry.Watches.GetValueOrDefault(voter.Node.Value)?.Logs is not null;
+        var reportsLogs = _partition.Snapshot.Watches.GetValueOrDefault(voter.Node.Value)?.Logs is not null;
         return log is null && reportsLogs ? $"has not opened its {(voter.IsWitness ? "witness" : "replica")}" : null;
     }
 

@@ -3,57 +3,57 @@ using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.AdminApi.Watching;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
-using static RaftLog.Server.Wording;
+using static RaftLog.Server.DisplayFormat;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
 /// <summary>Finds the reasons that a partition has no leader, rejects produces, or has lagging replicas.</summary>
 internal static class PartitionCauses
 {
-    internal static List<Cause> Of(PartitionCase partition)
+    internal static List<Cause> Of(PartitionAnalysis partition)
     {
-        List<Cause> below = [.. BrokerCauses.Of(partition.Inquiry, partition.Members), .. Disks(partition), .. Replicas(partition)];
+        List<Cause> below = [.. BrokerCauses.Of(partition.Snapshot, partition.Members), .. Disks(partition), .. Replicas(partition)];
         if (partition.Leader is null) return [NoLeaderCause.Of(partition, below.Count > 0), .. below];
         if (partition.Led is not { } led) return below;
-        List<Cause> causes = [.. TooFewInSync(partition, led), .. MoveCauses.Of(partition), .. below, .. Behind(partition, below)];
+        List<Cause> causes = [.. TooFewInSync(partition, led), .. ReassignmentCauses.Of(partition), .. below, .. Behind(partition, below)];
         if (TransactionCause.Of(partition) is { } transaction) causes.Add(transaction);
         if (led.IsStalled) Stalled(partition, causes);
-        causes.AddRange(RefusalCauses.Of(partition.Name, partition.Refusals, causes));
+        causes.AddRange(ProduceErrorCauses.Of(partition.Name, partition.Refusals, causes));
         return causes;
     }
 
-    private static IEnumerable<Cause> TooFewInSync(PartitionCase partition, LeaderWatch led)
+    private static IEnumerable<Cause> TooFewInSync(PartitionAnalysis partition, LeaderObservation led)
     {
         if (led.InSync.Count >= led.InSyncMin) yield break;
         var lacking = partition.Image.State.Voters.Copies().Select(static voter => voter.Node.Value).Except(led.InSync);
         yield return new Cause(
             Severity.Error, "underMinInSync",
             $"{partition.Name} refuses produces with acks=all: min.insync.replicas asks for {led.InSyncMin} replicas in sync, and it has {led.InSync.Count}.",
-            [$"In sync: {Brokers(led.InSync)}. Not in sync: {Brokers(lacking)}.", .. RefusalCauses.Evidence(partition.Refusals, ErrorCode.NotEnoughReplicas)],
+            [$"In sync: {Brokers(led.InSync)}. Not in sync: {Brokers(lacking)}.", .. ProduceErrorCauses.Evidence(partition.Refusals, ErrorCode.NotEnoughReplicas)],
             $"Bring back {Brokers(lacking)}. If producers cannot wait, lower the config until then: "
             + $"a record is then acknowledged with {Count(led.InSync.Count, "copy", "copies")}{(led.InSync.Count > 1 ? "" : ", and lost with that one disk")}.",
             led.InSync.Count > 1 ? $"raftlog topic config set {Word(partition.Topic.Name)} min.insync.replicas={led.InSync.Count}" : null);
     }
 
-    private static IEnumerable<Cause> Disks(PartitionCase partition)
+    private static IEnumerable<Cause> Disks(PartitionAnalysis partition)
     {
         foreach (var broker in partition.Members)
         {
-            if (!partition.Inquiry.Watches.TryGetValue(broker, out var watch)) continue;
+            if (!partition.Snapshot.Watches.TryGetValue(broker, out var watch)) continue;
             if (watch.Disk.IsFull)
             {
                 var leads = broker == partition.Leader;
                 yield return BrokerCauses.DiskFull(
-                    broker, watch.Disk, leads ? Severity.Error : Severity.Warning, leads ? RefusalCauses.Evidence(partition.Refusals, ErrorCode.KafkaStorageError) : []);
+                    broker, watch.Disk, leads ? Severity.Error : Severity.Warning, leads ? ProduceErrorCauses.Evidence(partition.Refusals, ErrorCode.KafkaStorageError) : []);
             }
-            else if (BrokerCauses.SlowDisk(partition.Inquiry, broker, partition.ReplicaOn(broker) is { IsDiskStalled: true, Trouble: null }) is { } slow)
+            else if (BrokerCauses.SlowDisk(partition.Snapshot, broker, partition.ReplicaOn(broker) is { IsDiskStalled: true, Trouble: null }) is { } slow)
             {
                 yield return slow;
             }
         }
     }
 
-    private static IEnumerable<Cause> Replicas(PartitionCase partition)
+    private static IEnumerable<Cause> Replicas(PartitionAnalysis partition)
     {
         foreach (var broker in partition.Members)
         {
@@ -78,9 +78,9 @@ internal static class PartitionCauses
     }
 
     /// <summary>Reports out-of-sync followers that no earlier cause explains.</summary>
-    private static IEnumerable<Cause> Behind(PartitionCase partition, List<Cause> named)
+    private static IEnumerable<Cause> Behind(PartitionAnalysis partition, List<Cause> named)
     {
-        var (leading, seconds) = (partition.Leading!, partition.Inquiry.Duration.TotalSeconds); // the caller checked Led
+        var (leading, seconds) = (partition.Leading!, partition.Snapshot.Duration.TotalSeconds); // the caller checked Led
         foreach (var broker in partition.Members.Where(broker => partition.RoleOf(broker) == MemberRole.Follower && partition.StateOf(broker) == ReplicaCondition.Behind))
         {
             if (named.Exists(cause => cause.Broker == broker && cause.Code != "clock")) continue;
@@ -94,10 +94,10 @@ internal static class PartitionCauses
     }
 
     /// <summary>Raises slow disks that block commits to errors. If no error explains the stall, reports the stall itself.</summary>
-    private static void Stalled(PartitionCase partition, List<Cause> causes)
+    private static void Stalled(PartitionAnalysis partition, List<Cause> causes)
     {
         var figures = partition.Leading!.Figures; // the caller checked Led
-        var seen = $"{partition.Name} has not committed offset {figures.HighWatermark} in {Duration(partition.Inquiry.Duration)}, and its log ends at {figures.End}.";
+        var seen = $"{partition.Name} has not committed offset {figures.HighWatermark} in {Duration(partition.Snapshot.Duration)}, and its log ends at {figures.End}.";
         for (var i = 0; i < causes.Count; i++)
         {
             if (causes[i] is { Code: "slowDisk", Broker: { } broker } && partition.ReplicaOn(broker) is { IsDiskStalled: true })

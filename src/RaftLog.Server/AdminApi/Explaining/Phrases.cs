@@ -23,21 +23,21 @@ internal static class Phrases
         return all.Count <= 1 ? string.Concat(all) : $"{string.Join(", ", all[..^1])} and {all[^1]}";
     }
 
-    internal static string RecordCount(long count) => Wording.Count(count, "record");
+    internal static string RecordCount(long count) => DisplayFormat.Count(count, "record");
 
-    internal static string BatchCount(long count) => Wording.Count(count, "batch", "batches");
+    internal static string BatchCount(long count) => DisplayFormat.Count(count, "batch", "batches");
 
     /// <summary><c>0.5</c>, <c>1,200</c></summary>
     internal static string Number(double number) => number.ToString(Math.Abs(number) < 10 ? "0.#" : "N0", CultureInfo.InvariantCulture);
 
     internal static string Percent(double share) => string.Create(CultureInfo.InvariantCulture, $"{Math.Min(share, 1) * 100:0} %");
 
-    internal static string BytesPerSecond(double rate) => $"{Wording.Bytes((long)rate)}/s";
+    internal static string BytesPerSecond(double rate) => $"{DisplayFormat.Bytes((long)rate)}/s";
 
     /// <summary>Formats the time needed for an amount at a per-second rate, which must be positive.</summary>
     internal static string Takes(double amount, double rate) => amount / rate is var seconds && seconds > TimeSpan.FromDays(365).TotalSeconds
         ? "more than a year"
-        : $"about {Wording.Duration(TimeSpan.FromSeconds(Math.Ceiling(seconds)))}";
+        : $"about {DisplayFormat.Duration(TimeSpan.FromSeconds(Math.Ceiling(seconds)))}";
 
     /// <summary>
     /// Quotes a client-chosen name as a shell argument. Returns a placeholder if the name looks like an option or could break out of quotes in fish

@@ -4,7 +4,7 @@ using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.AdminApi.Watching;
 using static RaftLog.Server.AdminApi.Explaining.BrokerCauses;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
-using static RaftLog.Server.Wording;
+using static RaftLog.Server.DisplayFormat;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
@@ -18,24 +18,24 @@ internal static class ProduceCauses
 
     /// <param name="produces">The cluster-wide produce observations.</param>
     /// <param name="troubled">The partitions from the follow-up observation.</param>
-    internal static List<Cause> Of(ProduceCase produces, IEnumerable<PartitionCase> troubled)
+    internal static List<Cause> Of(ProduceAnalysis produces, IEnumerable<PartitionAnalysis> troubled)
     {
-        var inquiry = produces.Inquiry;
+        var snapshot = produces.Snapshot;
         List<Cause> causes =
         [
             .. Errors(troubled).Take(NamedMax),
             .. Disks(produces),
             .. Network(produces),
-            .. QuotaCause.Find(inquiry, QuotaKeys.ProducerByteRate).Take(NamedMax).Select(each => each.Tell(inquiry)),
+            .. QuotaCause.Find(snapshot, QuotaKeys.ProducerByteRate).Take(NamedMax).Select(each => each.Tell(snapshot)),
         ];
         causes.AddRange(Waits(produces, isExplained: causes.Exists(static cause => cause is { Code: "slowDisk" or "slowNetwork", Severity: > Severity.Info })));
-        causes.AddRange(BrokerCauses.Of(inquiry, [.. inquiry.Image.Brokers.Keys]));
-        foreach (var topic in produces.Refusals.GroupBy(static each => each.Topic, static each => each.Refusal).Take(NamedMax)) causes.AddRange(RefusalCauses.Of(topic.Key, topic, causes));
+        causes.AddRange(BrokerCauses.Of(snapshot, [.. snapshot.Image.Brokers.Keys]));
+        foreach (var topic in produces.Refusals.GroupBy(static each => each.Topic, static each => each.Refusal).Take(NamedMax)) causes.AddRange(ProduceErrorCauses.Of(topic.Key, topic, causes));
         return causes;
     }
 
     /// <summary>Reports partition errors, merging those with the same cause and advice.</summary>
-    private static IEnumerable<Cause> Errors(IEnumerable<PartitionCase> troubled) =>
+    private static IEnumerable<Cause> Errors(IEnumerable<PartitionAnalysis> troubled) =>
         from partition in troubled
         from cause in PartitionCauses.Of(partition)
         where cause.Severity == Severity.Error
@@ -43,17 +43,17 @@ internal static class ProduceCauses
         let first = same.First().Cause
         select same.Count() == 1 || first.Broker is not null ? first : first with { Evidence = [.. first.Evidence, $"The same holds for {List(same.Skip(1).Select(static each => each.Name))}."] };
 
-    private static IEnumerable<Cause> Disks(ProduceCase produces)
+    private static IEnumerable<Cause> Disks(ProduceAnalysis produces)
     {
-        var waited = produces.Inquiry.Watches.Values.Select(static watch => watch.Produces.Batches.Mean).Select(static mean => mean.Disk + mean.Followers).DefaultIfEmpty().Max();
-        foreach (var (broker, watch) in produces.Inquiry.Watches.OrderByDescending(static each => each.Value.MeanSync))
+        var waited = produces.Snapshot.Watches.Values.Select(static watch => watch.Produces.Batches.Mean).Select(static mean => mean.Disk + mean.Followers).DefaultIfEmpty().Max();
+        foreach (var (broker, watch) in produces.Snapshot.Watches.OrderByDescending(static each => each.Value.MeanSync))
         {
             if (watch.Disk.IsFull)
             {
-                List<string> refused = [.. RefusalCauses.Evidence(watch.Produces.Refusals, ErrorCode.KafkaStorageError)];
+                List<string> refused = [.. ProduceErrorCauses.Evidence(watch.Produces.Refusals, ErrorCode.KafkaStorageError)];
                 yield return DiskFull(broker, watch.Disk, refused.Count > 0 ? Severity.Error : Severity.Warning, refused);
             }
-            else if (SlowDisk(produces.Inquiry, broker) is { } slow)
+            else if (SlowDisk(produces.Snapshot, broker) is { } slow)
             {
                 yield return waited >= watch.MeanSync / 2 || produces.Taken.Count == 0
                     ? slow
@@ -62,9 +62,9 @@ internal static class ProduceCauses
         }
     }
 
-    private static IEnumerable<Cause> Network(ProduceCase produces)
+    private static IEnumerable<Cause> Network(ProduceAnalysis produces)
     {
-        var slow = produces.Inquiry.Watches
+        var slow = produces.Snapshot.Watches
             .Where(static watch => watch.Value.Produces.Batches.Mean.Followers >= Long / 2)
             .SelectMany(static watch => watch.Value.Links.Where(static link => link.IsUp && link.RoundTrip >= Long).Select(link => (From: watch.Key, Link: link)))
             .OrderByDescending(static each => each.Link.RoundTrip)
@@ -79,15 +79,15 @@ internal static class ProduceCauses
     /// <summary>Finds the bottleneck on each broker.</summary>
     /// <param name="produces">The produce observations.</param>
     /// <param name="isExplained">True if a slow disk or network was found, so queueing and slow followers are only symptoms.</param>
-    private static IEnumerable<Cause> Waits(ProduceCase produces, bool isExplained)
+    private static IEnumerable<Cause> Waits(ProduceAnalysis produces, bool isExplained)
     {
-        foreach (var (broker, watch) in produces.Inquiry.Watches.Where(static each => each.Value.Produces.Batches.Count > 0))
+        foreach (var (broker, watch) in produces.Snapshot.Watches.Where(static each => each.Value.Produces.Batches.Count > 0))
         {
             if (Wait(watch, broker, isExplained) is { } cause) yield return cause with { Broker = broker };
         }
     }
 
-    private static Cause? Wait(BrokerWatch watch, int broker, bool isExplained)
+    private static Cause? Wait(BrokerObservation watch, int broker, bool isExplained)
     {
         var (mean, slowest) = (watch.Produces.Batches.Mean, watch.Produces.Batches.Slowest);
         var rate = BytesPerSecond(watch.Produces.Batches.Bytes / watch.Duration.TotalSeconds);

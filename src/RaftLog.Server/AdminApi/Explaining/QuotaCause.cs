@@ -10,28 +10,28 @@ namespace RaftLog.Server.AdminApi.Explaining;
 /// <param name="Broker">The broker that throttled the client most.</param>
 /// <param name="Pause">The client, quota and throttle time.</param>
 /// <param name="Share">The throttled fraction of the observation window.</param>
-internal sealed record QuotaCause(int Broker, ClientPause Pause, double Share)
+internal sealed record QuotaCause(int Broker, ClientThrottleTime Pause, double Share)
 {
     private const double ShareMin = 0.1;
 
     /// <summary>Finds clients with significant throttle time, most throttled first.</summary>
-    /// <param name="inquiry">The collected observations.</param>
+    /// <param name="snapshot">The collected observations.</param>
     /// <param name="byteRate">The producer or consumer byte rate quota. Request time and connection quotas are always included.</param>
-    internal static IEnumerable<QuotaCause> Find(Inquiry inquiry, string byteRate) => inquiry.Watches
+    internal static IEnumerable<QuotaCause> Find(DiagnosticSnapshot snapshot, string byteRate) => snapshot.Watches
         .SelectMany(static watch => watch.Value.Pauses.Select(pause => new QuotaCause(watch.Key, pause, pause.Waited / watch.Value.Duration)))
         .Where(each => each.Share >= ShareMin && (each.Pause.Quota == byteRate || each.Pause.Quota is QuotaKeys.RequestPercentage or QuotaKeys.ConnectionCreationRate))
         .OrderByDescending(static each => each.Share)
         .DistinctBy(static each => (each.Pause.Quota, each.Pause.Principal, each.Pause.Client));
 
-    /// <param name="inquiry">Determines which details the caller may see.</param>
+    /// <param name="snapshot">Determines which details the caller may see.</param>
     /// <param name="isClientKnown">True if the caller already knows the client's identity.</param>
-    internal Cause Tell(Inquiry inquiry, bool isClientKnown = false)
+    internal Cause Tell(DiagnosticSnapshot snapshot, bool isClientKnown = false)
     {
         List<string> evidence = [$"Broker {Broker} did not listen to it for {Percent(Share)} of the time, whichever topics it uses."];
         var user = Pause.Principal is "" or ClientIdentity.Anonymous ? "" : $" It is {Pause.Principal}.";
-        if (inquiry.SeesQuotas) evidence.Add($"The quota is {Rate()} on each broker.{user}");
+        if (snapshot.SeesQuotas) evidence.Add($"The quota is {Rate()} on each broker.{user}");
         return new Cause(
-            Severity.Warning, "quota", $"{(inquiry.SeesQuotas || isClientKnown ? $"Client {Pause.Client}" : "A client")} is held back by the quota {Pause.Quota}.", evidence,
+            Severity.Warning, "quota", $"{(snapshot.SeesQuotas || isClientKnown ? $"Client {Pause.Client}" : "A client")} is held back by the quota {Pause.Quota}.", evidence,
             "Raise the quota, or have the client ask for less. Bytes count as they are sent, so compression helps.", "raftlog quota list");
     }
 

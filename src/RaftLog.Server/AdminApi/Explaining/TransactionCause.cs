@@ -1,7 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Shapes;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
-using static RaftLog.Server.Wording;
+using static RaftLog.Server.DisplayFormat;
 
 namespace RaftLog.Server.AdminApi.Explaining;
 
@@ -13,10 +13,10 @@ internal static class TransactionCause
     private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(2);
 
     /// <returns>Null if the last stable offset advanced or equals the high watermark.</returns>
-    internal static Cause? Of(PartitionCase partition)
+    internal static Cause? Of(PartitionAnalysis partition)
     {
         if (partition.Leading is not { Led.Transaction: { } open, Figures: var figures }) return null;
-        var (topic, known) = (partition.Topic.Name, partition.Inquiry.Transactions.GetValueOrDefault(open.ProducerId));
+        var (topic, known) = (partition.Topic.Name, partition.Snapshot.Transactions.GetValueOrDefault(open.ProducerId));
         var message = $"{(known is null ? "A transaction" : $"Transaction '{known.Id}'")} keeps read_committed consumers of {partition.Name} at offset {open.Offset}.";
         List<string> evidence = [$"That hides {RecordCount(figures.HighWatermark - figures.Stable)} from them. Its producer last wrote there {Duration(open.Silence)} ago."];
         if (known is null)

@@ -8,15 +8,15 @@ internal static class BrokerResource
 {
     internal static async Task<BrokerList> ListAsync(ApiRequest request)
     {
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Vitals: true));
-        var partitions = Standing.Of(request, request.Image.TopicsByName.Values);
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Vitals: true));
+        var partitions = PartitionSummary.Of(request, request.Image.TopicsByName.Values);
         List<BrokerSummary> brokers = [];
         foreach (var (id, broker) in request.Image.Brokers)
         {
             var vitals = reports.Find(report => report.Broker == id)?.Vitals;
-            var presence = vitals is null ? Presence.Silent : Presence.Up;
+            var presence = vitals is null ? BrokerAvailability.Silent : BrokerAvailability.Up;
             brokers.Add(new BrokerSummary(
-                id, broker.IsFenced ? Presence.Down : presence, broker.Id == request.Services.Handlers.Cluster.Controller, broker.Rack,
+                id, broker.IsFenced ? BrokerAvailability.Down : presence, broker.Id == request.Services.Handlers.Cluster.Controller, broker.Rack,
                 [.. broker.Endpoints.Select(static each => new AdvertisedListener(each.Listener, each.Host, each.Port, each.SecurityProtocol))],
                 partitions.Count(each => each.Leader == id), partitions.Count(each => each.View.Replicas.Contains(id)),
                 vitals?.Version, vitals?.Traffic.StartedAt, vitals?.Disk.LogBytes, vitals?.Checks ?? [], vitals?.Followers ?? []));
@@ -27,7 +27,7 @@ internal static class BrokerResource
 
     internal static async Task<DiskList> ListDisksAsync(ApiRequest request)
     {
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Vitals: true));
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Vitals: true));
         return new DiskList([.. reports.Select(static report => report.Vitals?.Disk).OfType<DiskUse>()], missing);
     }
 }

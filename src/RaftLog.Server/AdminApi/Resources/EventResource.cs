@@ -8,7 +8,7 @@ namespace RaftLog.Server.AdminApi.Resources;
 internal static class EventResource
 {
     private static readonly ApiParameter Search = Paging.Search with { Description = "Only events whose message has this in it, in any case." };
-    private static readonly ApiParameter Kind = ApiParameter.OneOf<HappeningKind>(
+    private static readonly ApiParameter Kind = ApiParameter.OneOf<BrokerEventKind>(
         "kind", "Only events of this kind. Routine events, such as connections and logins, are listed only when their kind is asked for.");
     private static readonly ApiParameter Level = ApiParameter.OneOf<Severity>("level", "Only events of this level, or a higher one.");
 
@@ -16,9 +16,9 @@ internal static class EventResource
 
     internal static async Task<Page<ClusterEvent>> ListAsync(ApiRequest request)
     {
-        var question = new EventQuestion(request.Text(Search), request.Word<HappeningKind>(Kind), request.Word<Severity>(Level) ?? Severity.Info, Paging.Of(request, "-time"));
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Events: question));
+        var question = new EventListQuery(request.Text(Search), request.Word<BrokerEventKind>(Kind), request.Word<Severity>(Level) ?? Severity.Info, Paging.Of(request, "-time"));
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Events: question));
         var shares = reports.Select(static report => report.Events).OfType<Page<ClusterEvent>>().ToList();
-        return question.Paging.PageOf(shares.SelectMany(static share => share.Items), EventQuestion.PlaceOf, shares.Sum(static share => share.Total), missing);
+        return question.Paging.PageOf(shares.SelectMany(static share => share.Items), EventListQuery.PlaceOf, shares.Sum(static share => share.Total), missing);
     }
 }

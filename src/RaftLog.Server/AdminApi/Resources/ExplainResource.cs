@@ -23,9 +23,9 @@ internal static class ExplainResource
     {
         var topic = request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe);
         var id = new PartitionId(topic.Id, ApiRequest.PartitionOf(topic, request.Partition));
-        var inquiry = await Inquiry.MakeAsync(request, new WatchQuestion(DurationOf(request, Watch), [new(id)], topic.Id));
-        var partition = PartitionCase.Of(inquiry, id) ?? throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' has just been deleted.");
-        return inquiry.Conclude(partition.Answer, PartitionCauses.Of(partition), partition.Looks());
+        var snapshot = await DiagnosticSnapshot.MakeAsync(request, new ObservationRequest(DurationOf(request, Watch), [new(id)], topic.Id));
+        var partition = PartitionAnalysis.Of(snapshot, id) ?? throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' has just been deleted.");
+        return snapshot.Conclude(partition.Answer, PartitionCauses.Of(partition), partition.Looks());
     }
 
     internal static async Task<Explanation<PositionTrend>> OfGroupAsync(ApiRequest request)
@@ -35,40 +35,40 @@ internal static class ExplainResource
         var (before, problem) = await TryDescribeAsync(request, home);
         var began = time.GetTimestamp();
         var positions = (before?.Positions ?? []).OrderByDescending(static each => each.Lag ?? (each.CommittedOffset is null ? -1 : long.MaxValue)).ToList();
-        List<WatchedPartition> partitions = home is { } id ? [new(id)] : [];
+        List<ObservedPartition> partitions = home is { } id ? [new(id)] : [];
         foreach (var position in positions.Take(PositionsMax))
         {
             if (request.Image.TryGetTopic(position.Topic, out var topic)) partitions.Add(new(new PartitionId(topic.Id, position.Partition), IsRead: true, position.CommittedOffset?.Value));
         }
 
-        var question = new WatchQuestion(duration, [.. partitions.DistinctBy(static each => each.Id)], MembersOf: request.Caller.MayReadLog() ? request.Name : null);
-        var inquiry = await Inquiry.MakeAsync(request, question);
-        if (positions.Count > PositionsMax) inquiry.Missing.Add(new Gap(null, $"Of its {positions.Count} partitions, the {PositionsMax} with the largest lag were looked into."));
-        var coordinator = home is { } at ? PartitionCase.Of(inquiry, at) : null;
+        var question = new ObservationRequest(duration, [.. partitions.DistinctBy(static each => each.Id)], MembersOf: request.Caller.MayReadLog() ? request.Name : null);
+        var snapshot = await DiagnosticSnapshot.MakeAsync(request, question);
+        if (positions.Count > PositionsMax) snapshot.Missing.Add(new Gap(null, $"Of its {positions.Count} partitions, the {PositionsMax} with the largest lag were looked into."));
+        var coordinator = home is { } at ? PartitionAnalysis.Of(snapshot, at) : null;
         var (after, laterProblem) = await TryDescribeAsync(request, home);
         if (before is null || after is null)
-            return GroupCauses.WithoutCoordinator(inquiry, request.Name, coordinator, laterProblem ?? problem!, isBack: after is not null); // one sample failed
-        var explained = new GroupCase(inquiry, before, after, time.GetElapsedTime(began));
-        return inquiry.Conclude(explained.Answer, GroupCauses.Of(explained, coordinator), explained.Positions.Select(static each => each.Trend));
+            return GroupCauses.WithoutCoordinator(snapshot, request.Name, coordinator, laterProblem ?? problem!, isBack: after is not null); // one sample failed
+        var explained = new GroupAnalysis(snapshot, before, after, time.GetElapsedTime(began));
+        return snapshot.Conclude(explained.Answer, GroupCauses.Of(explained, coordinator), explained.Positions.Select(static each => each.Trend));
     }
 
     internal static async Task<Explanation<ProduceTime>> OfProducesAsync(ApiRequest request)
     {
         var topic = request.Text(Topic) is { } name ? request.Topic(name, ApiKey.Metadata, AclOperation.Describe) : null;
         var duration = DurationOf(request, Watch);
-        var produces = new ProduceCase(await Inquiry.MakeAsync(request, new WatchQuestion(duration, [], topic?.Id)), topic?.Name);
+        var produces = new ProduceAnalysis(await DiagnosticSnapshot.MakeAsync(request, new ObservationRequest(duration, [], topic?.Id)), topic?.Name);
 
         // A second pass is needed, because only the first reveals which partitions are unhealthy.
         var troubled = produces.Troubled();
-        List<PartitionCase> closer = [];
+        List<PartitionAnalysis> closer = [];
         if (troubled.Count > 0)
         {
-            var second = new WatchQuestion(duration < ProduceCase.CloserLook ? duration : ProduceCase.CloserLook, [.. troubled.Select(static id => new WatchedPartition(id))], topic?.Id);
-            var inquiry = await Inquiry.MakeAsync(request, second);
-            closer.AddRange(troubled.Select(id => PartitionCase.Of(inquiry, id)).OfType<PartitionCase>());
+            var second = new ObservationRequest(duration < ProduceAnalysis.CloserLook ? duration : ProduceAnalysis.CloserLook, [.. troubled.Select(static id => new ObservedPartition(id))], topic?.Id);
+            var snapshot = await DiagnosticSnapshot.MakeAsync(request, second);
+            closer.AddRange(troubled.Select(id => PartitionAnalysis.Of(snapshot, id)).OfType<PartitionAnalysis>());
         }
 
-        return produces.Inquiry.Conclude(produces.Answer, ProduceCauses.Of(produces, closer), produces.Times());
+        return produces.Snapshot.Conclude(produces.Answer, ProduceCauses.Of(produces, closer), produces.Times());
     }
 
     private static TimeSpan DurationOf(ApiRequest request, ApiParameter watch) => TimeSpan.FromMilliseconds(request.Integer(watch).GetValueOrDefault());

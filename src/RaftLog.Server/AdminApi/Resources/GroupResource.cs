@@ -8,7 +8,7 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Handles the <c>groups</c> routes.</summary>
 internal static class GroupResource
 {
-    private static readonly TimeSpan EndsPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan EndsTimeout = TimeSpan.FromSeconds(2);
     private static readonly ApiParameter Sort = Paging.SortBy("lag", "members");
     private static readonly ApiParameter State = new("state", "Only groups in this state, by Kafka's name for it, in any case.");
     private static readonly ApiParameter Topic = new("topic", "Only groups that have committed offsets for this topic.");
@@ -17,9 +17,9 @@ internal static class GroupResource
 
     internal static async Task<Page<GroupSummary>> ListAsync(ApiRequest request)
     {
-        var question = new GroupQuestion(request.Text(Paging.Search), request.Text(State), request.Text(Topic), Paging.Of(request, request.Text(Sort)!)); // Sort has a default
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Groups: question));
-        var shares = reports.Select(static report => report.Groups).OfType<GroupShare>().ToList();
+        var question = new GroupListQuery(request.Text(Paging.Search), request.Text(State), request.Text(Topic), Paging.Of(request, request.Text(Sort)!)); // Sort has a default
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Groups: question));
+        var shares = reports.Select(static report => report.Groups).OfType<PartialGroupPage>().ToList();
         if (request.Image.TryGetTopic(TopicNames.ConsumerOffsets, out var offsets) && offsets.Partitions.Length - shares.Sum(static share => share.Coordinated) is > 0 and var lacking)
             missing.Add(new Gap(null, $"Groups may be missing: no coordinator answers for {lacking} of the {offsets.Partitions.Length} partitions of {offsets.Name}."));
 
@@ -42,18 +42,18 @@ internal static class GroupResource
         }
 
         var names = group.Offsets.Keys.Union(readers.Keys).OrderBy(static name => name.Topic, StringComparer.Ordinal).ThenBy(static name => name.Partition).ToList();
-        using var patience = new CancellationTokenSource(EndsPatience, request.Services.Handlers.Time);
+        using var patience = new CancellationTokenSource(EndsTimeout, request.Services.Handlers.Time);
         var ends = await request.Services.Ends.FindAsync(names, patience.Token);
         var positions = names.ConvertAll(name =>
         {
             long? committed = group.Offsets.TryGetValue(name, out var offset) ? offset : null;
             long? end = ends.TryGetValue(name, out var known) ? known : null;
-            return new GroupPosition(name.Topic, name.Partition, committed, end, Figures.Lag(committed, end), readers.GetValueOrDefault(name));
+            return new GroupPosition(name.Topic, name.Partition, committed, end, NullableMath.Lag(committed, end), readers.GetValueOrDefault(name));
         });
         List<string> unknown = [.. positions.Where(static each => each.EndOffset is null).Select(static each => $"{each.Topic}/{each.Partition}")];
         return new GroupDetail(
             request.Name, group.Type, group.State, group.Coordinator.Value, group.Assignor.Length == 0 ? null : group.Assignor,
-            Figures.Sum(positions.Where(static each => each.CommittedOffset is not null).Select(static each => each.Lag)), members, positions,
-            unknown.Count == 0 ? [] : [new Gap(null, $"No leader has told the end of {Hosting.ReplicaCensus.Some(unknown)}.")]);
+            NullableMath.Sum(positions.Where(static each => each.CommittedOffset is not null).Select(static each => each.Lag)), members, positions,
+            unknown.Count == 0 ? [] : [new Gap(null, $"No leader has told the end of {Hosting.ReplicaHealthSnapshot.Some(unknown)}.")]);
     }
 }

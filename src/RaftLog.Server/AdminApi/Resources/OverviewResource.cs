@@ -15,9 +15,9 @@ internal static class OverviewResource
     internal static async Task<Overview> GetAsync(ApiRequest request)
     {
         var (image, cluster) = (request.Image, request.Services.Handlers.Cluster);
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Vitals: true));
-        List<BrokerVitals> vitals = [.. reports.Select(static report => report.Vitals).OfType<BrokerVitals>()];
-        var partitions = Standing.Of(request, image.TopicsByName.Values).ToLookup(static standing => standing.Condition);
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Vitals: true));
+        List<BrokerStatusReport> vitals = [.. reports.Select(static report => report.Vitals).OfType<BrokerStatusReport>()];
+        var partitions = PartitionSummary.Of(request, image.TopicsByName.Values).ToLookup(static standing => standing.Condition);
         var controller = cluster.Controller;
         var problems = Diagnosis.Of(image, controller, partitions, vitals, missing);
         var topics = image.TopicsByName.Values.Where(topic => !topic.IsInternal && request.Caller.Sees(topic.Name)).ToList();

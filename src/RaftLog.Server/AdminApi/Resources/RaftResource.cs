@@ -15,20 +15,20 @@ internal static class RaftResource
     {
         var paging = Paging.Of(request, request.Text(Sort)!); // Sort has a default
         var (search, onlyTroubled) = (request.Text(Paging.Search), request.Flag(Troubled));
-        var partitions = Standing.Of(request, request.Image.TopicsByName.Values.Where(topic => request.Caller.Sees(topic.Name)))
+        var partitions = PartitionSummary.Of(request, request.Image.TopicsByName.Values.Where(topic => request.Caller.Sees(topic.Name)))
             .FindAll(each => (!onlyTroubled || each.Condition != PartitionCondition.Healthy) && (search is null || Paging.Finds(search, each.ToString())));
         var total = partitions.Count;
         if (paging.Key != "lag") partitions = paging.Cut(partitions, each => PlaceOf(paging, each.Topic.Name, each.Partition.Index, each.View.LeaderEpoch, null));
 
-        var question = new ReportQuestion(Vitals: true, Topics: [.. partitions.Select(static each => each.Topic.Id).Distinct()]);
+        var question = new BrokerReportRequest(Vitals: true, Topics: [.. partitions.Select(static each => each.Topic.Id).Distinct()]);
         var (reports, missing) = await request.Services.Reports.GatherAsync(request, question);
-        var survey = new PartitionSurvey(request.Image, reports);
+        var survey = new PartitionDetailBuilder(request.Image, reports);
         var page = paging.PageOf(partitions.Select(survey.Describe), each => PlaceOf(paging, each.Topic, each.Partition, each.Term, each.Lag), total, missing);
         return new RaftOverview(
             MetadataOf(request, reports), [.. reports.Select(static report => report.Vitals?.Elections).OfType<ElectionCounts>()], page.Items, total, page.NextPageToken, missing);
     }
 
-    private static Paging.Place PlaceOf(Paging paging, string topic, int partition, int? term, long? lag) =>
+    private static Paging.SortPosition PlaceOf(Paging paging, string topic, int partition, int? term, long? lag) =>
         new(paging.Key switch { "lag" => lag ?? -1, "term" => term ?? -1, _ => 0 }, $"{topic} {partition:D10}");
 
     private static MetadataGroup MetadataOf(ApiRequest request, List<BrokerReport> reports)
@@ -41,10 +41,10 @@ internal static class RaftResource
             var role = voters.Contains(broker) ? MemberRole.Follower : MemberRole.Learner;
             var own = VitalsOf(broker);
             return new MetadataMember(
-                broker, broker == status.Leader.Value ? MemberRole.Leader : role, own?.MetadataTerm, own?.MetadataLastIndex, Figures.Lag(own?.MetadataLastIndex, end));
+                broker, broker == status.Leader.Value ? MemberRole.Leader : role, own?.MetadataTerm, own?.MetadataLastIndex, NullableMath.Lag(own?.MetadataLastIndex, end));
         });
         return new MetadataGroup(status.Leader.IsNone ? null : status.Leader.Value, status.Term.Value, status.CommitIndex.Value, [.. members]);
 
-        BrokerVitals? VitalsOf(int broker) => reports.Find(report => report.Broker == broker)?.Vitals;
+        BrokerStatusReport? VitalsOf(int broker) => reports.Find(report => report.Broker == broker)?.Vitals;
     }
 }

@@ -30,7 +30,7 @@ internal static class TopicResource
         // If the sort key comes from the metadata, query the brokers only for this page's topics.
         if (paging.Key is Paging.ByName or "partitions") topics = paging.Cut(topics, topic => PlaceOf(paging, topic.Name, topic.Partitions.Length, null, null));
         var (survey, missing) = await SurveyAsync(request, topics);
-        var summaries = topics.Select(topic => Summarize(topic, Standing.Of(request, [topic]).ConvertAll(survey.Describe)));
+        var summaries = topics.Select(topic => Summarize(topic, PartitionSummary.Of(request, [topic]).ConvertAll(survey.Describe)));
         var page = paging.PageOf(summaries, each => PlaceOf(paging, each.Name, each.Partitions, each.Bytes, each.Records), total, missing);
         return page with { Items = [.. page.Items.Select(summary => WithCleanupPolicy(request, summary))] };
     }
@@ -39,7 +39,7 @@ internal static class TopicResource
     {
         var topic = request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe);
         var (survey, missing) = await SurveyAsync(request, [topic]);
-        var partitions = Standing.Of(request, [topic]).ConvertAll(survey.Describe);
+        var partitions = PartitionSummary.Of(request, [topic]).ConvertAll(survey.Describe);
         return new TopicDetail(topic.Id.ToKafkaString(), WithCleanupPolicy(request, Summarize(topic, partitions)), partitions, missing);
     }
 
@@ -64,18 +64,18 @@ internal static class TopicResource
             topic.Name, result.NumPartitions < 0 ? null : result.NumPartitions, result.ReplicationFactor < 0 ? null : result.ReplicationFactor, !topic.DryRun);
     }
 
-    private static Paging.Place PlaceOf(Paging paging, string name, int partitions, long? bytes, long? records) =>
+    private static Paging.SortPosition PlaceOf(Paging paging, string name, int partitions, long? bytes, long? records) =>
         new(paging.Key switch { "partitions" => partitions, "bytes" => bytes ?? -1, "records" => records ?? -1, _ => 0 }, name);
 
-    private static async Task<(PartitionSurvey Survey, List<Gap> Missing)> SurveyAsync(ApiRequest request, List<TopicImage> topics)
+    private static async Task<(PartitionDetailBuilder Survey, List<Gap> Missing)> SurveyAsync(ApiRequest request, List<TopicImage> topics)
     {
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new ReportQuestion(Topics: topics.ConvertAll(static topic => topic.Id)));
-        return (new PartitionSurvey(request.Image, reports), missing);
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Topics: topics.ConvertAll(static topic => topic.Id)));
+        return (new PartitionDetailBuilder(request.Image, reports), missing);
     }
 
     private static TopicSummary Summarize(TopicImage topic, List<PartitionDetail> partitions) => new(
         topic.Name, topic.IsInternal, partitions.Count, topic.ReplicationFactor, CleanupPolicy: null,
-        Figures.Sum(partitions.Select(static each => each.Bytes)), Figures.Sum(partitions.Select(static each => each.EndOffset?.Value - each.StartOffset?.Value)),
+        NullableMath.Sum(partitions.Select(static each => each.Bytes)), NullableMath.Sum(partitions.Select(static each => each.EndOffset?.Value - each.StartOffset?.Value)),
         partitions.Count(static each => each.State == PartitionCondition.Leaderless), partitions.Count(static each => each.State == PartitionCondition.UnderReplicated));
 
     private static TopicSummary WithCleanupPolicy(ApiRequest request, TopicSummary summary) => request.Caller.May(AclOperation.DescribeConfigs, AclResource.Topic, summary.Name)

@@ -16,7 +16,7 @@ internal sealed record ConfigList(IReadOnlyList<ConfigValue> Items);
 internal sealed record ConfigValue(string Name, string? Value, ValueSource Source, bool IsReadOnly, bool IsSensitive, string? Documentation);
 
 /// <summary>The source of a config value.</summary>
-[JsonConverter(typeof(InWords<ValueSource>))]
+[JsonConverter(typeof(CamelCaseEnumConverter<ValueSource>))]
 internal enum ValueSource
 {
     Topic,

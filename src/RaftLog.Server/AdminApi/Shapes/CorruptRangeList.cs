@@ -19,7 +19,7 @@ internal sealed record CorruptRangeDetail(
     Int64Text FirstOffset, Int64Text EndOffset, long Records, CorruptRangeState State, IReadOnlyList<int> AwaitedBrokers, string Path, string Problem);
 
 /// <summary>The state of a corrupt range's repair.</summary>
-[JsonConverter(typeof(InWords<CorruptRangeState>))]
+[JsonConverter(typeof(CamelCaseEnumConverter<CorruptRangeState>))]
 internal enum CorruptRangeState
 {
     Repairing,

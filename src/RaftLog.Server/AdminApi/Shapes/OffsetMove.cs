@@ -15,7 +15,7 @@ namespace RaftLog.Server.AdminApi.Shapes;
 /// </param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record OffsetMove(
-    string Topic, MoveTarget To, Int64Text? Value = null, IReadOnlyList<int>? Partitions = null, bool DryRun = false, IReadOnlyList<PlannedOffset>? Plan = null);
+    string Topic, OffsetResetTarget To, Int64Text? Value = null, IReadOnlyList<int>? Partitions = null, bool DryRun = false, IReadOnlyList<PlannedOffset>? Plan = null);
 
 /// <summary>The planned offset change for one partition.</summary>
 /// <param name="Partition">The partition.</param>
@@ -24,8 +24,8 @@ internal sealed record OffsetMove(
 internal sealed record PlannedOffset(int Partition, Int64Text? Before, Int64Text After);
 
 /// <summary>The kind of target for an offset reset.</summary>
-[JsonConverter(typeof(InWords<MoveTarget>))]
-internal enum MoveTarget
+[JsonConverter(typeof(CamelCaseEnumConverter<OffsetResetTarget>))]
+internal enum OffsetResetTarget
 {
     Start,
     End,

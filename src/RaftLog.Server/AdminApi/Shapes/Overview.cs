@@ -21,7 +21,7 @@ internal sealed record Overview(
     ClusterCounts Counts, IReadOnlyList<Traffic> Traffic, IReadOnlyList<Gap> Missing);
 
 /// <summary>The overall health of a cluster.</summary>
-[JsonConverter(typeof(InWords<ClusterHealth>))]
+[JsonConverter(typeof(CamelCaseEnumConverter<ClusterHealth>))]
 internal enum ClusterHealth
 {
     Healthy,

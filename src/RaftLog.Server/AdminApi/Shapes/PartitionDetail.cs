@@ -22,7 +22,7 @@ internal sealed record PartitionDetail(
     long? Lag, bool IsMoving, IReadOnlyList<ReplicaDetail> Replicas);
 
 /// <summary>The health of a partition.</summary>
-[JsonConverter(typeof(InWords<PartitionCondition>))]
+[JsonConverter(typeof(CamelCaseEnumConverter<PartitionCondition>))]
 internal enum PartitionCondition
 {
     Healthy,
@@ -41,7 +41,7 @@ internal enum PartitionCondition
 internal sealed record ReplicaDetail(int Broker, MemberRole Role, ReplicaCondition State, int? Term, Int64Text? EndOffset, long? Lag, long? Bytes);
 
 /// <summary>The role of a Raft group member.</summary>
-[JsonConverter(typeof(InWords<MemberRole>))]
+[JsonConverter(typeof(CamelCaseEnumConverter<MemberRole>))]
 internal enum MemberRole
 {
     Leader,
@@ -51,7 +51,7 @@ internal enum MemberRole
 }
 
 /// <summary>The health of a replica.</summary>
-[JsonConverter(typeof(InWords<ReplicaCondition>))]
+[JsonConverter(typeof(CamelCaseEnumConverter<ReplicaCondition>))]
 internal enum ReplicaCondition
 {
     InSync,

@@ -13,7 +13,7 @@ internal sealed record RecordPage(
     IReadOnlyList<StoredRecord> Items, long ScannedRecords, long ScannedBytes, ScanStop StoppedBy, string? NextPageToken, IReadOnlyList<Gap> Missing);
 
 /// <summary>The reason that a record scan stopped.</summary>
-[JsonConverter(typeof(InWords<ScanStop>))]
+[JsonConverter(typeof(CamelCaseEnumConverter<ScanStop>))]
 internal enum ScanStop
 {
     End,

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace RaftLog.Server.AdminApi.Shapes;
 
 /// <summary>The severity of an event or problem.</summary>
-[JsonConverter(typeof(InWords<Severity>))]
+[JsonConverter(typeof(CamelCaseEnumConverter<Severity>))]
 internal enum Severity
 {
     Info,

@@ -5,11 +5,11 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>
-/// Converts between Kafka's ACL messages and <c>AccessRule</c>. Unknown enum values pass through and are rejected by the controller's decision.
+/// Converts between Kafka's ACL messages and <c>StandardAcl</c>. Unknown enum values pass through and are rejected by the controller's decision.
 /// </summary>
 internal static class AccessRuleMapping
 {
-    internal static AccessRule RuleOf(CreateAclsRequest.AclCreation row) => new(
+    internal static StandardAcl RuleOf(CreateAclsRequest.AclCreation row) => new(
         row.Principal,
         (AclResource)row.ResourceType,
         (AclPattern)row.ResourcePatternType,
@@ -18,7 +18,7 @@ internal static class AccessRuleMapping
         (AclOperation)row.Operation,
         (AclPermission)row.PermissionType);
 
-    internal static AccessRuleFilter FilterOf(DeleteAclsRequest.DeleteAclsFilter row) => new(
+    internal static StandardAclFilter FilterOf(DeleteAclsRequest.DeleteAclsFilter row) => new(
         (AclResource)row.ResourceTypeFilter,
         (AclPattern)row.PatternTypeFilter,
         row.ResourceNameFilter,
@@ -27,7 +27,7 @@ internal static class AccessRuleMapping
         (AclOperation)row.Operation,
         (AclPermission)row.PermissionType);
 
-    internal static AccessRuleFilter FilterOf(DescribeAclsRequest row) => new(
+    internal static StandardAclFilter FilterOf(DescribeAclsRequest row) => new(
         (AclResource)row.ResourceTypeFilter,
         (AclPattern)row.PatternTypeFilter,
         row.ResourceNameFilter,
@@ -36,7 +36,7 @@ internal static class AccessRuleMapping
         (AclOperation)row.Operation,
         (AclPermission)row.PermissionType);
 
-    internal static DeleteAclsResponse.DeleteAclsMatchingAcl DeletedRowOf(AccessRule rule) => new()
+    internal static DeleteAclsResponse.DeleteAclsMatchingAcl DeletedRowOf(StandardAcl rule) => new()
     {
         ResourceType = (sbyte)rule.Resource,
         ResourceName = rule.Name,
@@ -47,7 +47,7 @@ internal static class AccessRuleMapping
         PermissionType = (sbyte)rule.Permission,
     };
 
-    internal static DescribeAclsResponse.AclDescription DescribedRowOf(AccessRule rule) => new()
+    internal static DescribeAclsResponse.AclDescription DescribedRowOf(StandardAcl rule) => new()
     {
         Principal = rule.Principal,
         Host = rule.Host,

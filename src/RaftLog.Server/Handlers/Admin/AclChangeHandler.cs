@@ -25,7 +25,7 @@ internal abstract class AclChangeHandler<TRequest, TResponse>(HandlerServices se
     protected sealed override TResponse Refuse(RequestContext context, TRequest request, ErrorCode error)
     {
         context.Note(error);
-        return ResponseOf(request, error, KafkaTexts.Of(error));
+        return ResponseOf(request, error, KafkaErrorMessages.Of(error));
     }
 
     /// <summary>Applies the ACL changes.</summary>

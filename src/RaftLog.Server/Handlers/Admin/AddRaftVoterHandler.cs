@@ -26,13 +26,13 @@ internal sealed class AddRaftVoterHandler(HandlerServices services) : AdminHandl
         var voted = _voters.Votes(node, request.VoterDirectoryId);
         var result = await DecideAsync(machine => _voters.Add(machine, node, request.VoterDirectoryId), request.TimeoutMs);
         if (!MetadataVoters.IsDecided(result, voted)) return Answer(context, result.Error, result.Message);
-        if (context.Version == 0 || request.AckWhenCommitted) await _voters.WaitUntilAsync(node, votes: true, Patience.Of(request));
+        if (context.Version == 0 || request.AckWhenCommitted) await _voters.WaitUntilAsync(node, votes: true, ControllerTimeouts.Of(request));
         return Answer(context, ErrorCode.None, null);
     }
 
     /// <inheritdoc/>
     protected override AddRaftVoterResponse Refuse(RequestContext context, AddRaftVoterRequest request, ErrorCode error) =>
-        Answer(context, error, KafkaTexts.Of(error));
+        Answer(context, error, KafkaErrorMessages.Of(error));
 
     private static AddRaftVoterResponse Answer(RequestContext context, ErrorCode error, string? message)
     {

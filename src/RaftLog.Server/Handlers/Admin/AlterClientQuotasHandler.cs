@@ -28,7 +28,7 @@ internal sealed class AlterClientQuotasHandler(HandlerServices services)
             else alterations.Add(new(entity, [.. entry.Ops.Select(static op => new QuotaChange(op.Key, op.Remove ? null : op.Value))]));
         }
 
-        var results = await DecideAsync(machine => machine.DecideAlterQuotas([.. alterations], request.ValidateOnly), Patience.DefaultMs);
+        var results = await DecideAsync(machine => machine.DecideAlterQuotas([.. alterations], request.ValidateOnly), ControllerTimeouts.DefaultMs);
         response.Entries.AddRange(results.Select(static result => RowOf(QuotaEntities.PartsOf(result.Entity), result.Error, result.Message)));
         foreach (var row in response.Entries) context.Note(row.ErrorCode);
         return response;
@@ -38,7 +38,7 @@ internal sealed class AlterClientQuotasHandler(HandlerServices services)
     protected override AlterClientQuotasResponse Refuse(RequestContext context, AlterClientQuotasRequest request, ErrorCode error)
     {
         context.Note(error);
-        return new AlterClientQuotasResponse { Entries = [.. request.Entries.Select(entry => RowOf(PartsOf(entry), error, KafkaTexts.Of(error)))] };
+        return new AlterClientQuotasResponse { Entries = [.. request.Entries.Select(entry => RowOf(PartsOf(entry), error, KafkaErrorMessages.Of(error)))] };
     }
 
     private static IEnumerable<(string Type, string? Name)> PartsOf(AlterClientQuotasRequest.EntryData entry) =>

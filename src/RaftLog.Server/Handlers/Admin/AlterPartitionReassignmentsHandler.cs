@@ -59,7 +59,7 @@ internal sealed class AlterPartitionReassignmentsHandler(HandlerServices service
         {
             AllowReplicationFactorChange = request.AllowReplicationFactorChange,
             ErrorCode = error,
-            ErrorMessage = KafkaTexts.Of(error),
+            ErrorMessage = KafkaErrorMessages.Of(error),
         };
     }
 }

@@ -25,7 +25,7 @@ internal sealed class AlterUserScramCredentialsHandler(HandlerServices services)
             .. request.Deletions.Select(static row => new ScramAlteration(row.Name, (ScramMechanism)row.Mechanism, null)),
             .. request.Upsertions.Select(static row => new ScramAlteration(row.Name, (ScramMechanism)row.Mechanism, CredentialOf(row))),
         ];
-        var results = await DecideAsync(machine => machine.DecideAlterScramCredentials(alterations), Patience.DefaultMs);
+        var results = await DecideAsync(machine => machine.DecideAlterScramCredentials(alterations), ControllerTimeouts.DefaultMs);
         var rows = results.Select(result =>
         {
             context.Note(result.Error);
@@ -39,7 +39,7 @@ internal sealed class AlterUserScramCredentialsHandler(HandlerServices services)
     {
         context.Note(error);
         var users = request.Deletions.Select(static row => row.Name).Concat(request.Upsertions.Select(static row => row.Name));
-        return new AlterUserScramCredentialsResponse { Results = [.. users.Distinct().Select(user => RowOf(user, error, KafkaTexts.Of(error)))] };
+        return new AlterUserScramCredentialsResponse { Results = [.. users.Distinct().Select(user => RowOf(user, error, KafkaErrorMessages.Of(error)))] };
     }
 
     /// <summary>

@@ -28,7 +28,7 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(Handle
 
         ImmutableArray<TChange> allowed =
             [.. changes.Where(change => !refusals.ContainsKey(change.Resource)).Select(static change => change.Change)];
-        var results = allowed.IsEmpty ? [] : await DecideAsync(machine => Decide(machine, request, allowed), Patience.DefaultMs, Tell);
+        var results = allowed.IsEmpty ? [] : await DecideAsync(machine => Decide(machine, request, allowed), ControllerTimeouts.DefaultMs, Tell);
         var byResource = results.ToDictionary(static result => result.Resource);
 
         List<AlterConfigsResult> answers = [];
@@ -64,5 +64,5 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(Handle
         }
     }
 
-    private static AlterConfigsResult Refused(ConfigResource resource, ErrorCode error) => new(resource, error, KafkaTexts.Of(error));
+    private static AlterConfigsResult Refused(ConfigResource resource, ErrorCode error) => new(resource, error, KafkaErrorMessages.Of(error));
 }

@@ -16,9 +16,9 @@ internal sealed class CreateAclsHandler(HandlerServices services) : AclChangeHan
     /// <inheritdoc/>
     protected override async Task<CreateAclsResponse> ChangeAsync(RequestContext context, CreateAclsRequest request)
     {
-        ImmutableArray<AccessRule> rules = [.. request.Creations.Select(AccessRuleMapping.RuleOf)];
+        ImmutableArray<StandardAcl> rules = [.. request.Creations.Select(AccessRuleMapping.RuleOf)];
         var response = new CreateAclsResponse();
-        foreach (var result in await DecideAsync(machine => machine.DecideCreateRules(rules), Patience.DefaultMs))
+        foreach (var result in await DecideAsync(machine => machine.DecideCreateRules(rules), ControllerTimeouts.DefaultMs))
         {
             context.Note(result.Error);
             response.Results.Add(new CreateAclsResponse.AclCreationResult { ErrorCode = result.Error, ErrorMessage = result.Message });

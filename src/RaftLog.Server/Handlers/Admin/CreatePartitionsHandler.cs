@@ -21,7 +21,7 @@ internal sealed class CreatePartitionsHandler(HandlerServices services)
         var isRefused = request.Topics.Where(topic => !AllowsTopic(context, AclOperation.Alter, topic.Name))
             .Select(static topic => topic.Name).ToHashSet(StringComparer.Ordinal);
         var quota = new MutationQuota(Services.Quotas, context, StrictQuotaFromVersion);
-        ImmutableArray<PartitionGrowth> topics = [.. request.Topics.Where(topic => !isRefused.Contains(topic.Name)).Select(GrowthOf)];
+        ImmutableArray<NewPartitionsSpec> topics = [.. request.Topics.Where(topic => !isRefused.Contains(topic.Name)).Select(GrowthOf)];
         var results = topics.IsEmpty
             ? []
             : await GrowAsync(
@@ -36,7 +36,7 @@ internal sealed class CreatePartitionsHandler(HandlerServices services)
         {
             var row = byName.TryGetValue(name, out var result)
                 ? Row(name, result.Error, result.Message)
-                : Row(name, ErrorCode.TopicAuthorizationFailed, KafkaTexts.Of(ErrorCode.TopicAuthorizationFailed));
+                : Row(name, ErrorCode.TopicAuthorizationFailed, KafkaErrorMessages.Of(ErrorCode.TopicAuthorizationFailed));
             context.Note(row.ErrorCode);
             response.Results.Add(row);
         }
@@ -49,19 +49,19 @@ internal sealed class CreatePartitionsHandler(HandlerServices services)
     {
         var response = new CreatePartitionsResponse();
         foreach (var name in request.Topics.Select(static topic => topic.Name).Distinct(StringComparer.Ordinal))
-            response.Results.Add(Row(name, error, KafkaTexts.Of(error)));
+            response.Results.Add(Row(name, error, KafkaErrorMessages.Of(error)));
         return response;
     }
 
     private void Tell(RequestContext context, MetadataImage before, MetadataImage after, ImmutableArray<CreatePartitionsResult> grown)
     {
-        foreach (var topic in grown.Where(static topic => topic.Error == ErrorCode.None)) News.Grown(before, after, topic.Topic, TopicNews.NameOf(context));
+        foreach (var topic in grown.Where(static topic => topic.Error == ErrorCode.None)) News.Grown(before, after, topic.Topic, TopicChangeLogger.NameOf(context));
     }
 
     private static CreatePartitionsResponse.CreatePartitionsTopicResult Row(string name, ErrorCode error, string? message) =>
         new() { Name = name, ErrorCode = error, ErrorMessage = message };
 
-    private static PartitionGrowth GrowthOf(CreatePartitionsRequest.CreatePartitionsTopic topic) => new()
+    private static NewPartitionsSpec GrowthOf(CreatePartitionsRequest.CreatePartitionsTopic topic) => new()
     {
         Topic = topic.Name,
         Count = topic.Count,

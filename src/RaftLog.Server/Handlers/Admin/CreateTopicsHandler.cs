@@ -22,7 +22,7 @@ internal sealed class CreateTopicsHandler(HandlerServices services) : AdminHandl
     /// <inheritdoc/>
     protected override async Task<CreateTopicsResponse> AnswerAsync(RequestContext context, CreateTopicsRequest request)
     {
-        var mayCreateAny = AllowsCluster(context, AclOperation.Create, OnRefusal.AskForOther);
+        var mayCreateAny = AllowsCluster(context, AclOperation.Create, OnDenial.AskForOther);
         var isRefused = request.Topics.Where(topic => !mayCreateAny && !AllowsTopic(context, AclOperation.Create, topic.Name))
             .Select(static topic => topic.Name).ToHashSet(StringComparer.Ordinal);
         var quota = new MutationQuota(Services.Quotas, context, StrictQuotaFromVersion);
@@ -40,8 +40,8 @@ internal sealed class CreateTopicsHandler(HandlerServices services) : AdminHandl
         foreach (var name in request.Topics.Select(static topic => topic.Name).Distinct(StringComparer.Ordinal))
         {
             var row = byName.TryGetValue(name, out var result)
-                ? RowOf(result, AllowsTopic(context, AclOperation.DescribeConfigs, name, OnRefusal.LeaveOut))
-                : Failed(name, ErrorCode.TopicAuthorizationFailed, KafkaTexts.CreationNotAuthorized);
+                ? RowOf(result, AllowsTopic(context, AclOperation.DescribeConfigs, name, OnDenial.LeaveOut))
+                : Failed(name, ErrorCode.TopicAuthorizationFailed, KafkaErrorMessages.CreationNotAuthorized);
             context.Note(row.ErrorCode);
             response.Topics.Add(row);
         }
@@ -54,13 +54,13 @@ internal sealed class CreateTopicsHandler(HandlerServices services) : AdminHandl
     {
         var response = new CreateTopicsResponse();
         foreach (var name in request.Topics.Select(static topic => topic.Name).Distinct(StringComparer.Ordinal))
-            response.Topics.Add(Failed(name, error, KafkaTexts.Of(error)));
+            response.Topics.Add(Failed(name, error, KafkaErrorMessages.Of(error)));
         return response;
     }
 
     private void Tell(RequestContext context, MetadataImage image, ImmutableArray<CreateTopicResult> created)
     {
-        foreach (var topic in created.Where(static topic => topic.Error == ErrorCode.None)) News.Created(image, topic.Name, TopicNews.NameOf(context));
+        foreach (var topic in created.Where(static topic => topic.Error == ErrorCode.None)) News.Created(image, topic.Name, TopicChangeLogger.NameOf(context));
     }
 
     private static CreateTopicsResponse.CreatableTopicResult Failed(string name, ErrorCode error, string? message) =>

@@ -14,9 +14,9 @@ internal sealed class DeleteAclsHandler(HandlerServices services) : AclChangeHan
     /// <inheritdoc/>
     protected override async Task<DeleteAclsResponse> ChangeAsync(RequestContext context, DeleteAclsRequest request)
     {
-        ImmutableArray<AccessRuleFilter> filters = [.. request.Filters.Select(AccessRuleMapping.FilterOf)];
+        ImmutableArray<StandardAclFilter> filters = [.. request.Filters.Select(AccessRuleMapping.FilterOf)];
         var response = new DeleteAclsResponse();
-        foreach (var result in await DecideAsync(machine => machine.DecideDeleteRules(filters), Patience.DefaultMs))
+        foreach (var result in await DecideAsync(machine => machine.DecideDeleteRules(filters), ControllerTimeouts.DefaultMs))
         {
             context.Note(result.Error);
             response.FilterResults.Add(new DeleteAclsResponse.DeleteAclsFilterResult

@@ -22,7 +22,7 @@ internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHand
     protected override async Task<DeleteRecordsResponse> AnswerAsync(RequestContext context, DeleteRecordsRequest request)
     {
         // Start all trims before awaiting any.
-        var timeout = Patience.Of(request.TimeoutMs);
+        var timeout = ControllerTimeouts.Of(request.TimeoutMs);
         var answers = request.Topics
             .Select(topic => topic.Partitions.Select(partition => TrimAsync(context, topic.Name, partition, timeout)).ToList())
             .ToList();

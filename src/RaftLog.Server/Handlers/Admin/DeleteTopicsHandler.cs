@@ -25,7 +25,7 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
         var asked = Asked(request, context.Version);
         var refusals = new Dictionary<TopicToDelete, DeletableTopicResult>();
         var quota = new MutationQuota(Services.Quotas, context, StrictQuotaFromVersion);
-        var mayDeleteAny = AllowsCluster(context, AclOperation.Delete, OnRefusal.AskForOther);
+        var mayDeleteAny = AllowsCluster(context, AclOperation.Delete, OnDenial.AskForOther);
         foreach (var topic in asked.Distinct())
         {
             if (!mayDeleteAny && RefusalOf(context, image, topic) is { } refusal) refusals[topic] = refusal;
@@ -40,9 +40,9 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
         return response;
 
         // Authorize again at decision time: a topic that did not exist during the first check may have been created since.
-        (ErrorCode Error, string? Message)? Veto(string name, int partitions) => mayDeleteAny || AllowsTopic(context, AclOperation.Delete, name, OnRefusal.LeaveOut)
+        (ErrorCode Error, string? Message)? Veto(string name, int partitions) => mayDeleteAny || AllowsTopic(context, AclOperation.Delete, name, OnDenial.LeaveOut)
             ? quota.Veto(name, partitions)
-            : (ErrorCode.UnknownTopicOrPartition, KafkaTexts.Of(ErrorCode.UnknownTopicOrPartition));
+            : (ErrorCode.UnknownTopicOrPartition, KafkaErrorMessages.Of(ErrorCode.UnknownTopicOrPartition));
     }
 
     /// <inheritdoc/>
@@ -51,13 +51,13 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
         context.Note(error);
         var response = new DeleteTopicsResponse();
         foreach (var topic in Asked(request, context.Version).Distinct())
-            response.Responses.Add(Row(topic.Name, topic.Id, error, KafkaTexts.Of(error)));
+            response.Responses.Add(Row(topic.Name, topic.Id, error, KafkaErrorMessages.Of(error)));
         return response;
     }
 
     private void Tell(RequestContext context, MetadataImage before, ImmutableArray<DeleteTopicResult> deleted)
     {
-        foreach (var topic in deleted.Where(static topic => topic.Error == ErrorCode.None)) News.Deleted(before, topic.Id, TopicNews.NameOf(context));
+        foreach (var topic in deleted.Where(static topic => topic.Error == ErrorCode.None)) News.Deleted(before, topic.Id, TopicChangeLogger.NameOf(context));
     }
 
     private static List<TopicToDelete> Asked(DeleteTopicsRequest request, short version) => version >= IdsFromVersion
@@ -72,11 +72,11 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
     {
         var isThere = asked.Name is null ? image.TryGetTopic(asked.Id, out var topic) : image.TryGetTopic(asked.Name, out topic);
         if ((asked.Name ?? topic?.Name) is not { } name) return null;
-        var maySee = AllowsTopic(context, AclOperation.Describe, name, OnRefusal.LeaveOut);
+        var maySee = AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut);
         if (!isThere && maySee) return null; // the client may learn that the topic does not exist
         if (AllowsTopic(context, AclOperation.Delete, name) && (maySee || asked.Name is null)) return null;
         var shown = asked.Name is not null || maySee ? name : null;
-        return Row(shown, asked.Id, ErrorCode.TopicAuthorizationFailed, KafkaTexts.Of(ErrorCode.TopicAuthorizationFailed));
+        return Row(shown, asked.Id, ErrorCode.TopicAuthorizationFailed, KafkaErrorMessages.Of(ErrorCode.TopicAuthorizationFailed));
     }
 
     private static DeleteTopicsResponse Build(

@@ -37,7 +37,7 @@ internal sealed class DescribeAclsHandler(HandlerServices services) : SyncReques
 
     /// <inheritdoc/>
     protected override DescribeAclsResponse Refuse(RequestContext context, DescribeAclsRequest request, ErrorCode error) =>
-        Failed(context, error, KafkaTexts.Of(error));
+        Failed(context, error, KafkaErrorMessages.Of(error));
 
     private static DescribeAclsResponse Failed(RequestContext context, ErrorCode error, string? message)
     {

@@ -24,7 +24,7 @@ internal sealed class DescribeClientQuotasHandler(HandlerServices services) : Sy
 
     /// <inheritdoc/>
     protected override DescribeClientQuotasResponse Refuse(RequestContext context, DescribeClientQuotasRequest request, ErrorCode error) =>
-        Refuse(context, error, KafkaTexts.Of(error));
+        Refuse(context, error, KafkaErrorMessages.Of(error));
 
     private static DescribeClientQuotasResponse Refuse(RequestContext context, ErrorCode error, string? text)
     {

@@ -47,7 +47,7 @@ internal sealed class DescribeClusterHandler(HandlerServices services)
 
     /// <inheritdoc/>
     protected override DescribeClusterResponse Refuse(RequestContext context, DescribeClusterRequest request, ErrorCode error) =>
-        Failed(context, error, KafkaTexts.Of(error));
+        Failed(context, error, KafkaErrorMessages.Of(error));
 
     private static DescribeClusterResponse Failed(RequestContext context, ErrorCode error, string? message)
     {

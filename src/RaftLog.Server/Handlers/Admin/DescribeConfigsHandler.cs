@@ -49,7 +49,7 @@ internal sealed class DescribeConfigsHandler(HandlerServices services)
         DescribeConfigsRequest.DescribeConfigsResource asked, ErrorCode error) => new()
         {
             ErrorCode = error,
-            ErrorMessage = KafkaTexts.Of(error),
+            ErrorMessage = KafkaErrorMessages.Of(error),
             ResourceType = asked.ResourceType,
             ResourceName = asked.ResourceName,
         };

@@ -40,13 +40,13 @@ internal sealed class DescribeQuorumHandler(HandlerServices services)
     protected override DescribeQuorumResponse Refuse(RequestContext context, DescribeQuorumRequest request, ErrorCode error)
     {
         context.Note(error);
-        return new DescribeQuorumResponse { ErrorCode = error, ErrorMessage = KafkaTexts.Of(error) };
+        return new DescribeQuorumResponse { ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
     }
 
     private static DescribeQuorumResponse.PartitionData Failed(RequestContext context, int partition, ErrorCode error)
     {
         context.Note(error);
-        return new() { PartitionIndex = partition, ErrorCode = error, ErrorMessage = KafkaTexts.Of(error) };
+        return new() { PartitionIndex = partition, ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
     }
 
     private DescribeQuorumResponse.PartitionData Describe(

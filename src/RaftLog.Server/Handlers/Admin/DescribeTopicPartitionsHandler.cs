@@ -13,7 +13,7 @@ namespace RaftLog.Server.Handlers.Admin;
 /// leader from the voters. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
-    : InTurnRequestHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(services.Logger)
+    : DeferredResponseHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(services.Logger)
 {
     /// <summary>Kafka's <c>max.request.partition.size.limit</c>.</summary>
     private const int PartitionsPerResponseMax = 2000;
@@ -29,7 +29,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
         if (!IsValid(request, names)) return Refuse(context, request, ErrorCode.InvalidRequest);
         var response = new DescribeTopicPartitionsResponse();
         var room = Math.Clamp(request.ResponsePartitionLimit, 1, PartitionsPerResponseMax);
-        foreach (var name in names.Where(name => MayDescribe(context, name, OnRefusal.LeaveOut)))
+        foreach (var name in names.Where(name => MayDescribe(context, name, OnDenial.LeaveOut)))
         {
             if (room == 0)
             {
@@ -44,7 +44,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
 
         // When listing all topics, silently omit those that the client may not describe (KP-85).
         if (request.Topics.Count == 0) return response;
-        foreach (var name in names.Where(name => !MayDescribe(context, name, OnRefusal.Fail)))
+        foreach (var name in names.Where(name => !MayDescribe(context, name, OnDenial.Fail)))
             response.Topics.Add(Failed(context, name, ErrorCode.TopicAuthorizationFailed));
         return response;
     }
@@ -79,7 +79,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
         return new() { Name = name, ErrorCode = error };
     }
 
-    private bool MayDescribe(RequestContext context, string topic, OnRefusal onRefusal) =>
+    private bool MayDescribe(RequestContext context, string topic, OnDenial onRefusal) =>
         services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic, onRefusal);
 
     /// <summary>Adds a topic's partitions starting at <paramref name="first"/>, and sets the next cursor if they do not all fit.</summary>

@@ -30,7 +30,7 @@ internal sealed class DescribeUserScramCredentialsHandler(HandlerServices servic
     protected override DescribeUserScramCredentialsResponse Refuse(RequestContext context, DescribeUserScramCredentialsRequest request, ErrorCode error)
     {
         context.Note(error);
-        return new DescribeUserScramCredentialsResponse { ErrorCode = error, ErrorMessage = KafkaTexts.Of(error) };
+        return new DescribeUserScramCredentialsResponse { ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
     }
 
     private static Row Describe(string name, bool isRepeated, UserImage? user)

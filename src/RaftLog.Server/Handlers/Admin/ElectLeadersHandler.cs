@@ -26,9 +26,9 @@ internal sealed class ElectLeadersHandler(HandlerServices services) : AdminHandl
             ? [.. topics.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Topic, partition)))]
             : null;
         var results = type == ElectionType.Unclean
-            ? await Services.UncleanElections.ElectAsync(asked, Patience.Of(request.TimeoutMs))
+            ? await Services.UncleanElections.ElectAsync(asked, ControllerTimeouts.Of(request.TimeoutMs))
             : await DecideAsync(machine => machine.DecideElectLeaders(asked, group => LeaderOf(machine.Image, group)), request.TimeoutMs);
-        var outcomes = await TransferAsync(results, Patience.Of(request.TimeoutMs));
+        var outcomes = await TransferAsync(results, ControllerTimeouts.Of(request.TimeoutMs));
 
         var response = new ElectLeadersResponse();
         foreach (var result in results)
@@ -65,7 +65,7 @@ internal sealed class ElectLeadersHandler(HandlerServices services) : AdminHandl
         return rows;
     }
 
-    private static ElectLeadersResponse.PartitionResult RowOf(int partition, ErrorCode error) => Row(partition, error, KafkaTexts.Of(error));
+    private static ElectLeadersResponse.PartitionResult RowOf(int partition, ErrorCode error) => Row(partition, error, KafkaErrorMessages.Of(error));
 
     private static ElectLeadersResponse.PartitionResult Row(int partition, ErrorCode error, string? message) =>
         new() { PartitionId = partition, ErrorCode = error, ErrorMessage = message };

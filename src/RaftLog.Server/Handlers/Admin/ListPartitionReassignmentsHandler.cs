@@ -35,7 +35,7 @@ internal sealed class ListPartitionReassignmentsHandler(HandlerServices services
         RequestContext context, ListPartitionReassignmentsRequest request, ErrorCode error)
     {
         context.Note(error);
-        return new ListPartitionReassignmentsResponse { ErrorCode = error, ErrorMessage = KafkaTexts.Of(error) };
+        return new ListPartitionReassignmentsResponse { ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
     }
 
     private static IEnumerable<(TopicImage Topic, IEnumerable<PartitionImage> Partitions)> Asked(

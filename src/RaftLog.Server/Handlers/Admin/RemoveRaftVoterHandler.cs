@@ -25,15 +25,15 @@ internal sealed class RemoveRaftVoterHandler(HandlerServices services) : AdminHa
             return Answer(context, ErrorCode.InvalidRequest, "Remove voter request didn't include a valid voter");
         var voted = _voters.Votes(node, request.VoterDirectoryId);
         var members = await Services.Quorum.DescribeMembersAsync();
-        var result = await DecideAsync(machine => _voters.Remove(machine, node, request.VoterDirectoryId, members), Patience.DefaultMs);
+        var result = await DecideAsync(machine => _voters.Remove(machine, node, request.VoterDirectoryId, members), ControllerTimeouts.DefaultMs);
         if (!MetadataVoters.IsDecided(result, voted)) return Answer(context, result.Error, result.Message);
-        await _voters.WaitUntilAsync(node, votes: false, Patience.Of(request));
+        await _voters.WaitUntilAsync(node, votes: false, ControllerTimeouts.Of(request));
         return Answer(context, ErrorCode.None, null);
     }
 
     /// <inheritdoc/>
     protected override RemoveRaftVoterResponse Refuse(RequestContext context, RemoveRaftVoterRequest request, ErrorCode error) =>
-        Answer(context, error, KafkaTexts.Of(error));
+        Answer(context, error, KafkaErrorMessages.Of(error));
 
     private static RemoveRaftVoterResponse Answer(RequestContext context, ErrorCode error, string? message)
     {

@@ -19,7 +19,7 @@ internal sealed class UnregisterBrokerHandler(HandlerServices services)
     {
         if (!AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
         if (request.BrokerId < 0) return Refuse(context, request, ErrorCode.BrokerIdNotRegistered);
-        var result = await DecideAsync(machine => machine.DecideUnregisterBroker(new NodeId(request.BrokerId)), Patience.DefaultMs);
+        var result = await DecideAsync(machine => machine.DecideUnregisterBroker(new NodeId(request.BrokerId)), ControllerTimeouts.DefaultMs);
         context.Note(result.Error);
         return new UnregisterBrokerResponse { ErrorCode = result.Error, ErrorMessage = result.Message };
     }
@@ -28,6 +28,6 @@ internal sealed class UnregisterBrokerHandler(HandlerServices services)
     protected override UnregisterBrokerResponse Refuse(RequestContext context, UnregisterBrokerRequest request, ErrorCode error)
     {
         context.Note(error);
-        return new UnregisterBrokerResponse { ErrorCode = error, ErrorMessage = KafkaTexts.Of(error) };
+        return new UnregisterBrokerResponse { ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
     }
 }

@@ -42,7 +42,7 @@ internal sealed class UpdateFeaturesHandler(HandlerServices services) : AdminHan
 
     /// <inheritdoc/>
     protected override UpdateFeaturesResponse Refuse(RequestContext context, UpdateFeaturesRequest request, ErrorCode error) =>
-        Failed(context, error, KafkaTexts.Of(error));
+        Failed(context, error, KafkaErrorMessages.Of(error));
 
     private static UpdateFeaturesResponse FailedBy(RequestContext context, ErrorCode error, string? reason) =>
         Failed(context, error, $"The update failed for all features since the following feature had an error: {reason}");

@@ -61,7 +61,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
     {
         try
         {
-            var allowed = lookup.Candidates.Where(name => AllowsTopic(context, AclOperation.Describe, name, OnRefusal.LeaveOut));
+            var allowed = lookup.Candidates.Where(name => AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut));
             var result = await Services.Patterns.MatchAsync(lookup.Pattern, allowed);
             if (result is { Problem: { } problem } && request.SubscribedTopicRegex is null)
                 Server.ConsumerGroups.Log.StoredPatternRejected(Services.Logger, LoggedId.Of(request.GroupId), problem);
@@ -92,8 +92,8 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
             handler.Services.Groups.Post(request.GroupId, this);
         }
 
-        internal override GroupDecision Decide(GroupMachine machine, in Moment now) =>
-            machine.DecideConsumerHeartbeat(ClientsOf.Caller(this, context), request, lookup, now);
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
+            machine.DecideConsumerHeartbeat(GroupCallers.Caller(this, context), request, lookup, now);
 
         internal override void Answer(object response)
         {

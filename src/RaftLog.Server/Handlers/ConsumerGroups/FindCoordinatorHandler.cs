@@ -21,7 +21,7 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
     private const string NoTransactions = "This cluster does not offer transactions until all of its brokers are upgraded.";
 
     /// <summary>The maximum wait for the topic's creation. After that the client gets a retriable error and retries in about 100 ms.</summary>
-    private static readonly TimeSpan CreationPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc/>
     protected override async Task<FindCoordinatorResponse> AnswerAsync(RequestContext context, FindCoordinatorRequest request)
@@ -86,7 +86,7 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
         if (keys.Count == 0) return ([], ErrorCode.None);
         try
         {
-            return await coordinator.LocateAsync(keys).WaitAsync(CreationPatience, Services.Time);
+            return await coordinator.LocateAsync(keys).WaitAsync(CreationTimeout, Services.Time);
         }
         catch (TimeoutException)
         {

@@ -83,7 +83,7 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
 
         internal CoordinatorShard? Shard => shard;
 
-        internal override GroupDecision Decide(GroupMachine machine, in Moment now) => decide(machine, ClientsOf.Caller(this, all.Context));
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, GroupCallers.Caller(this, all.Context));
 
         internal override void Answer(object response) => all.Set(place, finish is null ? (TRow)response : finish((TRow)response));
 

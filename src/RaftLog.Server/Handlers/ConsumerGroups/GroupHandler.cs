@@ -18,7 +18,7 @@ internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices servic
     where TResponse : class, IKafkaMessage<TResponse>
 {
     /// <summary>Decides a request about one group.</summary>
-    protected delegate GroupDecision Decide(GroupMachine machine, in GroupCaller caller, TRequest request, in Moment now);
+    protected delegate GroupDecision Decide(GroupMachine machine, in GroupCaller caller, TRequest request, in DecisionTime now);
 
     /// <summary>The shared handler dependencies.</summary>
     protected HandlerServices Services => services;
@@ -31,7 +31,7 @@ internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices servic
         services.Authorizer.Allows(context, operation, AclResource.Group, groupId);
 
     /// <summary>Authorizes an operation on a topic.</summary>
-    protected bool AllowsTopic(RequestContext context, AclOperation operation, string topic, OnRefusal onRefusal = OnRefusal.Fail) =>
+    protected bool AllowsTopic(RequestContext context, AclOperation operation, string topic, OnDenial onRefusal = OnDenial.Fail) =>
         services.Authorizer.Allows(context, operation, AclResource.Topic, topic, onRefusal);
 
     /// <summary>Rejects the whole request.</summary>
@@ -87,7 +87,7 @@ internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices servic
     {
         internal override bool AppendsNothing => appendsNothing;
 
-        internal override GroupDecision Decide(GroupMachine machine, in Moment now) => decide(machine, ClientsOf.Caller(this, context), asked, now);
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, GroupCallers.Caller(this, context), asked, now);
 
         internal override void Answer(object response) =>
             handler.Answer(context, finish is null ? (TResponse)response : finish((TResponse)response));

@@ -23,7 +23,7 @@ internal sealed class HeartbeatHandler(HandlerServices services) : GroupHandler<
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, HeartbeatRequest asked, in Moment now) => machine.DecideHeartbeat(caller, asked, now),
+            static (GroupMachine machine, in GroupCaller caller, HeartbeatRequest asked, in DecisionTime now) => machine.DecideHeartbeat(caller, asked, now),
             appendsNothing: true);
     }
 

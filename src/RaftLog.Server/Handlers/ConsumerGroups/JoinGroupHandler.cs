@@ -31,7 +31,7 @@ internal sealed class JoinGroupHandler(HandlerServices services) : GroupHandler<
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, JoinGroupRequest asked, in Moment now) => machine.DecideJoin(caller, asked, now));
+            static (GroupMachine machine, in GroupCaller caller, JoinGroupRequest asked, in DecisionTime now) => machine.DecideJoin(caller, asked, now));
     }
 
     /// <inheritdoc/>

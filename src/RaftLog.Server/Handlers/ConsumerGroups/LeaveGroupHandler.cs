@@ -23,7 +23,7 @@ internal sealed class LeaveGroupHandler(HandlerServices services) : GroupHandler
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, LeaveGroupRequest asked, in Moment now) => machine.DecideLeave(caller, asked, now));
+            static (GroupMachine machine, in GroupCaller caller, LeaveGroupRequest asked, in DecisionTime now) => machine.DecideLeave(caller, asked, now));
     }
 
     /// <inheritdoc/>

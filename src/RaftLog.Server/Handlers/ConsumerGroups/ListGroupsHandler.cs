@@ -40,11 +40,11 @@ internal sealed class ListGroupsHandler(HandlerServices services) : RequestHandl
 
         var states = request.StatesFilter.ToHashSet(StringComparer.OrdinalIgnoreCase);
         var types = request.TypesFilter.ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var seesAll = services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.AskForOther);
+        var seesAll = services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther);
         foreach (var group in rows.OfType<List<ListGroupsResponse.ListedGroup>>().SelectMany(static group => group))
         {
             if (!Passes(states, group.GroupState) || !Passes(types, group.GroupType)) continue;
-            if (seesAll || services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, group.GroupId, OnRefusal.LeaveOut))
+            if (seesAll || services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, group.GroupId, OnDenial.LeaveOut))
                 response.Groups.Add(group);
         }
 

@@ -24,19 +24,19 @@ internal sealed class OffsetCommitHandler(HandlerServices services) : GroupHandl
             return;
         }
 
-        var commit = new ScreenedCommit(Services, context, request, hasTopicIds: context.Version >= TopicIdsFromVersion);
+        var commit = new FilteredOffsetCommit(Services, context, request, hasTopicIds: context.Version >= TopicIdsFromVersion);
         Ask(
             context,
             request.GroupId,
             commit.Accepted,
-            static (GroupMachine machine, in GroupCaller caller, OffsetCommitRequest asked, in Moment now) => machine.DecideOffsetCommit(caller, asked, now),
+            static (GroupMachine machine, in GroupCaller caller, OffsetCommitRequest asked, in DecisionTime now) => machine.DecideOffsetCommit(caller, asked, now),
             commit.Merge,
             isNeeded: commit.Accepted.Topics.Count > 0);
     }
 
     /// <inheritdoc/>
     protected override OffsetCommitResponse Refuse(RequestContext context, OffsetCommitRequest request, ErrorCode error) =>
-        ScreenedCommit.Refusal(request, error);
+        FilteredOffsetCommit.Refusal(request, error);
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(OffsetCommitResponse response) => response.Topics

@@ -23,7 +23,7 @@ internal sealed class OffsetDeleteHandler(HandlerServices services) : GroupHandl
             context,
             request.GroupId,
             Accepted(context, request, out var outcomes),
-            static (GroupMachine machine, in GroupCaller caller, OffsetDeleteRequest asked, in Moment _) => machine.DecideOffsetDelete(caller, asked),
+            static (GroupMachine machine, in GroupCaller caller, OffsetDeleteRequest asked, in DecisionTime _) => machine.DecideOffsetDelete(caller, asked),
             answer => Merge(request, outcomes, answer),
             isNeeded: true);
     }

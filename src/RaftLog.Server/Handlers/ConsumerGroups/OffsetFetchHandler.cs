@@ -171,7 +171,7 @@ internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHand
         if (decided.ErrorCode != ErrorCode.None) return decided;
         if (asked.Topics is null)
         {
-            decided.Topics.RemoveAll(topic => !MayDescribe(context, topic.Name, OnRefusal.LeaveOut));
+            decided.Topics.RemoveAll(topic => !MayDescribe(context, topic.Name, OnDenial.LeaveOut));
             if (context.Version < TopicIdsFromVersion) return decided;
 
             // Omit deleted topics: they have no id, and this version cannot return names.
@@ -193,6 +193,6 @@ internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHand
         return decided;
     }
 
-    private bool MayDescribe(RequestContext context, string topic, OnRefusal onRefusal = OnRefusal.Fail) =>
+    private bool MayDescribe(RequestContext context, string topic, OnDenial onRefusal = OnDenial.Fail) =>
         services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic, onRefusal);
 }

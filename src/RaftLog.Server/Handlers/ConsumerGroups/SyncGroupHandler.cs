@@ -28,7 +28,7 @@ internal sealed class SyncGroupHandler(HandlerServices services) : GroupHandler<
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, SyncGroupRequest asked, in Moment now) => machine.DecideSync(caller, asked, now));
+            static (GroupMachine machine, in GroupCaller caller, SyncGroupRequest asked, in DecisionTime now) => machine.DecideSync(caller, asked, now));
     }
 
     /// <inheritdoc/>

@@ -27,7 +27,7 @@ internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHa
             return;
         }
 
-        var commit = new ScreenedCommit(Services, context, CommitOf(request), hasTopicIds: false);
+        var commit = new FilteredOffsetCommit(Services, context, CommitOf(request), hasTopicIds: false);
         if (commit.Accepted.Topics.Count == 0)
         {
             Answer(context, ResponseOf(commit.Merge(null)));
@@ -41,7 +41,7 @@ internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHa
 
     /// <inheritdoc/>
     protected override TxnOffsetCommitResponse Refuse(RequestContext context, TxnOffsetCommitRequest request, ErrorCode error) =>
-        ResponseOf(ScreenedCommit.Refusal(CommitOf(request), error));
+        ResponseOf(FilteredOffsetCommit.Refusal(CommitOf(request), error));
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(TxnOffsetCommitResponse response) => response.Topics
@@ -84,7 +84,7 @@ internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHa
         return request.GroupId.Length == 0 ? ErrorCode.InvalidGroupId : ErrorCode.None;
     }
 
-    private sealed class Commit(TxnOffsetCommitHandler handler, RequestContext context, TxnOffsetCommitRequest request, ScreenedCommit commit)
+    private sealed class Commit(TxnOffsetCommitHandler handler, RequestContext context, TxnOffsetCommitRequest request, FilteredOffsetCommit commit)
         : TransactionalCommit(request.TransactionalId, request.ProducerId, request.ProducerEpoch), IPendingWork
     {
         public void Abandon()
@@ -97,14 +97,14 @@ internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHa
         internal override Task<ErrorCode> VerifyAsync(TopicPartition partition) => handler.Services.Transactions.JoinAsync(
             TransactionalId, ProducerId, ProducerEpoch, [partition], adds: context.Version >= AddsPartitionFromVersion);
 
-        internal override GroupDecision Decide(GroupMachine machine, in Moment now) =>
-            machine.DecideTransactionalCommit(ClientsOf.Caller(this, context), commit.Accepted, now);
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
+            machine.DecideTransactionalCommit(GroupCallers.Caller(this, context), commit.Accepted, now);
 
         internal override void Answer(object response) => handler.Answer(context, ResponseOf(commit.Merge((OffsetCommitResponse)response)));
 
         internal override void Fail(ErrorCode error)
         {
-            if (!context.IsAnswered) Answer(ScreenedCommit.Refusal(commit.Accepted, error));
+            if (!context.IsAnswered) Answer(FilteredOffsetCommit.Refusal(commit.Accepted, error));
         }
     }
 }

@@ -60,7 +60,7 @@ internal sealed class DescribeTransactionsHandler(HandlerServices services)
         Topics =
         [
             .. stored.Partitions.GroupBy(static partition => partition.Topic, static partition => partition.Partition)
-                .Where(topic => services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Key, OnRefusal.LeaveOut))
+                .Where(topic => services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Key, OnDenial.LeaveOut))
                 .Select(static topic => new TopicData { Topic = topic.Key, Partitions = [.. topic] }),
         ],
     };

@@ -27,7 +27,7 @@ internal sealed class ListTransactionsHandler(HandlerServices services) : AsyncR
             if (error is not (ErrorCode.None or ErrorCode.NotCoordinator)) return Refuse(context, request, error);
             foreach (var (id, stored) in ids ?? [])
             {
-                if (services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnRefusal.LeaveOut) && filter.Passes(stored, nowMs))
+                if (services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnDenial.LeaveOut) && filter.Passes(stored, nowMs))
                     response.TransactionStates.Add(new() { TransactionalId = id, ProducerId = stored.Producer.Id, TransactionState = stored.Status.ToString() });
             }
         }

@@ -36,12 +36,12 @@ internal static class Producers
     /// Submits a request that may need a new producer id to the coordinator. Few requests need an id, so it is allocated only after the coordinator
     /// defers the request. Other requests therefore do not depend on the controller.
     /// </summary>
-    internal static async Task<TransactionAnswer> DecideAsync(HandlerServices services, TransactionRequest request)
+    internal static async Task<TransactionResponse> DecideAsync(HandlerServices services, TransactionRequest request)
     {
         var coordinator = services.Transactions.Coordinator;
         var answer = await coordinator.DecideAsync(request);
         if (answer.Error != ErrorCode.CoordinatorLoadInProgress) return answer;
         var (spare, error) = await NextIdAsync(services.Cluster);
-        return error == ErrorCode.None ? await coordinator.DecideAsync(request with { SpareProducerId = spare }) : TransactionAnswer.Refused(error);
+        return error == ErrorCode.None ? await coordinator.DecideAsync(request with { SpareProducerId = spare }) : TransactionResponse.Refused(error);
     }
 }

@@ -19,7 +19,7 @@ internal sealed class WriteTxnMarkersHandler(HandlerServices services) : AdminHa
     /// <inheritdoc/>
     protected override async Task<WriteTxnMarkersResponse> AnswerAsync(RequestContext context, WriteTxnMarkersRequest request)
     {
-        var isAllowed = Services.Authorizer.Allows(context, AclOperation.ClusterAction, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.AskForOther)
+        var isAllowed = Services.Authorizer.Allows(context, AclOperation.ClusterAction, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther)
             || AllowsCluster(context, AclOperation.Alter);
         if (!isAllowed) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
         if (!Services.Transactions.IsOffered) return Refuse(context, request, ErrorCode.UnsupportedForMessageFormat);

@@ -16,16 +16,16 @@ namespace RaftLog.Server.Hosting.Control;
 /// <param name="time">The clock.</param>
 /// <param name="logger">The logger.</param>
 internal sealed class BrokerRegistration(
-    PeerIdentity self, ControllerCalls calls, Func<LogIndex> applied, PeerBook? peers, SessionOptions options, TimeProvider time, ILogger logger)
+    PeerIdentity self, ControllerCalls calls, Func<LogIndex> applied, PeerDirectory? peers, SessionOptions options, TimeProvider time, ILogger logger)
 {
     private BrokerImage? _broker;
     private Task _loop = Task.CompletedTask;
-    private int _answer = (int)BeatAnswer.Unknown;
+    private int _answer = (int)BrokerHeartbeatStatus.Unknown;
     private long _lastResponse = time.GetTimestamp();
     private volatile bool _isLeaving;
 
     /// <summary>This broker's status in the last heartbeat response.</summary>
-    internal BeatAnswer Standing => (BeatAnswer)Volatile.Read(ref _answer);
+    internal BrokerHeartbeatStatus Standing => (BrokerHeartbeatStatus)Volatile.Read(ref _answer);
 
     /// <summary>True when no controller has responded for longer than a failover takes. Never true for a broker without peers.</summary>
     internal bool IsControllerUnreachable => peers is not null && TimeSinceResponse >= options.ControllerTimeout;
@@ -70,7 +70,7 @@ internal sealed class BrokerRegistration(
 
     private async Task BeatOnceAsync(TimeSpan patience, CancellationToken cancellationToken)
     {
-        var beat = new BrokerBeat(self.NodeUuid, self.Incarnation, applied(), _isLeaving) { Clock = time.GetUtcNow() };
+        var beat = new BrokerHeartbeatMessage(self.NodeUuid, self.Incarnation, applied(), _isLeaving) { Clock = time.GetUtcNow() };
         var answer = await calls.AskAsync(PeerCallKind.BrokerHeartbeat, beat.Encode(), patience, cancellationToken);
         if (answer.Answer.IsEmpty) throw new MetadataUnavailableException(ErrorCode.UnknownServerError);
         Volatile.Write(ref _lastResponse, time.GetTimestamp());
@@ -85,10 +85,10 @@ internal sealed class BrokerRegistration(
             try
             {
                 await BeatOnceAsync(options.BeatInterval * 2, cancellationToken);
-                if (Standing == BeatAnswer.Unknown && !_isLeaving) await RegisterAgainAsync(cancellationToken);
+                if (Standing == BrokerHeartbeatStatus.Unknown && !_isLeaving) await RegisterAgainAsync(cancellationToken);
 
                 // While fenced, send heartbeats more often, so that the broker is unfenced as soon as it catches up.
-                await Task.Delay(Standing == BeatAnswer.Active || _isLeaving ? options.BeatInterval : options.RetryInterval, time, cancellationToken);
+                await Task.Delay(Standing == BrokerHeartbeatStatus.Active || _isLeaving ? options.BeatInterval : options.RetryInterval, time, cancellationToken);
             }
             catch (MetadataUnavailableException e)
             {

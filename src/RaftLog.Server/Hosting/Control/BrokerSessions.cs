@@ -52,7 +52,7 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
     }
 
     /// <summary>Records a heartbeat. Returns false if another process has since registered as that broker.</summary>
-    internal bool Heard(NodeId node, in BrokerBeat beat)
+    internal bool Heard(NodeId node, in BrokerHeartbeatMessage beat)
     {
         lock (_lock)
         {

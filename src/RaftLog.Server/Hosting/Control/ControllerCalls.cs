@@ -14,7 +14,7 @@ namespace RaftLog.Server.Hosting.Control;
 /// breaks, so it may execute twice. The controller's decisions tolerate that, and the result flags the retry for callers that do not.
 /// </remarks>
 internal sealed class ControllerCalls(
-    PeerIdentity self, StateMachineReplica group, PeerCallDispatcher dispatcher, IPeerCalls peers, PeerBook? book, TimeProvider time, ILogger logger)
+    PeerIdentity self, StateMachineReplica group, PeerCallDispatcher dispatcher, IPeerCalls peers, PeerDirectory? book, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMilliseconds(250);

@@ -16,7 +16,7 @@ internal readonly record struct ControllerEnvelope(ErrorCode Error, NodeId Contr
 {
     private const int HeaderBytes = 2 + 4 + 8;
 
-    /// <summary>Set by the caller and not serialized; see <see cref="Cluster.ControllerAnswer"/>.</summary>
+    /// <summary>Set by the caller and not serialized; see <see cref="Cluster.ControllerResponse"/>.</summary>
     internal bool IsRepeated { get; init; }
 
     internal ReadOnlyMemory<byte> Encode()

@@ -75,7 +75,7 @@ internal static class ResultCodec
 /// <param name="Incarnation">The id of the broker's process.</param>
 /// <param name="Applied">The last metadata index that the broker has applied, including opening its partitions.</param>
 /// <param name="IsStopping">True when the broker is shutting down.</param>
-internal readonly record struct BrokerBeat(Guid NodeUuid, Guid Incarnation, LogIndex Applied, bool IsStopping)
+internal readonly record struct BrokerHeartbeatMessage(Guid NodeUuid, Guid Incarnation, LogIndex Applied, bool IsStopping)
 {
     /// <summary>The broker's wall-clock time; null from earlier releases.</summary>
     internal DateTimeOffset? Clock { get; init; }
@@ -93,10 +93,10 @@ internal readonly record struct BrokerBeat(Guid NodeUuid, Guid Incarnation, LogI
         return output.WrittenMemory;
     }
 
-    internal static BrokerBeat Decode(ReadOnlyMemory<byte> bytes)
+    internal static BrokerHeartbeatMessage Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new KafkaReader(bytes);
-        var beat = new BrokerBeat(reader.ReadUuid(), reader.ReadUuid(), new LogIndex(reader.ReadInt64()), reader.ReadBoolean());
+        var beat = new BrokerHeartbeatMessage(reader.ReadUuid(), reader.ReadUuid(), new LogIndex(reader.ReadInt64()), reader.ReadBoolean());
         return reader.Remaining == 0 ? beat : beat with { Clock = ClockOf(reader.ReadInt64()) };
     }
 
@@ -106,7 +106,7 @@ internal readonly record struct BrokerBeat(Guid NodeUuid, Guid Incarnation, LogI
 }
 
 /// <summary>A broker's status in a heartbeat response. One byte on the wire; numbers are never reused.</summary>
-internal enum BeatAnswer : byte
+internal enum BrokerHeartbeatStatus : byte
 {
     /// <summary>Registered and unfenced.</summary>
     Active = 0,

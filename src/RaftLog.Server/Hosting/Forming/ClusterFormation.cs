@@ -10,7 +10,7 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Server.Hosting.Forming;
 
 /// <summary>
-/// Bootstraps or discovers the cluster by polling the seeds and applying <see cref="FormingRules"/>. Also responds to other brokers' polls for the
+/// Bootstraps or discovers the cluster by polling the seeds and applying <see cref="BootstrapRules"/>. Also responds to other brokers' polls for the
 /// broker's lifetime.
 /// </summary>
 internal sealed class ClusterFormation
@@ -56,27 +56,27 @@ internal sealed class ClusterFormation
     internal async Task<Formation> RunAsync(CancellationToken cancellationToken)
     {
         var seeds = _options.Seeds.Select(s => new NodeId(s.Id)).ToImmutableArray();
-        var rules = new FormingRules(_self.Node, _self.NodeUuid, seeds, _options.Id, _newClusterId);
+        var rules = new BootstrapRules(_self.Node, _self.NodeUuid, seeds, _options.Id, _newClusterId);
         var interval = LookInterval;
         while (true)
         {
             // A complete formation needs no other seed, so a restart does not wait.
-            var others = _self.Formation is { IsComplete: true } ? new LookResult([], []) : await LookAsync(seeds, cancellationToken);
+            var others = _self.Formation is { IsComplete: true } ? new SeedPollResult([], []) : await LookAsync(seeds, cancellationToken);
             switch (rules.Decide(_self.Formation, others.Answers))
             {
-                case FormingStep.Done done:
+                case BootstrapStep.Done done:
                     return done.Formation;
-                case FormingStep.Keep keep:
+                case BootstrapStep.Keep keep:
                     Keep(keep.Formation);
                     Log.FormationKept(_logger, keep.Formation.ClusterId, string.Join(", ", keep.Formation.Voters.Select(v => v.Node)), keep.Formation.IsComplete);
                     interval = LookInterval;
                     break;
-                case FormingStep.Wait wait:
+                case BootstrapStep.Wait wait:
                     Tell(wait.Missing, others.Failures);
                     await Task.Delay(interval, _time, cancellationToken);
                     interval = interval * 2 < LookIntervalMax ? interval * 2 : LookIntervalMax;
                     break;
-                case FormingStep.Refuse refuse:
+                case BootstrapStep.Refuse refuse:
                     throw new BrokerStartException(refuse.Reason);
             }
         }
@@ -92,10 +92,10 @@ internal sealed class ClusterFormation
         Volatile.Write(ref _self, _self with { Formation = formation });
     }
 
-    private async Task<LookResult> LookAsync(ImmutableArray<NodeId> seeds, CancellationToken cancellationToken)
+    private async Task<SeedPollResult> LookAsync(ImmutableArray<NodeId> seeds, CancellationToken cancellationToken)
     {
         var looks = seeds.Where(seed => seed != _self.Node).Select(seed => LookAtAsync(seed, cancellationToken)).ToList();
-        var result = new LookResult([], []);
+        var result = new SeedPollResult([], []);
         foreach (var (seed, answer, failure) in await Task.WhenAll(looks))
         {
             if (answer is not null) result.Answers.Add(seed, answer);
@@ -124,9 +124,9 @@ internal sealed class ClusterFormation
         }
     }
 
-    /// <summary>Logs the reason for waiting. <see cref="Observability.RepeatedLines"/> suppresses repeats.</summary>
+    /// <summary>Logs the reason for waiting. <see cref="Observability.RateLimitedLogger"/> suppresses repeats.</summary>
     private void Tell(string missing, List<string> failures) =>
         Log.WaitingForSeeds(_logger, missing, failures.Count == 0 ? "" : $" [{string.Join(", ", failures)}]");
 
-    private sealed record LookResult(Dictionary<NodeId, SeedDescription> Answers, List<string> Failures);
+    private sealed record SeedPollResult(Dictionary<NodeId, SeedDescription> Answers, List<string> Failures);
 }

@@ -59,12 +59,12 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
 
     private TlsCredentials Read(DateTimeOffset now, bool areDatesChecked)
     {
-        var withdrawn = Withdrawn is null ? null : Reading("withdrawn", Withdrawn, WithdrawnCertificates.Read);
+        var withdrawn = Withdrawn is null ? null : Reading("withdrawn", Withdrawn, RevocationList.Read);
         var authorities = ca is null ? null : new TrustedAuthorities(ca, Reading("ca", ca, CertificateReader.ReadPem), withdrawn);
         var (own, chain) = ReadOwn();
         var (problem, firstToExpire) = IsForClients || authorities is null
-            ? (OwnCertificate.ProblemForClients(own, areDatesChecked ? now : null), own)
-            : OwnCertificate.Check(own, chain, authorities, now);
+            ? (LocalCertificateValidator.ProblemForClients(own, areDatesChecked ? now : null), own)
+            : LocalCertificateValidator.Check(own, chain, authorities, now);
         if (problem is not null) throw Unusable("certificate", certificate, problem);
         if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null); // Schannel rejects ephemeral keys
         var trust = IsForClients ? authorities?.ToAdvertise() : null;

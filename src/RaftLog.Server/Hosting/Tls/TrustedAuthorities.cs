@@ -11,7 +11,7 @@ namespace RaftLog.Server.Hosting.Tls;
 /// <param name="file">The CA file's path, for messages.</param>
 /// <param name="certificates">The CA certificates.</param>
 /// <param name="withdrawn">The revoked certificates; null for none.</param>
-internal sealed class TrustedAuthorities(string file, X509Certificate2Collection certificates, WithdrawnCertificates? withdrawn)
+internal sealed class TrustedAuthorities(string file, X509Certificate2Collection certificates, RevocationList? withdrawn)
 {
     private const int NameCharsMax = 200;
     private const X509ChainStatusFlags LeadsNowhere = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;

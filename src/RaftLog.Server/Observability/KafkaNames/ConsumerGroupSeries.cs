@@ -12,11 +12,11 @@ internal sealed class ConsumerGroupSeries
 
     private readonly int _partitionsMax;
     private readonly SeriesSet _set;
-    private readonly ShownSeries _members;
-    private readonly ShownSeries _offset;
-    private readonly ShownSeries _offsetSum;
-    private readonly ShownSeries _lag;
-    private readonly ShownSeries _lagSum;
+    private readonly ExpiringGaugeSeries _members;
+    private readonly ExpiringGaugeSeries _offset;
+    private readonly ExpiringGaugeSeries _offsetSum;
+    private readonly ExpiringGaugeSeries _lag;
+    private readonly ExpiringGaugeSeries _lagSum;
 
     internal ConsumerGroupSeries(MetricFactory factory, bool perPartition)
     {

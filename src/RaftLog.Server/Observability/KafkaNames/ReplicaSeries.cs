@@ -11,8 +11,8 @@ internal sealed class ReplicaSeries
     private readonly SeriesSet _set;
     private readonly Gauge _moving;
     private readonly (Gauge Gauge, Func<PartitionSample, bool> Counts)[] _counts;
-    private readonly (ShownSeries Series, Func<PartitionSample, long> ValueOf)[] _ofReplicas = [];
-    private readonly (ShownSeries Series, Func<PartitionSample, long> ValueOf)[] _ofLeaders = [];
+    private readonly (ExpiringGaugeSeries Series, Func<PartitionSample, long> ValueOf)[] _ofReplicas = [];
+    private readonly (ExpiringGaugeSeries Series, Func<PartitionSample, long> ValueOf)[] _ofLeaders = [];
 
     internal ReplicaSeries(MetricFactory factory, bool perPartition)
     {
@@ -73,5 +73,5 @@ internal sealed class ReplicaSeries
 
     private static bool IsAtMin(PartitionSample partition) => Leads(partition) && partition.InSyncReplicas == partition.InSyncReplicasMin;
 
-    private ShownSeries Add(string name, string help) => _set.Add(name, help, "topic", "partition");
+    private ExpiringGaugeSeries Add(string name, string help) => _set.Add(name, help, "topic", "partition");
 }

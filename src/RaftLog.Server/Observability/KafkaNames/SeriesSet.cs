@@ -6,7 +6,7 @@ namespace RaftLog.Server.Observability.KafkaNames;
 /// <summary>Labeled gauges that are updated together in one pass. Series not set during a pass are removed.</summary>
 internal sealed class SeriesSet(MetricFactory factory)
 {
-    private readonly List<ShownSeries> _all = [];
+    private readonly List<ExpiringGaugeSeries> _all = [];
 
     /// <summary>A number as the value of a label.</summary>
     internal static string Label(int number) => number.ToString(CultureInfo.InvariantCulture);
@@ -14,9 +14,9 @@ internal sealed class SeriesSet(MetricFactory factory)
     /// <summary>Kafka has no booleans in its metrics.</summary>
     internal static int Flag(bool isSo) => isSo ? 1 : 0;
 
-    internal ShownSeries Add(string name, string help, params string[] labels)
+    internal ExpiringGaugeSeries Add(string name, string help, params string[] labels)
     {
-        var series = new ShownSeries(factory.CreateGauge(name, help, labels));
+        var series = new ExpiringGaugeSeries(factory.CreateGauge(name, help, labels));
         _all.Add(series);
         return series;
     }

@@ -13,7 +13,7 @@ namespace RaftLog.Server.Security.Access;
 /// </summary>
 /// <param name="current">Returns the current ACLs. Must return the same instance until they change.</param>
 /// <param name="superUsers">The principals that bypass the ACLs.</param>
-internal sealed class AclAuthorizer(Func<ImmutableSortedSet<AccessRule>> current, IEnumerable<string> superUsers) : IAuthorizer
+internal sealed class AclAuthorizer(Func<ImmutableSortedSet<StandardAcl>> current, IEnumerable<string> superUsers) : IAuthorizer
 {
     private readonly FrozenSet<string> _superUsers = superUsers.ToFrozenSet(StringComparer.Ordinal);
     private volatile ResourcesWithAcls? _withAcls;
@@ -25,8 +25,8 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<AccessRule>> current
     public bool HasRules => true;
 
     /// <inheritdoc/>
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnRefusal onRefusal = OnRefusal.Fail) =>
-        Ask(context.Client, new(operation, resource, name), isKept: onRefusal != OnRefusal.LeaveOut);
+    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail) =>
+        Ask(context.Client, new(operation, resource, name), isKept: onRefusal != OnDenial.LeaveOut);
 
     /// <inheritdoc/>
     public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource) =>
@@ -38,13 +38,13 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<AccessRule>> current
     /// False to skip caching for resources that the client did not name. Thousands of connections listing thousands of topics would otherwise exhaust
     /// memory.
     /// </param>
-    private bool Ask(ClientIdentity client, in KnownAnswers.Question question, bool isKept)
+    private bool Ask(ClientIdentity client, in AuthorizationCache.AuthorizationKey question, bool isKept)
     {
         var (rules, principal) = (current(), client.Principal);
-        var known = client.KnownAnswers;
-        if (known is null || !known.AreOf(rules, principal)) client.KnownAnswers = known = new KnownAnswers(rules, principal);
+        var known = client.AuthorizationCache;
+        if (known is null || !known.AreOf(rules, principal)) client.AuthorizationCache = known = new AuthorizationCache(rules, principal);
         if (known.TryGet(question, out var isAllowed)) return isAllowed;
-        var search = new RuleSearch(rules, principal, client.Address.Address, question.Operation, question.Resource);
+        var search = new AclEvaluator(rules, principal, client.Address.Address, question.Operation, question.Resource);
         isAllowed = _superUsers.Contains(principal)
             || (question.Name is { } name ? search.Allows(name) : search.AllowsSome())
             || (AllowsEveryoneIfNoAcl() && !HasAcl(rules, question));
@@ -52,7 +52,7 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<AccessRule>> current
         return isAllowed;
     }
 
-    private bool HasAcl(ImmutableSortedSet<AccessRule> rules, in KnownAnswers.Question question)
+    private bool HasAcl(ImmutableSortedSet<StandardAcl> rules, in AuthorizationCache.AuthorizationKey question)
     {
         var withAcls = _withAcls;
         if (withAcls is null || !withAcls.AreOf(rules)) _withAcls = withAcls = new ResourcesWithAcls(rules);

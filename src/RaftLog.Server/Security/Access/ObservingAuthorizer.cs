@@ -18,11 +18,11 @@ internal sealed class ObservingAuthorizer(IAuthorizer rules, Action<AclOperation
     public bool HasRules => rules.HasRules;
 
     /// <inheritdoc/>
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnRefusal onRefusal = OnRefusal.Fail)
+    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
     {
         if (rules.Allows(context, operation, resource, name, onRefusal)) return true;
-        if (onRefusal == OnRefusal.AskForOther) return false;
-        if (onRefusal == OnRefusal.Fail) Note(context, operation, resource, name);
+        if (onRefusal == OnDenial.AskForOther) return false;
+        if (onRefusal == OnDenial.Fail) Note(context, operation, resource, name);
         return true;
     }
 
@@ -36,7 +36,7 @@ internal sealed class ObservingAuthorizer(IAuthorizer rules, Action<AclOperation
     private void Note(RequestContext context, AclOperation operation, AclResource resource, string name)
     {
         refused(operation, resource);
-        var told = context.Client.ToldRefusals ??= new ToldRefusals(time);
+        var told = context.Client.DenialLog ??= new DenialLogLimiter(time);
         if (told.IsNews(context.Api, operation, resource, name, out _))
             Log.WouldRefuse(logger, context.Client.Principal, operation, resource, name.Length == 0 ? "" : $" '{LoggedId.Of(name)}'", context.Client);
     }

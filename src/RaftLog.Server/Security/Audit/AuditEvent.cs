@@ -8,7 +8,7 @@ namespace RaftLog.Server.Security.Audit;
 /// <param name="Address">The client's address.</param>
 /// <param name="Listener">The listener's name.</param>
 /// <param name="ClientId">The <c>client.id</c>; empty if there is none.</param>
-/// <param name="Action"><c>Login</c>, or the API.</param>
+/// <param name="Action"><c>SaslAuthenticator</c>, or the API.</param>
 /// <param name="Resource">The affected resource, such as <c>topic orders</c>.</param>
 /// <param name="Change">A short description of the change; empty if the action is self-explanatory.</param>
 /// <param name="Outcome">The error; none for a success.</param>

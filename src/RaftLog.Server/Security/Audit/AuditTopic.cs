@@ -27,11 +27,11 @@ internal sealed class AuditTopic : IAsyncDisposable
 
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private readonly Channel<OwnRecord> _waiting = Channel.CreateBounded<OwnRecord>(new BoundedChannelOptions(EventsMax) { SingleReader = true });
+    private readonly Channel<InternalRecord> _waiting = Channel.CreateBounded<InternalRecord>(new BoundedChannelOptions(EventsMax) { SingleReader = true });
     private readonly CancellationTokenSource _end = new();
     private readonly string _name;
     private readonly IClusterMetadata _cluster;
-    private readonly OwnRecords _records;
+    private readonly InternalProducer _records;
     private readonly Action _dropped;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -44,7 +44,7 @@ internal sealed class AuditTopic : IAsyncDisposable
     /// <param name="dropped">Called for each dropped event, for metrics.</param>
     /// <param name="time">The broker's clock.</param>
     /// <param name="logger">Logs write failures.</param>
-    internal AuditTopic(string name, IClusterMetadata cluster, OwnRecords records, Action dropped, TimeProvider time, ILogger logger)
+    internal AuditTopic(string name, IClusterMetadata cluster, InternalProducer records, Action dropped, TimeProvider time, ILogger logger)
     {
         (_name, _cluster, _records, _dropped, _time, _logger) = (name, cluster, records, dropped, time, logger);
         _writing = Task.Run(WriteAllAsync);
@@ -57,7 +57,7 @@ internal sealed class AuditTopic : IAsyncDisposable
     {
         var now = _time.GetUtcNow();
         var hasRoom = isChange || _waiting.Reader.Count < EventsMax / 2;
-        if (hasRoom && _waiting.Writer.TryWrite(new OwnRecord(now.ToUnixTimeMilliseconds(), Encode(told, now)))) return;
+        if (hasRoom && _waiting.Writer.TryWrite(new InternalRecord(now.ToUnixTimeMilliseconds(), Encode(told, now)))) return;
         _dropped();
         Log.AuditDropped(_logger, _name, EventsMax);
     }
@@ -94,7 +94,7 @@ internal sealed class AuditTopic : IAsyncDisposable
 
     private async Task WriteAllAsync()
     {
-        var batch = new List<OwnRecord>(BatchMax);
+        var batch = new List<InternalRecord>(BatchMax);
         try
         {
             while (await _waiting.Reader.WaitToReadAsync(_end.Token))
@@ -111,7 +111,7 @@ internal sealed class AuditTopic : IAsyncDisposable
         }
     }
 
-    private async Task<bool> TryWriteAsync(List<OwnRecord> batch)
+    private async Task<bool> TryWriteAsync(List<InternalRecord> batch)
     {
         using var attempt = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
         attempt.CancelAfter(AttemptMax);
@@ -137,7 +137,7 @@ internal sealed class AuditTopic : IAsyncDisposable
     {
         if (!_cluster.Image.TryGetTopic(_name, out var topic))
         {
-            var results = await _cluster.AutoCreateAsync([_name], TopicNews.Ourselves, created: null, cancellationToken);
+            var results = await _cluster.AutoCreateAsync([_name], TopicChangeLogger.Ourselves, created: null, cancellationToken);
             return results.TryGetValue(_name, out var result) && result.Error != Protocol.ErrorCode.None ? $"there is no such topic, and it cannot be created: {result.Message ?? result.Error.ToString()}" : null;
         }
 

@@ -72,7 +72,7 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
     internal void Refused(RequestContext context, AclOperation operation, AclResource resource, string name)
     {
         var client = context.Client;
-        var told = client.ToldRefusals ??= new ToldRefusals(time);
+        var told = client.DenialLog ??= new DenialLogLimiter(time);
         if (!told.IsNews(context.Api, operation, resource, name, out var isOverLimit))
         {
             if (isOverLimit) Omitted.Add(new(client, context.Api, ErrorOf(resource)));

@@ -10,10 +10,10 @@ internal sealed class AuditingAuthorizer(IAuthorizer rules, AuditTrail audit) : 
     public bool HasRules => rules.HasRules;
 
     /// <inheritdoc/>
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnRefusal onRefusal = OnRefusal.Fail)
+    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
     {
         var isAllowed = rules.Allows(context, operation, resource, name, onRefusal);
-        if (!isAllowed && onRefusal == OnRefusal.Fail) audit.Refused(context, operation, resource, name);
+        if (!isAllowed && onRefusal == OnDenial.Fail) audit.Refused(context, operation, resource, name);
         return isAllowed;
     }
 

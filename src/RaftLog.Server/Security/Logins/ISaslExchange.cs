@@ -12,13 +12,13 @@ internal interface ISaslExchange
 /// <param name="Token">The token for the client. If a failure has a token, the client must acknowledge it with one more token.</param>
 /// <param name="User">The authenticated user, on success.</param>
 /// <param name="Failure">The reason, on failure.</param>
-internal readonly record struct SaslStep(byte[] Token, string? User = null, LoginFailure? Failure = null)
+internal readonly record struct SaslStep(byte[] Token, string? User = null, SaslFailure? Failure = null)
 {
     /// <summary>The credential's remaining lifetime; null if only the listener's limit applies.</summary>
     internal TimeSpan? Lifetime { get; init; }
 
     /// <summary>Creates a failed step.</summary>
-    internal static SaslStep Fail(string reason, string? text = null, string? user = null) => new([], Failure: new LoginFailure(reason, text, user));
+    internal static SaslStep Fail(string reason, string? text = null, string? user = null) => new([], Failure: new SaslFailure(reason, text, user));
 }
 
 /// <summary>The reason that authentication failed.</summary>
@@ -27,4 +27,4 @@ internal readonly record struct SaslStep(byte[] Token, string? User = null, Logi
 /// <param name="User">
 /// The attempted user. Null if that user does not exist, because people sometimes enter a password as the user name, and it must not be logged.
 /// </param>
-internal sealed record LoginFailure(string Reason, string? Text = null, string? User = null);
+internal sealed record SaslFailure(string Reason, string? Text = null, string? User = null);

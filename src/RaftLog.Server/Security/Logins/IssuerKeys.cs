@@ -109,5 +109,5 @@ internal sealed class IssuerKeys : IDisposable
 
     /// <summary>The library checks only <c>use</c>.</summary>
     private static bool IsForSignatures(JsonWebKey key) =>
-        (key.KeyOps.Count == 0 || key.KeyOps.Contains("verify")) && (string.IsNullOrEmpty(key.Alg) || TokenRules.Algorithms.Contains(key.Alg));
+        (key.KeyOps.Count == 0 || key.KeyOps.Contains("verify")) && (string.IsNullOrEmpty(key.Alg) || OAuthTokenValidator.Algorithms.Contains(key.Alg));
 }

@@ -26,7 +26,7 @@ internal sealed class PasswordChecks(int atOnce)
     internal async Task<T> CheckAsync<T>(IPAddress address, bool isRepeated, Func<T> check, CancellationToken clientGone)
     {
         if (isRepeated) return await InTurnAsync(_repeated, () => Task.Run(check, clientGone), clientGone);
-        var network = FailedLogins.NetworkOf(address);
+        var network = AuthenticationBackoff.NetworkOf(address);
         var line = Enter(network);
         try
         {

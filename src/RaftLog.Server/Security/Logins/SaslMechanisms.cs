@@ -26,12 +26,12 @@ internal static class SaslMechanisms
     /// <param name="users">The user credentials.</param>
     /// <param name="tokens">The OAuth token validator; null for a listener without OAUTHBEARER.</param>
     /// <param name="inTurnAsync">Schedules CPU-intensive checks.</param>
-    internal static ISaslExchange Begin(string mechanism, UserDirectory users, TokenRules? tokens, Func<Func<SaslStep>, Task<SaslStep>> inTurnAsync) => mechanism switch
+    internal static ISaslExchange Begin(string mechanism, UserDirectory users, OAuthTokenValidator? tokens, Func<Func<SaslStep>, Task<SaslStep>> inTurnAsync) => mechanism switch
     {
         Plain => new PlainExchange(users, inTurnAsync),
         ScramSha256 => new ScramExchange(users, ScramMechanism.Sha256),
         ScramSha512 => new ScramExchange(users, ScramMechanism.Sha512),
-        OAuthBearer when tokens is not null => new TokenExchange(tokens),
+        OAuthBearer when tokens is not null => new OAuthBearerExchange(tokens),
         _ => throw new ArgumentOutOfRangeException(nameof(mechanism)),
     };
 }

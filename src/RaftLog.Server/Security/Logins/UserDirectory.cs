@@ -13,7 +13,7 @@ namespace RaftLog.Server.Security.Logins;
 internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, string Password)? administrator = null)
 {
     private readonly Lock _lock = new();
-    private Known? _known;
+    private CredentialSnapshot? _known;
 
     /// <summary>Returns the credential to check, and whether it is real or a decoy.</summary>
     internal (ScramCredential Credential, bool IsReal) Find(string name, ScramMechanism mechanism) => Current().Find(name, mechanism);
@@ -45,7 +45,7 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
         return (mechanism, credential, isReal);
     }
 
-    private Known Current()
+    private CredentialSnapshot Current()
     {
         var image = metadata();
         lock (_lock)
@@ -55,7 +55,7 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
             // The administrator's credentials use the decoys' parameters and take milliseconds to derive, so reuse them if possible.
             var decoys = Decoys.Of(image);
             var first = _known is not null && _known.Decoys == decoys ? _known.Administrator : Administrator(decoys);
-            return _known = new Known(image.Users, image.Brokers, decoys, first);
+            return _known = new CredentialSnapshot(image.Users, image.Brokers, decoys, first);
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
     }
 
     /// <summary>State derived from the metadata, cached until its users or brokers change.</summary>
-    private sealed record Known(
+    private sealed record CredentialSnapshot(
         ImmutableSortedDictionary<string, UserImage> Users, ImmutableSortedDictionary<int, BrokerImage> Brokers, Decoys Decoys, UserImage? Administrator)
     {
         internal (ScramCredential Credential, bool IsReal) Find(string name, ScramMechanism mechanism)

@@ -168,7 +168,7 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
 
     public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource) => Allows(context, operation, resource, "");
 
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnRefusal onRefusal = OnRefusal.Fail)
+    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
     {
         // The bits of authorized-operations fields are no permission anything depends on.
         Asking = context.Client;

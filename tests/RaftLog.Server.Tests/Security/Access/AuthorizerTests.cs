@@ -16,8 +16,8 @@ namespace RaftLog.Server.Tests.Security.Access;
 /// <summary>When a change of the rules is felt, and by whom.</summary>
 public sealed class AuthorizerTests : IAsyncDisposable
 {
-    private static readonly AccessRule MayRead =
-        new(ClientIdentity.Anonymous, AclResource.Topic, AclPattern.Literal, "orders", AccessRule.AnyHost, AclOperation.Read, AclPermission.Allow);
+    private static readonly StandardAcl MayRead =
+        new(ClientIdentity.Anonymous, AclResource.Topic, AclPattern.Literal, "orders", StandardAcl.AnyHost, AclOperation.Read, AclPermission.Allow);
 
     private readonly TestBroker _broker;
     private readonly LateAuthorizer _authorizer = new();
@@ -52,7 +52,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
         var client = NewClient(ClientIdentity.Anonymous);
         Assert.True(Ask(client));
 
-        await GiveAsync(new AccessRule("User:other", resource, pattern, name, AccessRule.AnyHost, AclOperation.Describe, AclPermission.Allow));
+        await GiveAsync(new StandardAcl("User:other", resource, pattern, name, StandardAcl.AnyHost, AclOperation.Describe, AclPermission.Allow));
 
         Assert.Equal((isOpen, isAnyOpen), (Ask(client), _authorizer.AllowsSome(ContextOf(client), AclOperation.Write, AclResource.Topic)));
     }
@@ -143,8 +143,8 @@ public sealed class AuthorizerTests : IAsyncDisposable
         Assert.Equal([(AclOperation.Read, AclResource.Topic), (AclOperation.Write, AclResource.Topic)], missing);
 
         // Nobody misses what was not asked for, and of two ways the second one tells.
-        Assert.True(observing.Allows(context, AclOperation.Describe, AclResource.Topic, "orders", OnRefusal.LeaveOut));
-        Assert.False(observing.Allows(context, AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName, OnRefusal.AskForOther));
+        Assert.True(observing.Allows(context, AclOperation.Describe, AclResource.Topic, "orders", OnDenial.LeaveOut));
+        Assert.False(observing.Allows(context, AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther));
         Assert.Equal(2, missing.Count);
     }
 
@@ -172,9 +172,9 @@ public sealed class AuthorizerTests : IAsyncDisposable
 
     private bool Ask(string principal) => Ask(NewClient(principal));
 
-    private bool Ask(ClientIdentity client) => _authorizer.Allows(ContextOf(client), AclOperation.Read, AclResource.Topic, "orders", OnRefusal.Fail);
+    private bool Ask(ClientIdentity client) => _authorizer.Allows(ContextOf(client), AclOperation.Read, AclResource.Topic, "orders", OnDenial.Fail);
 
-    private async Task GiveAsync(AccessRule rule) => await _broker.Cluster.DecideAsync(machine => machine.DecideCreateRules([rule]), CancellationToken.None);
+    private async Task GiveAsync(StandardAcl rule) => await _broker.Cluster.DecideAsync(machine => machine.DecideCreateRules([rule]), CancellationToken.None);
 
     private async Task TakeAsync() => await _broker.Cluster.DecideAsync(
         static machine => machine.DecideDeleteRules([new(AclResource.Any, AclPattern.Any, null, null, null, AclOperation.Any, AclPermission.Any)]), CancellationToken.None);
@@ -195,7 +195,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
 
         public bool HasRules => true;
 
-        public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnRefusal onRefusal)
+        public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal)
         {
             var isAllowed = Inner!.Allows(context, operation, resource, name, onRefusal); // set before anybody asks
             Asked(operation).TrySetResult();

@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Tests.Security.Access;
 
 /// <summary>Kafka's way to decide, as its documentation has it: one look at every rule.</summary>
-internal sealed class NaiveRules(IReadOnlyCollection<AccessRule> rules, string principal, string host, AclOperation operation, AclResource resource)
+internal sealed class NaiveRules(IReadOnlyCollection<StandardAcl> rules, string principal, string host, AclOperation operation, AclResource resource)
 {
     internal bool Allows(string name)
     {
@@ -15,11 +15,11 @@ internal sealed class NaiveRules(IReadOnlyCollection<AccessRule> rules, string p
     /// <summary>Whoever may do something to some name may do it to one of these: those in the rules, and those that begin like them and go on in their own way.</summary>
     internal bool AllowsSome() => rules.SelectMany(static rule => new[] { rule.Name, rule.Name + "~" }).Append("~").Any(Allows);
 
-    private static bool Covers(AccessRule rule, string name) => rule.Pattern == AclPattern.Literal
+    private static bool Covers(StandardAcl rule, string name) => rule.Pattern == AclPattern.Literal
         ? rule.Name == name || rule.Name == "*"
         : name.StartsWith(rule.Name, StringComparison.Ordinal);
 
-    private bool Applies(AccessRule rule) =>
+    private bool Applies(StandardAcl rule) =>
         rule.Resource == resource
         && (rule.Principal == principal || rule.Principal == "User:*")
         && (rule.Host == host || rule.Host == "*")

@@ -12,7 +12,7 @@ internal sealed class UniformAssignor : IAssignor
 {
     public string Name => "uniform";
 
-    public IReadOnlyList<PartitionSet> Assign(AssignorInput input) => new Sharing(input).Share();
+    public IReadOnlyList<PartitionSet> Assign(AssignorInput input) => new AssignmentBuilder(input).Share();
 
     /// <summary>Topics with the same subscribers.</summary>
     private sealed class Pool(IReadOnlyList<int> readers)
@@ -44,7 +44,7 @@ internal sealed class UniformAssignor : IAssignor
     }
 
     /// <summary>The state of one assignment computation.</summary>
-    private sealed class Sharing
+    private sealed class AssignmentBuilder
     {
         private readonly AssignorInput _input;
         private readonly Dictionary<Guid, Pool> _poolOf = [];
@@ -53,7 +53,7 @@ internal sealed class UniformAssignor : IAssignor
         private readonly int[] _loads;
         private readonly HashSet<TopicIdPartition> _taken = [];
 
-        internal Sharing(AssignorInput input)
+        internal AssignmentBuilder(AssignorInput input)
         {
             _input = input;
             _loads = new int[input.Members.Count];

@@ -1,0 +1,146 @@
+using System.Net;
+using System.Text.Json;
+
+namespace RaftLog.Cli.Acls;
+
+/// <summary>The options that select ACLs in the <c>acl</c> commands, and the output format of an ACL.</summary>
+internal sealed class AclCommandOptions
+{
+    private const string UserPrefix = "User:";
+
+    private static readonly Dictionary<AclResource, AclOperation[]> OperationsOf = new()
+    {
+        [AclResource.Topic] =
+        [
+            AclOperation.All, AclOperation.Read, AclOperation.Write, AclOperation.Create, AclOperation.Delete, AclOperation.Alter, AclOperation.Describe,
+            AclOperation.DescribeConfigs, AclOperation.AlterConfigs,
+        ],
+        [AclResource.Group] = [AclOperation.All, AclOperation.Read, AclOperation.Delete, AclOperation.Describe, AclOperation.DescribeConfigs, AclOperation.AlterConfigs],
+        [AclResource.TransactionalId] = [AclOperation.All, AclOperation.Write, AclOperation.Describe, AclOperation.TwoPhaseCommit],
+        [AclResource.Cluster] =
+        [
+            AclOperation.All, AclOperation.Create, AclOperation.Alter, AclOperation.Describe, AclOperation.ClusterAction, AclOperation.DescribeConfigs,
+            AclOperation.AlterConfigs, AclOperation.IdempotentWrite,
+        ],
+    };
+
+    private readonly Option<string[]> _users = Values.Many("--user", "NAME", "A login, the owner of a certificate, or * for everybody.", ParsePrincipal);
+    private readonly Option<string[]> _topics = Values.Many("--topic", "TOPIC", "A topic, or * for all.", Values.NotEmpty);
+    private readonly Option<string[]> _groups = Values.Many("--group", "GROUP", "A consumer group, or * for all.", Values.NotEmpty);
+    private readonly Option<string[]> _transactionalIds = Values.Many("--transactional-id", "ID", "A transactional id, or * for all.", Values.NotEmpty);
+    private readonly Option<bool> _cluster = new("--cluster") { Description = "The cluster itself." };
+    private readonly Option<bool> _prefixed = new("--prefixed") { Description = "All topics, groups and ids that begin with these names." };
+    private readonly Option<AclOperation[]> _operations = Values.Many("--operation", "OPERATION", "read, write, create, delete, alter, describe, all, and others.", ParseOperation);
+    private readonly Option<bool> _producer = new("--producer") { Description = "What a producer needs: write, describe and create on topics, write and describe on transactional ids." };
+    private readonly Option<bool> _consumer = new("--consumer") { Description = "What a consumer needs: read and describe on topics, read on groups." };
+    private readonly Option<string[]> _hosts = Values.Many("--host", "IP", "Only for clients at this address.", ParseHost);
+    private readonly Option<bool> _deny = new("--deny") { Description = "Rules that forbid, whatever others allow." };
+
+    /// <summary>The options that select principals and resources.</summary>
+    internal IEnumerable<Option> Subjects => [_users, _topics, _groups, _transactionalIds, _cluster];
+
+    internal IEnumerable<Option> All => [.. Subjects, _prefixed, _operations, _producer, _consumer, _hosts, _deny];
+
+    internal static Row RowOf(AclRule rule) => new()
+    {
+        { "principal", rule.Principal },
+        { "permission", WordOf(rule.Permission) },
+        { "operation", WordOf(rule.Operation) },
+        { "resource", WordOf(rule.Resource) },
+        { "name", rule.Name },
+        { "pattern", WordOf(rule.Pattern) },
+        { "host", rule.Host },
+    };
+
+    /// <summary>Returns a predicate for the ACLs that apply to the given users and resources, including wildcard and prefixed ACLs.</summary>
+    internal Func<AclRule, bool> Applying(Invocation run)
+    {
+        var (users, resources) = (run.Get(_users), ResourcesOf(run));
+        return rule => (users.Length == 0 || rule.Principal == UserPrefix + "*" || users.Contains(rule.Principal))
+            && (resources.Count == 0 || resources.Exists(resource => resource.Kind == rule.Resource && Covers(rule, resource.Name)));
+
+        static bool Covers(AclRule rule, string name) =>
+            rule.Pattern == AclPattern.Prefixed ? name.StartsWith(rule.Name, StringComparison.Ordinal) : rule.Name == name || rule.Name == "*";
+    }
+
+    /// <summary>Returns a predicate for the ACLs that the options would add. If no operation is given, it matches ACLs with any operation.</summary>
+    /// <exception cref="CliException">The combination of options is invalid.</exception>
+    internal Func<AclRule, bool> Named(Invocation run)
+    {
+        if (HasOperations(run)) return RulesOf(run).Contains;
+        var (users, resources, hosts, denies) = (run.Get(_users), ResourcesOf(run), run.Get(_hosts), run.Get(_deny));
+        if (users.Length == 0 && resources.Count == 0) throw run.WrongUse("It takes a --user, a --topic, a --group, a --transactional-id or --cluster.");
+        return rule => (users.Length == 0 || users.Contains(rule.Principal))
+            && (resources.Count == 0 || resources.Contains((rule.Resource, rule.Name, rule.Pattern)))
+            && (hosts.Length == 0 || hosts.Contains(rule.Host))
+            && rule.Permission == (denies ? AclPermission.Deny : AclPermission.Allow);
+    }
+
+    /// <exception cref="CliException">The options define no ACL, or an ACL that could never match.</exception>
+    internal List<AclRule> RulesOf(Invocation run)
+    {
+        var resources = ResourcesOf(run);
+        if (run.Get(_users).Length == 0) throw run.WrongUse("--user is missing.");
+        if (resources.Count == 0) throw run.WrongUse("It takes a --topic, a --group, a --transactional-id or --cluster.");
+        if (!HasOperations(run)) throw run.WrongUse("It takes --producer, --consumer or an --operation.");
+        if ((run.Get(_producer) || run.Get(_consumer)) && run.Get(_topics).Length == 0) throw run.WrongUse("--producer and --consumer need a --topic.");
+        if (run.Get(_consumer) && run.Get(_groups).Length == 0) throw run.WrongUse("--consumer needs a --group. For a reader without one: --operation read.");
+        var rules =
+            from user in run.Get(_users)
+            from resource in resources
+            from operation in OperationsOn(run, resource.Kind)
+            from host in run.Get(_hosts).DefaultIfEmpty("*")
+            select new AclRule(user, operation, resource.Kind, resource.Name)
+            { Pattern = resource.Pattern, Host = host, Permission = run.Get(_deny) ? AclPermission.Deny : AclPermission.Allow };
+        return [.. rules.Distinct()];
+    }
+
+    private static string WordOf<T>(T value)
+        where T : struct, Enum => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
+
+    private static string ParsePrincipal(string text) => UserPrefix + Values.NotEmpty(text.StartsWith(UserPrefix, StringComparison.Ordinal) ? text[UserPrefix.Length..] : text);
+
+    /// <summary>Also accepts the spellings of Kafka's tools: <c>DescribeConfigs</c>, <c>DESCRIBE_CONFIGS</c>.</summary>
+    private static AclOperation ParseOperation(string text)
+    {
+        var known = OperationsOf.Values.SelectMany(static operations => operations).Distinct().ToList();
+        var letters = string.Concat(text.Where(static c => c is not ('-' or '_')));
+        return known.Find(operation => letters.Equals(operation.ToString(), StringComparison.OrdinalIgnoreCase)) is not AclOperation.Unknown and var found
+            ? found
+            : throw new FormatException($"one of {string.Join(", ", known.Select(WordOf))}");
+    }
+
+    /// <summary>Rejects host names and subnets, because such an ACL would silently never match.</summary>
+    private static string ParseHost(string text) => text == "*" || (IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text))
+        ? text
+        : throw new FormatException("an IP address, not a name or a network");
+
+    private bool HasOperations(Invocation run) => run.Get(_operations).Length > 0 || run.Get(_producer) || run.Get(_consumer);
+
+    private List<(AclResource Kind, string Name, AclPattern Pattern)> ResourcesOf(Invocation run)
+    {
+        var pattern = run.Get(_prefixed) ? AclPattern.Prefixed : AclPattern.Literal;
+        List<(AclResource Kind, string Name, AclPattern Pattern)> resources =
+        [
+            .. run.Get(_topics).Select(name => (AclResource.Topic, name, pattern)),
+            .. run.Get(_groups).Select(name => (AclResource.Group, name, pattern)),
+            .. run.Get(_transactionalIds).Select(name => (AclResource.TransactionalId, name, pattern)),
+        ];
+        if (pattern == AclPattern.Prefixed && resources.Count == 0) throw run.WrongUse("--prefixed needs a --topic, a --group or a --transactional-id.");
+        if (run.Get(_cluster)) resources.Add((AclResource.Cluster, AclRule.ClusterName, AclPattern.Literal));
+        return resources;
+    }
+
+    /// <summary>Expands --producer and --consumer as kafka-acls does, so that either tool can remove ACLs added by the other.</summary>
+    private List<AclOperation> OperationsOn(Invocation run, AclResource kind)
+    {
+        List<AclOperation> operations = [.. run.Get(_operations)];
+        if (operations.Except(OperationsOf[kind]).ToList() is [var stray, ..])
+            throw run.WrongUse($"A {WordOf(kind)} has no operation {WordOf(stray)}, only {string.Join(", ", OperationsOf[kind].Select(WordOf))}.");
+        if (run.Get(_producer) && kind is AclResource.Topic or AclResource.TransactionalId) operations.AddRange(AclOperation.Write, AclOperation.Describe);
+        if (run.Get(_producer) && kind == AclResource.Topic) operations.Add(AclOperation.Create);
+        if (run.Get(_consumer) && kind is AclResource.Topic or AclResource.Group) operations.Add(AclOperation.Read);
+        if (run.Get(_consumer) && kind == AclResource.Topic) operations.Add(AclOperation.Describe);
+        return operations.Count > 0 ? operations : throw run.WrongUse($"No operation is named for the {WordOf(kind)}.");
+    }
+}

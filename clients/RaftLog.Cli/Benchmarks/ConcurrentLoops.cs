@@ -1,0 +1,25 @@
+namespace RaftLog.Cli.Benchmarks;
+
+/// <summary>Runs interdependent loops concurrently.</summary>
+internal static class ConcurrentLoops
+{
+    /// <summary>Waits for all loops. If one fails, cancels the others and rethrows that failure.</summary>
+    internal static async Task RunAsync(IEnumerable<Func<CancellationToken, Task>> loops, CancellationToken ct)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        await Task.WhenAll(loops.Select(loop => Task.Run(() => WatchAsync(loop), CancellationToken.None)));
+
+        async Task WatchAsync(Func<CancellationToken, Task> loop)
+        {
+            try
+            {
+                await loop(end.Token);
+            }
+            catch
+            {
+                await end.CancelAsync();
+                throw;
+            }
+        }
+    }
+}

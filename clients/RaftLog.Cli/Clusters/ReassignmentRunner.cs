@@ -1,0 +1,89 @@
+using System.Diagnostics;
+
+namespace RaftLog.Cli.Clusters;
+
+/// <summary>Displays and executes a reassignment plan. The cluster continues the reassignments if this program exits.</summary>
+internal sealed class ReassignmentRunner
+{
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The maximum wait for a completed reassignment to appear in broker metadata.</summary>
+    private static readonly TimeSpan HearsayMax = TimeSpan.FromSeconds(30);
+
+    private readonly ClusterStateSnapshot _survey;
+
+    /// <exception cref="CliException">A partition has no leader to copy from.</exception>
+    internal ReassignmentRunner(ClusterStateSnapshot survey, IEnumerable<PlannedReassignment> moves)
+    {
+        (_survey, Moves) = (survey, [.. moves]);
+        Planned = Moves.ToDictionary(static move => move.Partition, static move => move.To);
+        var leaderless = survey.Partitions.Where(static p => p.State.Leader < 0).Select(static p => p.Name).ToHashSet();
+        if (Moves.FirstOrDefault(move => move.Copies > 0 && leaderless.Contains(move.Partition)) is { } stuck)
+            throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Partition {stuck.Partition} has no leader to copy it from.", "raftlog cluster health");
+    }
+
+    internal IReadOnlyList<PlannedReassignment> Moves { get; }
+
+    /// <summary>The target replicas of each partition in <see cref="Moves"/>.</summary>
+    internal IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> Planned { get; }
+
+    /// <summary>For example <c>6 partitions, copying 1.5 GiB</c>.</summary>
+    internal string Summary => $"{DisplayFormat.Count(Moves.Count, "partition")}, copying {(Moves.Any(static move => move.Copies > 0) ? DisplayFormat.Bytes(Moves.Sum(BytesOf) ?? 0) : "nothing")}";
+
+    internal Cell Table => Cell.Table(Moves.Select(move => new Row
+    {
+        { "topic", move.Partition.Topic },
+        { "partition", move.Partition.Partition },
+        { "from", Cell.List(move.From) },
+        { "to", Cell.List(move.To) },
+        { "copyBytes", Cell.Bytes(BytesOf(move)) },
+    }));
+
+    /// <summary>Target brokers that currently have no replicas.</summary>
+    internal IEnumerable<int> EmptyTargets => Moves.SelectMany(static move => move.To).Except(_survey.Partitions.SelectMany(static p => p.State.Replicas)).Order();
+
+    /// <summary>Starts the reassignments and waits for them to complete.</summary>
+    /// <param name="run">The current invocation.</param>
+    /// <param name="admin">The cluster's admin client.</param>
+    /// <param name="earlier">Partitions whose earlier reassignments are also awaited.</param>
+    /// <exception cref="CliException">Another client cancelled or changed a reassignment.</exception>
+    internal async Task RunAsync(Invocation run, AdminClient admin, IEnumerable<TopicPartition> earlier)
+    {
+        await admin.ReassignPartitionsAsync(Planned, run.Token);
+        var awaited = Planned.Keys.Concat(earlier).ToHashSet();
+        if (awaited.Count > 0) run.Terminal.Note(run.Advise("The moves go on if you stop this command. To see them: raftlog cluster moves list"));
+        while ((await admin.ListReassignmentsAsync(run.Token)).Keys.Count(awaited.Contains) is > 0 and var left)
+        {
+            run.Terminal.Progress(() => $"{awaited.Count - left} of {DisplayFormat.Count(awaited.Count, "partition")} moved");
+            await Task.Delay(LookInterval, run.Token);
+        }
+
+        var ended = Stopwatch.GetTimestamp();
+        while (FindStray(awaited, await admin.DescribeTopicsAsync(run.Token).ToListAsync(run.Token)) is { } stray)
+        {
+            if (Stopwatch.GetElapsedTime(ended) > HearsayMax)
+                throw new CliException(ExitCode.Conflict, $"Partition {stray} is not where it was to go.", "Somebody has cancelled or changed its move.", "Run the command again.");
+            await Task.Delay(LookInterval, run.Token);
+        }
+    }
+
+    /// <summary>
+    /// Returns a partition whose replicas differ from the target of this plan or of its earlier reassignment, or null if there is none.
+    /// </summary>
+    /// <param name="awaited">The partitions to check.</param>
+    /// <param name="topics">The current assignments.</param>
+    internal TopicPartition? FindStray(IReadOnlySet<TopicPartition> awaited, IReadOnlyList<TopicDescription> topics)
+    {
+        var homes = _survey.Partitions.ToDictionary(static p => p.Name, p => _survey.HomeOf(p.Name, p.State));
+        foreach (var (name, state) in (_survey with { Topics = topics }).Partitions.Where(p => awaited.Contains(p.Name)))
+        {
+            // The target order of an earlier reassignment is not reported, so ignore the order there.
+            var isThere = Planned.TryGetValue(name, out var replicas) ? replicas.SequenceEqual(state.Replicas) : homes[name].Order().SequenceEqual(state.Replicas.Order());
+            if (!isThere) return name;
+        }
+
+        return null;
+    }
+
+    private long? BytesOf(PlannedReassignment move) => move.Copies * _survey.BytesOf(move.Partition);
+}

@@ -1,0 +1,20 @@
+namespace RaftLog.Cli.Clusters;
+
+/// <summary>A plan to remove a broker from the metadata voters.</summary>
+/// <param name="Leaving">The voter to remove.</param>
+/// <param name="Heir">The replacement voter, or null if there is none.</param>
+/// <param name="Voters">The resulting number of voters.</param>
+internal sealed record VoterRemovalPlan(QuorumMember Leaving, QuorumMember? Heir, int Voters)
+{
+    /// <summary>The description used in the plan of a <see cref="Change"/>.</summary>
+    internal string Plan => Heir is null ? $"take its vote on the metadata, which leaves {DisplayFormat.Count(Voters, "voter")}" : $"give its vote on the metadata to broker {Heir.Id}";
+
+    internal Row ToRow() => new() { { "heir", Heir?.Id }, { "voters", Voters } };
+
+    /// <summary>Adds the replacement first, so that the voter count never drops below its final value.</summary>
+    internal async Task RunAsync(AdminClient admin, CancellationToken ct)
+    {
+        if (Heir is not null) await admin.AddVoterAsync(new NewVoter(Heir.Id, Heir.DirectoryId), ct);
+        await admin.RemoveVoterAsync(Leaving.Id, Leaving.DirectoryId, ct);
+    }
+}

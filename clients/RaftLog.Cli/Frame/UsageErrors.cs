@@ -1,0 +1,56 @@
+using System.CommandLine.Parsing;
+
+namespace RaftLog.Cli;
+
+/// <summary>Finds the first usage error in a command line. Later arguments are not echoed, because one may be a misplaced password.</summary>
+internal static class UsageErrors
+{
+    internal static CliException Of(Command command, string why) =>
+        new(ExitCode.WrongUse, $"Wrong use of {CommandTree.PathOf(command)}.", why, $"{CommandTree.PathOf(command)} --help");
+
+    /// <summary>Returns the first usage error, or null if there is none.</summary>
+    internal static CliException? In(ParseResult line) => ReasonIn(line) is { } why ? Of(line.CommandResult.Command, why) : null;
+
+    private static string? ReasonIn(ParseResult line)
+    {
+        var command = line.CommandResult.Command;
+        if (UnknownOption(line) is { } option)
+        {
+            var known = HelpText.OptionsOf(command).Select(static o => o.Name);
+            return $"There is no option {option}.{Hint(option, known)}";
+        }
+
+        if (command is not Verb)
+        {
+            List<string> names = [.. command.Subcommands.Where(static c => !c.Hidden).Select(static c => c.Name)];
+            return line.UnmatchedTokens is [var word, ..]
+                ? $"There is no command '{word}'.{Hint(word, names)}"
+                : $"It takes one of these commands: {string.Join(", ", names)}.";
+        }
+
+        if (line.UnmatchedTokens is [var surplus, ..]) return $"'{surplus}' is one word too many.";
+        return line.Errors.Count == 0 ? null : line.Errors[0] switch
+        {
+            { SymbolResult: ArgumentResult { Tokens.Count: 0, Parent: CommandResult } missing } => $"{missing.Argument.Name.ToUpperInvariant()} is missing.",
+            { SymbolResult: OptionResult { Tokens.Count: 0, Implicit: false } bare } => $"{bare.Option.Name} needs a value.",
+            var other => other.Message,
+        };
+    }
+
+    /// <summary>
+    /// Finds an unknown option. The parser treats it as an argument, which could create a topic with that name. Tokens after <c>--</c> are intended
+    /// as arguments.
+    /// </summary>
+    private static string? UnknownOption(ParseResult line)
+    {
+        var values = new HashSet<Token>(ReferenceEqualityComparer.Instance);
+        for (var command = line.CommandResult; command is not null; command = command.Parent as CommandResult)
+            values.UnionWith(command.Children.OfType<OptionResult>().SelectMany(static option => option.Tokens));
+        return line.Tokens
+            .TakeWhile(static token => token.Type != TokenType.DoubleDash)
+            .FirstOrDefault(token => token is { Type: TokenType.Argument, Value: ['-', var second, ..] } && !char.IsAsciiDigit(second) && !values.Contains(token))
+            ?.Value.Split('=')[0];
+    }
+
+    private static string Hint(string typed, IEnumerable<string> known) => Spelling.Closest(typed, known) is { } near ? $" Did you mean {near}?" : "";
+}

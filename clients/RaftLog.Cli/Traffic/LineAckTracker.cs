@@ -1,0 +1,41 @@
+using System.Globalization;
+
+namespace RaftLog.Cli.Traffic;
+
+/// <summary>
+/// Tracks which input lines the cluster has acknowledged. Records after a rejected one may still be written, so a count alone does not show where to
+/// resume.
+/// </summary>
+internal sealed class LineAckTracker
+{
+    private readonly List<(long First, long Last)> _unconfirmed = [];
+    private long? _last;
+
+    /// <summary>
+    /// Describes where to resume; null before the first line. Lists every unacknowledged line, because the user cannot get this information later.
+    /// </summary>
+    internal string? Sentence => _unconfirmed switch
+    {
+        [] => _last is null ? null : $"All lines up to line {_last} are written.",
+        [var (first, last)] when first == last => $"Line {first} is not confirmed. All others up to line {_last} are written.",
+        _ => $"Lines {string.Join(", ", Ranges)} are not confirmed. All others up to line {_last} are written.",
+    };
+
+    private IEnumerable<string> Ranges =>
+        _unconfirmed.Select(static range => string.Create(CultureInfo.InvariantCulture, $"{range.First}{(range.First == range.Last ? "" : $"-{range.Last}")}"));
+
+    /// <summary>Must be called for each line, in input order.</summary>
+    internal void Note(long line, bool isConfirmed)
+    {
+        if (!isConfirmed && _unconfirmed is [.., var (first, last)] && last == _last) _unconfirmed[^1] = (first, line);
+        else if (!isConfirmed) _unconfirmed.Add((line, line));
+        _last = line;
+    }
+
+    internal void AddTo(Row row)
+    {
+        if (_last is null) return;
+        row.Add("lastLine", _last);
+        row.Add("unconfirmedLines", Cell.List(Ranges));
+    }
+}

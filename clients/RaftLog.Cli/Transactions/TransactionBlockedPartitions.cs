@@ -1,0 +1,45 @@
+using RaftLog.Client.Reading;
+using Phrases = RaftLog.Server.AdminApi.Explaining.Phrases;
+
+namespace RaftLog.Cli.Transactions;
+
+/// <summary>The partitions where an open transaction blocks a read_committed reader before the end of its range.</summary>
+/// <param name="Topic">The topic.</param>
+/// <param name="From">The last stable offset of each blocked partition.</param>
+internal sealed record TransactionBlockedPartitions(string Topic, IReadOnlyList<KeyValuePair<int, long>> From)
+{
+    /// <summary>The time to wait for open transactions. A transactional topic nearly always has one open, and most complete quickly.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
+
+    internal string Sentence => $"{(From.Count == 1 ? "An open transaction holds" : "Open transactions hold")} back "
+        + $"{Phrases.List(From.Select(partition => $"{Topic}/{partition.Key} from offset {partition.Value} on"))}.";
+
+    internal string Command => $"raftlog txn list --topic {Topic}";
+
+    /// <summary>
+    /// Returns null if no transaction is open below <paramref name="ends"/>. That result stays valid, because new transactions start at higher
+    /// offsets.
+    /// </summary>
+    internal static async Task<TransactionBlockedPartitions?> FindAsync(RaftLogClient client, string topic, IReadOnlyDictionary<int, long> ends, CancellationToken ct)
+    {
+        if (ends.Count == 0) return null;
+        var stable = await OffsetLookup.FindAsync(client, topic, Position.End, ct, [.. ends.Keys], Isolation.ReadCommitted);
+        List<KeyValuePair<int, long>> held = [.. stable.Where(partition => partition.Value < ends[partition.Key]).OrderBy(static partition => partition.Key)];
+        return held.Count == 0 ? null : new TransactionBlockedPartitions(topic, held);
+    }
+
+    /// <summary>Like <see cref="FindAsync"/>, but first waits briefly for open transactions to complete.</summary>
+    internal static async Task<TransactionBlockedPartitions?> FindLastingAsync(RaftLogClient client, string topic, IReadOnlyDictionary<int, long> ends, CancellationToken ct)
+    {
+        var began = TimeProvider.System.GetTimestamp();
+        while (await FindAsync(client, topic, ends, ct) is { } held)
+        {
+            if (TimeProvider.System.GetElapsedTime(began) >= Patience) return held;
+            await Task.Delay(LookInterval, ct);
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,98 @@
+using System.Security.Cryptography;
+
+namespace RaftLog.Client.Connections.Security;
+
+/// <summary>Performs SASL authentication on an established connection.</summary>
+internal static class SaslClientAuthenticator
+{
+    private const string Remedy = "Check Sasl in the client's options: the mechanism, the user and the password or token.";
+
+    /// <summary>Authenticates or reauthenticates.</summary>
+    /// <returns>The session lifetime; null if the session does not expire.</returns>
+    /// <exception cref="CallFailedException">The broker rejected the credentials, failed verification, or did not respond.</exception>
+    internal static async Task<TimeSpan?> RunAsync(BrokerConnection connection, ConnectionServices services, CancellationToken ct)
+    {
+        var timeout = services.Options.RequestTimeout;
+        var conversation = Begin(services.Options.Sasl!, services.Tokens); // checked by the callers
+        await ChooseAsync(connection, conversation.Mechanism, timeout, ct).ConfigureAwait(false);
+        var lifetimeMs = 0L;
+        try
+        {
+            for (var token = await BeginAsync(connection, conversation, services, ct).ConfigureAwait(false); token is not null;)
+            {
+                using var answer = await connection.CallAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+                    new SaslAuthenticateRequest { AuthBytes = token }, timeout, ct).ConfigureAwait(false);
+                var body = answer.Body;
+                if (body.ErrorCode != ErrorCode.None)
+                {
+                    if (conversation is BearerConversation { Token: { } rejected }) services.Tokens?.Reject(rejected);
+                    throw Refused(connection, body.ErrorCode, body.ErrorMessage);
+                }
+
+                token = conversation.Answer(body.AuthBytes.Span);
+                lifetimeMs = body.SessionLifetimeMs;
+            }
+        }
+        catch (SaslException e)
+        {
+            throw Refused(connection, ErrorCode.SaslAuthenticationFailed, e.Message);
+        }
+
+        return lifetimeMs > 0 ? TimeSpan.FromMilliseconds(Math.Min(lifetimeMs, int.MaxValue)) : null;
+    }
+
+    private static ISaslConversation Begin(SaslOptions options, OidcTokenCache? tokens) => options.Mechanism switch
+    {
+        // Validation guarantees that each mechanism's options are set.
+        SaslMechanism.Plain => new PlainConversation(options.Username!, options.Password!),
+        SaslMechanism.OAuthBearer => new BearerConversation(tokens is null ? options.TokenProvider! : tokens.GetAsync, options.Extensions),
+        SaslMechanism.ScramSha256 =>
+            new ScramConversation("SCRAM-SHA-256", HashAlgorithmName.SHA256, options.Username!, options.Password!, ScramConversation.NewNonce()),
+        _ => new ScramConversation("SCRAM-SHA-512", HashAlgorithmName.SHA512, options.Username!, options.Password!, ScramConversation.NewNonce()),
+    };
+
+    private static async Task ChooseAsync(BrokerConnection connection, string mechanism, TimeSpan timeout, CancellationToken ct)
+    {
+        const string NoSasl = "This port takes no SASL.";
+        const string UsePort = "Leave Sasl out of the client's options, or use the address of a port that has it.";
+        if (!connection.Versions.TryChoose(ApiKey.SaslHandshake, out _, out _)) throw Failure(connection, ErrorCode.UnsupportedSaslMechanism, NoSasl, UsePort);
+        using var answer = await connection.CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
+            new SaslHandshakeRequest { Mechanism = mechanism }, timeout, ct).ConfigureAwait(false);
+        var body = answer.Body;
+        if (body.ErrorCode == ErrorCode.None) return;
+        if (body.ErrorCode == ErrorCode.IllegalSaslState) throw Failure(connection, body.ErrorCode, NoSasl, UsePort);
+        var offered = body.Mechanisms.Count == 0 ? "" : $" It offers {string.Join(", ", body.Mechanisms)}.";
+        throw Refused(connection, body.ErrorCode, $"It does not take {mechanism}.{offered}");
+    }
+
+    private static async Task<byte[]?> BeginAsync(
+        BrokerConnection connection, ISaslConversation conversation, ConnectionServices services, CancellationToken ct)
+    {
+        var options = services.Options;
+        using var limit = new CancellationTokenSource(options.ConnectTimeout, options.TimeProvider);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
+        try
+        {
+            // All callers of this connection wait here. Enforce the timeout even if the provider ignores cancellation.
+            return await conversation.BeginAsync(either.Token).AsTask().WaitAsync(either.Token).ConfigureAwait(false);
+        }
+        catch (CallFailedException e)
+        {
+            throw new CallFailedException(e.Problem with { Where = connection.Address.ToString() }, mayHaveArrived: false);
+        }
+        catch (Exception e) when (e is not SaslException && !ct.IsCancellationRequested)
+        {
+            // Thrown by application code. Do not quote its message, which may contain a secret.
+            var detail = limit.IsCancellationRequested
+                ? $"{services.Tokens?.Silence ?? "Sasl.TokenProvider gave no token"} within {options.ConnectTimeout.TotalSeconds} s."
+                : $"Sasl.TokenProvider failed with {e.GetType().Name}.";
+            var problem = new Problem(ErrorCode.NetworkException, connection.Address.ToString(), detail, e);
+            throw new CallFailedException(problem, mayHaveArrived: false);
+        }
+    }
+
+    private static CallFailedException Refused(BrokerConnection connection, ErrorCode code, string? detail) => Failure(connection, code, detail, Remedy);
+
+    private static CallFailedException Failure(BrokerConnection connection, ErrorCode code, string? detail, string remedy) =>
+        new(new Problem(code, connection.Address.ToString(), detail, Remedy: remedy), mayHaveArrived: false);
+}

@@ -1,0 +1,53 @@
+namespace RaftLog.Client.Consuming;
+
+/// <summary>
+/// Runs a consumer's shutdown once. The first caller chooses the shutdown routine, and all callers wait for it, except callbacks and handlers, which
+/// the shutdown itself waits for. Thread-safe.
+/// </summary>
+/// <param name="ended">Called when the shutdown has completed.</param>
+internal sealed class ConsumerShutdown(Action ended)
+{
+    private readonly AsyncLocal<Call?> _call = new();
+    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _comers;
+
+    internal bool HasBegun => Volatile.Read(ref _comers) > 0;
+
+    /// <summary>Marks the current async flow as a callback or handler until the result is disposed. The shutdown waits for such code.</summary>
+    internal IDisposable BeginCall() => _call.Value = new Call();
+
+    internal Task ComeAsync(Func<Task> end)
+    {
+        if (Interlocked.Increment(ref _comers) == 1) _ = CompleteAsync(end);
+
+        // A task started by a callback may outlive the callback and still inherit its AsyncLocal value.
+        return _call.Value is { IsOver: false } ? Task.CompletedTask : _over.Task;
+    }
+
+    private async Task CompleteAsync(Func<Task> end)
+    {
+        Exception? failure = null;
+        try
+        {
+            await end().ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            // Error boundary: an application callback threw. Pass the exception to all waiters.
+            failure = e;
+        }
+
+        ended();
+        if (failure is null) _over.SetResult();
+        else _over.SetException(failure);
+    }
+
+    private sealed class Call : IDisposable
+    {
+        private volatile bool _isOver;
+
+        internal bool IsOver => _isOver;
+
+        public void Dispose() => _isOver = true;
+    }
+}

@@ -1,0 +1,123 @@
+using RaftLog.Client.Reading;
+
+namespace RaftLog.Client.Consuming;
+
+/// <summary>
+/// The fetch and acknowledgment state of a partition between two seeks. Each seek creates a new instance, so late acknowledgments on the old instance
+/// do not affect the new position.
+/// </summary>
+internal sealed class PartitionFetchState(OwnedPartition partition, long start)
+{
+    private const long QueuedBytesMax = 4 << 20;
+
+    private readonly OffsetTracker _tracker = new();
+    private long _proven = start;
+    private long _delivered = start;
+    private volatile bool _isOver;
+    private CancellationTokenSource? _ending;
+
+    internal OwnedPartition Partition => partition;
+
+    /// <summary>The fetch position. <see cref="Rewind"/> replaces the object, so that the result of an in-flight fetch is discarded.</summary>
+    internal PartitionCursor Cursor { get; private set; } = partition.NewCursor(start);
+
+    /// <summary>
+    /// Tracks the batches that are in transactions. Only the read loop may use this property; other code gets the object from a batch.
+    /// </summary>
+    internal BatchClaims Claims => field ??= new BatchClaims(this, Proven);
+
+    /// <summary>With explicit acks, the offset of the undeserializable record at which reading stopped; otherwise null.</summary>
+    internal long? UnreadableOffset { get; set; }
+
+    /// <summary>True once the consumer has logged that too many of its records are unacknowledged.</summary>
+    internal bool IsStallReported { get; set; }
+
+    /// <summary>True while some of its records wait for a batch to fill. The cursor is then ahead of what the application has processed.</summary>
+    internal bool IsCollected { get; set; }
+
+    /// <summary>True while fetching waits for a metadata refresh.</summary>
+    internal bool IsBlocked { get; set; }
+
+    /// <summary>True when no more of its records may be delivered.</summary>
+    internal bool IsOver => _isOver;
+
+    /// <summary>The lowest unacknowledged offset, which is the offset to commit.</summary>
+    internal long Proven => Volatile.Read(ref _proven);
+
+    /// <summary>The offset after the delivered records, or the first unfinished offset if records finish out of order.</summary>
+    internal long Position => HasUnfinished ? Proven : Math.Max(Proven, Volatile.Read(ref _delivered));
+
+    /// <summary>True while delivered records still await <see cref="Finish"/>.</summary>
+    internal bool HasUnfinished => !_tracker.IsEmpty;
+
+    /// <summary>True while <see cref="TryBegin"/> would fail again, so fetching is pointless.</summary>
+    internal bool IsFull => _tracker.IsFull;
+
+    /// <summary>The size of the records waiting for a handler. The partition is not fetched while this is full.</summary>
+    internal QueuedBytes Queued { get; } = new(QueuedBytesMax);
+
+    /// <summary>Cancelled when no more records may be delivered, so that retries stop.</summary>
+    internal CancellationToken Ending
+    {
+        get
+        {
+            var ending = LazyInitializer.EnsureInitialized(ref _ending, static () => new CancellationTokenSource());
+            if (_isOver) _ = ending.CancelAsync();
+            return ending.Token;
+        }
+    }
+
+    internal void End()
+    {
+        _isOver = true;
+
+        // The Ending getter creates the token and then reads the flag. Here the order is reversed, so at least one side cancels.
+        Interlocked.MemoryBarrier();
+        _ = _ending?.CancelAsync(); // application callbacks must not run on this thread
+    }
+
+    /// <summary>Acknowledges all records before an offset.</summary>
+    internal void Prove(long next) => Volatile.Write(ref _proven, next);
+
+    /// <summary>Marks all records before an offset as delivered.</summary>
+    internal void Deliver(long next) => Volatile.Write(ref _delivered, next);
+
+    /// <summary>Acknowledges a record and all earlier records. Ignored unless this instance delivered the record.</summary>
+    internal void ProveThrough(long offset)
+    {
+        if (offset >= Proven && offset < Volatile.Read(ref _delivered)) Raise(offset + 1);
+    }
+
+    /// <summary>Tracks a delivered record until <see cref="Finish"/> acknowledges it.</summary>
+    internal void Begin(long offset) => _tracker.Begin(offset);
+
+    /// <summary>Like <see cref="Begin"/>, but fails if too many records were delivered since the first unfinished record.</summary>
+    /// <param name="offset">The record's offset.</param>
+    /// <param name="whenRoom">Called when there is room again.</param>
+    /// <param name="alone">True to fail if any record is unfinished.</param>
+    internal bool TryBegin(long offset, Action whenRoom, bool alone = false) => _tracker.TryBegin(offset, whenRoom, alone);
+
+    /// <summary>Acknowledges a delivered record, possibly out of order.</summary>
+    internal void Finish(long offset)
+    {
+        if (_tracker.Finish(offset, out var next)) Raise(next);
+    }
+
+    /// <summary>Refetches starting at an offset.</summary>
+    internal void Rewind(long offset)
+    {
+        Cursor = partition.NewCursor(offset);
+        if (offset < _delivered) Deliver(offset);
+    }
+
+    /// <summary>Like <see cref="Prove"/>, but never lowers the offset, because concurrent callers may arrive out of order.</summary>
+    private void Raise(long next)
+    {
+        for (var proven = Proven; proven < next;)
+        {
+            var seen = Interlocked.CompareExchange(ref _proven, next, proven);
+            if (seen == proven) return;
+            proven = seen;
+        }
+    }
+}

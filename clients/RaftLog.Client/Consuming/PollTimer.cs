@@ -1,0 +1,38 @@
+namespace RaftLog.Client.Consuming;
+
+/// <summary>
+/// Measures the time since the application last requested a record (<c>max.poll.interval.ms</c>), because a stalled consumer blocks its partitions.
+/// Sets only a flag per record, so the resolution is the interval between checks.
+/// </summary>
+internal sealed class PollTimer(TimeProvider time)
+{
+    private long _since = time.GetTimestamp();
+    private volatile bool _isWaiting;
+    private volatile bool _hasBeat;
+
+    /// <summary>Returns how long a handler has blocked its lane, which progress in other lanes would hide. Null unless handlers run.</summary>
+    internal Func<TimeSpan>? BlockedTime { get; set; }
+
+    internal TimeProvider Time => time;
+
+    /// <summary>Sets whether the application is waiting for records, which does not count as processing time.</summary>
+    internal void SetWaiting(bool isWaiting)
+    {
+        _isWaiting = isWaiting;
+        Beat();
+    }
+
+    /// <summary>Records that the application requested a record or that a handler finished. Thread-safe.</summary>
+    internal void Beat()
+    {
+        if (!_hasBeat) _hasBeat = true;
+    }
+
+    /// <summary>Returns the time since a check last observed progress. Not thread-safe.</summary>
+    internal TimeSpan Look()
+    {
+        if (_hasBeat || _isWaiting) (_hasBeat, _since) = (false, time.GetTimestamp());
+        var (silence, blocked) = (time.GetElapsedTime(_since), BlockedTime?.Invoke() ?? TimeSpan.Zero);
+        return silence > blocked ? silence : blocked;
+    }
+}

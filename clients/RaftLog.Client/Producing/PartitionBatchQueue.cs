@@ -1,0 +1,416 @@
+using RaftLog.Client.Telemetry;
+using RaftLog.Records;
+
+namespace RaftLog.Client.Producing;
+
+/// <summary>
+/// The queue of batches for one partition. Decides which batches may be sent, assigns their sequence numbers, and applies responses. Does no I/O;
+/// callers pass in the time. Thread-safe: application threads append, and the sender does everything else.
+/// </summary>
+/// <remarks>
+/// <para>docs/internals/adr/0014-client.md states the rules. They rely on these facts:</para>
+/// <list type="number">
+/// <item>A partition accepts an epoch's sequence numbers only without gaps. If one batch is not written, no later batch is.</item>
+/// <item>A batch keeps its sequence numbers while any attempt may still reach a broker. Otherwise the partition could mistake a different batch for a
+/// duplicate.</item>
+/// <item>Once a batch of a later epoch is written, the partition rejects all batches of earlier epochs.</item>
+/// <item>A partition without state for the producer accepts any first sequence number. So an epoch's first batch is sent alone.</item>
+/// <item>A partition remembers the last five batches. So at most four batches follow an unacknowledged batch, and a batch with an unknown outcome is
+/// retried alone, because later batches would evict it.</item>
+/// </list>
+/// </remarks>
+internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTimeouts times, int batchBytes, TimeProvider time, MemoryBudget budget)
+{
+    /// <summary>The in-flight limit. Brokers detect duplicates only among a producer's last five batches.</summary>
+    internal const int UnderWayMax = 5;
+
+    private static readonly Problem Waiting = new(ErrorCode.LeaderNotAvailable);
+    private static readonly Problem Disposed = new(ErrorCode.RequestTimedOut, Detail: "The producer was disposed before the records were acknowledged.",
+        Remedy: "Give DisposeAsync more time with DisposeTimeout, or call FlushAsync before it.");
+
+    internal static readonly Problem InDoubt = new(ErrorCode.RequestTimedOut,
+        Detail: "The first attempt got no result, and the broker rejected the retry of the batch. The records may have been written all the same.");
+
+    private readonly Lock _gate = new();
+    private readonly Queue<ProducerBatch> _waiting = new();
+
+    /// <summary>Batches with sequence numbers, oldest first. Unless sending is stopped, the in-flight batches come first.</summary>
+    private readonly List<ProducerBatch> _numbered = [];
+
+    /// <summary>Written batches, pooled for reuse.</summary>
+    private readonly Stack<ProducerBatch> _spares = new();
+
+    private ProducerBatch? _open;
+    private BatchSequence _next = new(-1, 0, 0);
+    private Problem _problem = Waiting;
+    private long _pausedUntil = long.MinValue;
+    private long _pause = times.Pause;
+    private int _underWay;
+    private bool _needsEpoch = true;
+    private bool _isKnown;
+    private bool _isStopped;
+    private bool _isClosed;
+    private bool _isGivenUp;
+
+    internal TopicPartition Partition => partition;
+
+    /// <summary>The topic id to send to; empty if the brokers have no topic ids. Accessed only by the sender.</summary>
+    internal Guid TopicId { get; private set; }
+
+    /// <summary>True while the partition is on a broker's ready list. Accessed only by the sender.</summary>
+    internal bool IsInLane { get; set; }
+
+    /// <summary>The timestamp of the next scheduled check. Accessed only by the sender.</summary>
+    internal long LookAgainAt { get; set; } = long.MaxValue;
+
+    /// <summary>Adds a record to the newest batch.</summary>
+    /// <param name="record">The key and value.</param>
+    /// <param name="timestampMs">The record timestamp.</param>
+    /// <param name="headers">The headers, none with a null key.</param>
+    /// <param name="recordBytes">An upper bound on the encoded size.</param>
+    /// <param name="send">The caller awaiting the result; null if a flush reports failures instead.</param>
+    /// <param name="builders">Provides the builder for a new batch.</param>
+    /// <param name="now">The current timestamp.</param>
+    /// <returns>The record's delivery, a full batch for the caller to seal, and whether to notify the sender.</returns>
+    /// <exception cref="ObjectDisposedException">The producer is closed.</exception>
+    internal (Delivery Delivery, ProducerBatch? Full, bool IsNews) Append(
+        SerializedRecord record,
+        long timestampMs,
+        ReadOnlySpan<RecordHeader> headers,
+        int recordBytes,
+        PendingSend? send,
+        BuilderPool builders,
+        long now)
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isClosed, typeof(Producer<,>));
+            var full = _open?.OpenBytes + recordBytes > batchBytes ? CloseOpen() : null;
+            var isNew = _open is null;
+            if (isNew)
+            {
+                if (!_spares.TryPop(out _open)) _open = new ProducerBatch(partition);
+                _open.Open(builders.Rent(), now);
+                _open.IsUrgent = full is null && send is { IsLone: true };
+            }
+
+            var index = _open!.Append(record, timestampMs, headers, recordBytes, send); // open
+            return (new Delivery(_open.Receipt, index), full, isNew || _open.OpenBytes >= batchBytes);
+        }
+    }
+
+    /// <summary>Returns whether a batch is ready to send, assuming that there is a leader, and when to check again.</summary>
+    internal (BatchQueueState State, long LookAgainAt) Look(long producerId, long now)
+    {
+        lock (_gate)
+        {
+            if (now < _pausedUntil) return (BatchQueueState.Waits, _pausedUntil);
+            if (!HasNext(now)) return (BatchQueueState.Waits, _open is null || IsDue(now) ? long.MaxValue : _open.OpenedAt + times.Linger);
+            return (IsSpent(producerId) ? BatchQueueState.NeedsProducer : BatchQueueState.IsReady, long.MaxValue);
+        }
+    }
+
+    /// <summary>Adopts the producer id and epoch from the transaction coordinator. A new epoch restarts the sequence at 0.</summary>
+    internal void Enter(long producerId, short epoch)
+    {
+        lock (_gate)
+        {
+            if (_next.ProducerId != producerId || _next.Epoch != epoch) (_next, _needsEpoch, _isKnown) = (new BatchSequence(producerId, epoch, 0), false, false);
+            Invariant.Check(!_needsEpoch);
+        }
+    }
+
+    /// <summary>
+    /// Returns the next batch with its sequence number, or null if none may be sent. The caller seals (if needed), stamps and sends it.
+    /// </summary>
+    /// <param name="producerId">The producer id to use if a new epoch is needed.</param>
+    /// <param name="now">The current timestamp.</param>
+    /// <param name="topicId">The topic's id in the current metadata.</param>
+    internal ProducerBatch? TryTake(long producerId, long now, Guid topicId = default)
+    {
+        lock (_gate)
+        {
+            // A recreated partition accepts any first sequence number, so its first batch goes alone.
+            if (_underWay == 0 && topicId != TopicId) (TopicId, _isKnown) = (topicId, false);
+            if (now < _pausedUntil || !HasNext(now) || IsSpent(producerId)) return null;
+            if (_underWay == _numbered.Count) _numbered.Add(_waiting.Count > 0 ? _waiting.Dequeue() : TakeOpen());
+            if (IsHopeless) _problem = Waiting; // the broker can be reached after all
+            var batch = _numbered[_underWay++];
+            if (batch.Number is null) Number(batch, producerId);
+            return batch;
+        }
+    }
+
+    /// <summary>Completes an in-flight batch that the broker acknowledged.</summary>
+    internal void Written(ProducerBatch batch, long baseOffset, long now)
+    {
+        lock (_gate)
+        {
+            _underWay--;
+            _isKnown = true;
+            _pause = times.Pause;
+            if (!_isGivenUp) _problem = Waiting;
+            for (var i = 0; !ReferenceEquals(_numbered[i], batch); i++) _numbered[i].PassedBy++;
+            if (batch.IsPartInDoubt) EndDoubt();
+            Remove(batch); // free the memory before reporting the result
+            if (batch.ReportWritten(baseOffset) && _spares.Count < UnderWayMax) _spares.Push(batch);
+            if (_isGivenUp && _underWay == 0) DropOver(); // there may be no later sweep to free their memory
+            RestartIfDrained(now);
+        }
+    }
+
+    /// <summary>Handles a failed attempt. Stops sending until all other in-flight batches have completed.</summary>
+    /// <returns>True if the oldest batch was rejected permanently. The caller must then call <see cref="Fail"/> or <see cref="Replace"/>.</returns>
+    internal bool NotWritten(ProducerBatch batch, BatchAttemptOutcome verdict, Problem problem, long now)
+    {
+        lock (_gate)
+        {
+            _isStopped = true;
+            _problem = problem;
+
+            // Only the oldest batch's error is conclusive, because a later batch may have failed due to an earlier batch.
+            var isFirst = ReferenceEquals(batch, _numbered[0]);
+            if (verdict == BatchAttemptOutcome.Refused && isFirst) return true;
+
+            // The whole batch has probably taken these sequence numbers, so a new epoch would duplicate its records.
+            if (verdict == BatchAttemptOutcome.OutOfOrder && isFirst && batch.IsPartInDoubt) return true;
+            if (isFirst && !_needsEpoch) Pause(now);
+            if (verdict == BatchAttemptOutcome.OutOfOrder && isFirst) _needsEpoch = true;
+            if (verdict == BatchAttemptOutcome.Unknown) batch.MayBeWritten |= !_needsEpoch;
+            _underWay--;
+            RestartIfDrained(now);
+            return false;
+        }
+    }
+
+    /// <summary>Fails a rejected batch. That leaves a gap in the sequence numbers, so later batches need a new epoch.</summary>
+    /// <remarks>Brokers validate a batch before they look for a duplicate, so a rejected retry does not prove that the first attempt failed.</remarks>
+    internal void Fail(ProducerBatch batch, RaftLogException failure, long now, Action<ProducerBatch, RaftLogException>? failed = null)
+    {
+        lock (_gate)
+        {
+            Remove(batch);
+            batch.ReportFailed(failure);
+            while (_numbered is [{ IsPartInDoubt: true } part, ..])
+            {
+                Remove(part);
+                if (!part.IsOver) ReportFailed(part, InDoubt, now, failed);
+            }
+
+            // Only the old sequence numbers can tell whether a later batch was written.
+            _needsEpoch |= !(batch.MayBeWritten && _numbered.Exists(static b => b is { IsOver: false, MayBeWritten: true }));
+            _underWay--;
+            RestartIfDrained(now);
+        }
+    }
+
+    /// <summary>Replaces a rejected batch with its two halves.</summary>
+    internal void Replace(ProducerBatch batch, (ProducerBatch First, ProducerBatch Second) halves, long now)
+    {
+        lock (_gate)
+        {
+            _numbered.InsertRange(1, [halves.First, halves.Second]);
+            _numbered.RemoveAt(0);
+            batch.ReleaseBytes();
+            _underWay--;
+            RestartIfDrained(now);
+        }
+    }
+
+    /// <summary>Fails the batches that exceeded the delivery timeout, or all batches after a permanent error.</summary>
+    /// <returns>A closed batch for the caller to seal, so that new records do not inherit the deadline of old records.</returns>
+    internal ProducerBatch? Expire(long now, Action<ProducerBatch, RaftLogException> failed)
+    {
+        // A record that joins an open batch loses at most 1/OpenPart of its delivery timeout.
+        const int OpenPart = 8;
+        lock (_gate)
+        {
+            foreach (var batch in _numbered)
+            {
+                if (!batch.IsOver && IsLate(batch, now)) ReportLate(batch, now, failed);
+            }
+
+            while (_waiting.TryPeek(out var batch) && batch.IsSealed && IsLate(batch, now))
+            {
+                _waiting.Dequeue().Release(budget);
+                ReportLate(batch, now, failed);
+            }
+
+            if (_underWay == 0) DropOver();
+            if (_open is not null && (IsHopeless || now - _open.OpenedAt >= times.Delivery / OpenPart)) return CloseOpen();
+            if (IsHopeless && _waiting.Count == 0) _problem = Waiting; // later records get a fresh attempt
+            return null;
+        }
+    }
+
+    /// <summary>Ends the linger of all batches and adds their completion tasks to the list.</summary>
+    internal void Flush(List<Task> receipts)
+    {
+        lock (_gate)
+        {
+            if (_open is not null)
+            {
+                _open.IsUrgent = true;
+                receipts.Add(_open.Receipt.Completion);
+            }
+
+            foreach (var batch in _waiting) receipts.Add(batch.Receipt.Completion);
+            foreach (var batch in _numbered) receipts.Add(batch.Receipt.Completion);
+        }
+    }
+
+    /// <summary>Records why sending is blocked, as the error for batches that time out.</summary>
+    internal void Note(Problem problem)
+    {
+        lock (_gate) _problem = problem;
+    }
+
+    /// <summary>Stops accepting records.</summary>
+    internal void Close()
+    {
+        lock (_gate) _isClosed = true;
+    }
+
+    /// <summary>Marks all records as expired, so that <see cref="Expire"/> fails them.</summary>
+    /// <param name="reason">The error to report; null for the error that delayed the records.</param>
+    internal void GiveUp(Problem? reason = null)
+    {
+        lock (_gate)
+        {
+            _isGivenUp = true;
+            _problem = reason ?? (ReferenceEquals(_problem, Waiting) ? Disposed : _problem);
+        }
+    }
+
+    /// <summary>Fails all batches, because the sender has stopped.</summary>
+    internal void Break(RaftLogException failure)
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            if (_open is not null) CloseOpen();
+            foreach (var batch in _numbered) batch.ReportFailed(failure);
+            foreach (var batch in _waiting) batch.ReportFailed(failure);
+        }
+    }
+
+    /// <summary>True when every record has its result.</summary>
+    internal bool IsEmpty
+    {
+        get
+        {
+            lock (_gate) return _open is null && _waiting.Count == 0 && _numbered.Count == 0;
+        }
+    }
+
+    private bool HasNext(long now)
+    {
+        if (_isStopped) return false;
+        if (_underWay > 0 && (_underWay + _numbered[0].PassedBy >= UnderWayMax || !_isKnown || _numbered[_underWay - 1].MayBeWritten)) return false;
+        if (_underWay < _numbered.Count) return _underWay == 0 || !_numbered[_underWay].MayBeWritten;
+
+        // A full batch is sealed by the caller who filled it, which may take a moment.
+        return _waiting.TryPeek(out var first) ? first.IsSealed : IsDue(now);
+    }
+
+    /// <summary>True when the next batch needs a new epoch, and the producer id has none left.</summary>
+    private bool IsSpent(long producerId) => _needsEpoch && _next.ProducerId == producerId && _next.Epoch == short.MaxValue;
+
+    private bool IsDue(long now) => _open is not null && (_open.IsUrgent || _open.OpenBytes >= batchBytes || now - _open.OpenedAt >= times.Linger);
+
+    private bool IsHopeless => _isGivenUp || _problem.Remedy is not null;
+
+    private bool IsLate(ProducerBatch batch, long now) => IsHopeless || now - batch.OpenedAt >= times.Delivery;
+
+    private ProducerBatch CloseOpen()
+    {
+        var closed = TakeOpen();
+        _waiting.Enqueue(closed);
+        return closed;
+    }
+
+    private ProducerBatch TakeOpen()
+    {
+        var closed = _open!; // checked by the callers
+        _open = null;
+        closed.Receipt.Expect(closed.Count);
+        return closed;
+    }
+
+    private void Number(ProducerBatch batch, long producerId)
+    {
+        if (_needsEpoch)
+        {
+            _next = _next.ProducerId == producerId ? new BatchSequence(producerId, (short)(_next.Epoch + 1), 0) : new BatchSequence(producerId, 0, 0);
+            _needsEpoch = false;
+            _isKnown = false;
+        }
+
+        batch.Number = _next;
+        _next = _next.Plus(batch.Count);
+    }
+
+    private void Pause(long now)
+    {
+        if (now < _pausedUntil) return;
+        _pausedUntil = now + _pause;
+        _pause = Math.Min(_pause * 2, times.PauseMax);
+    }
+
+    private void RestartIfDrained(long now)
+    {
+        if (!_isStopped || _underWay > 0) return;
+        _isStopped = false;
+        _pausedUntil = Math.Max(_pausedUntil, now);
+        DropOver();
+    }
+
+    /// <summary>
+    /// Drops expired batches from the head of the queue. Requires that nothing is in flight. An expired batch with an unknown outcome is kept while a
+    /// later batch's outcome is also unknown, because only the old sequence numbers can resolve that outcome.
+    /// </summary>
+    private void DropOver()
+    {
+        while (_numbered.Count > 0 && _numbered[0] is { IsOver: true } first)
+        {
+            if (first.MayBeWritten && _numbered.Exists(static b => b is { IsOver: false, MayBeWritten: true })) break;
+            Remove(first);
+            _needsEpoch = true;
+        }
+
+        if (!_needsEpoch) return;
+        foreach (var batch in _numbered)
+        {
+            batch.Number = null;
+            batch.MayBeWritten = batch.IsPartInDoubt = false;
+        }
+    }
+
+    /// <summary>The broker accepted the first part of a split batch, which proves that the original batch was not written.</summary>
+    private void EndDoubt()
+    {
+        foreach (var part in _numbered.Where(static b => b.IsPartInDoubt)) part.MayBeWritten = part.IsPartInDoubt = false;
+    }
+
+    private void Remove(ProducerBatch batch)
+    {
+        _numbered.Remove(batch);
+        batch.Release(budget);
+    }
+
+    private void ReportLate(ProducerBatch batch, long now, Action<ProducerBatch, RaftLogException> failed)
+    {
+        var isSent = batch.Number is not null;
+        var problem = isSent ? _problem with { Detail = $"{_problem.Detail ?? _problem.Code.DefaultMessage()} The records may have been written all the same." } : _problem;
+        ReportFailed(batch, problem, now, failed);
+    }
+
+    private void ReportFailed(ProducerBatch batch, Problem problem, long now, Action<ProducerBatch, RaftLogException>? failed)
+    {
+        var elapsed = time.GetElapsedTime(batch.OpenedAt, now);
+        ProducerTelemetry.Ended(partition, batch.Count, elapsed, problem.Code);
+        var failure = new RaftLogException($"Sending to {partition}", problem, elapsed);
+        failed?.Invoke(batch, failure); // before the pending sends complete
+        batch.ReportFailed(failure);
+    }
+}

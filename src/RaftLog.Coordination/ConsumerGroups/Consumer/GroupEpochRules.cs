@@ -1,0 +1,211 @@
+using RaftLog.Coordination.ConsumerGroups.Consumer.Assignors;
+using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Primitives;
+
+namespace RaftLog.Coordination.ConsumerGroups.Consumer;
+
+/// <summary>
+/// Drives consumer group rebalances: a change bumps the group epoch, the new epoch triggers a target assignment, and each heartbeat reconciles its
+/// member one step towards the target.
+/// </summary>
+/// <remarks>
+/// The steps of one decision build on each other, so each record is replayed as soon as it is generated. The host later replays it again, which
+/// changes nothing.
+/// </remarks>
+internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timers)
+{
+    /// <summary>Adds a record to the decision and replays it.</summary>
+    internal void Decide(ConsumerGroup group, GroupRecord record)
+    {
+        context.Decision.Append(record);
+        group.Replay(record);
+    }
+
+    /// <summary>
+    /// Bumps the group epoch if the subscribed topics have changed or a reason is given. Then computes the target assignment if it is out of date.
+    /// </summary>
+    /// <param name="group">The group.</param>
+    /// <param name="reason">A reason to bump the epoch unconditionally, or null.</param>
+    /// <param name="now">The time.</param>
+    internal void Refresh(ConsumerGroup group, GroupRebalanceReason? reason, in DecisionTime now)
+    {
+        if (reason is not null || !ReferenceEquals(group.SeenTopics, context.Topics))
+        {
+            DropUnusedPatterns(group);
+            var hash = HashOf(group);
+            if (hash != group.MetadataHash) reason ??= GroupRebalanceReason.TopicsChanged;
+            if (reason is { } why) RaiseEpoch(group, hash, why);
+            group.SeenTopics = context.Topics;
+        }
+
+        if (group.Epoch > group.TargetEpoch) MakeTarget(group, now);
+    }
+
+    /// <summary>Whether a regular expression has been matched against the current topics.</summary>
+    internal bool IsMatched(ConsumerGroup? group, string pattern) => ReferenceEquals(group?.MatchedTopics.GetValueOrDefault(pattern), context.Topics);
+
+    /// <summary>Stores the topics that a regular expression matches. If the topics changed during the lookup, the next heartbeat starts another.</summary>
+    internal void StoreMatches(ConsumerGroup group, PatternLookup lookup, in DecisionTime now)
+    {
+        if (lookup.Result is not { } result || IsMatched(group, lookup.Pattern)) return;
+        group.MatchedTopics[lookup.Pattern] = lookup.Topics;
+
+        // A stored expression keeps its topics if it is now rejected, or matches more topics than fit into a record.
+        if (result.Problem is not null || (group.FindPattern(lookup.Pattern) is { } known && known.Topics.AsSpan().SequenceEqual(result.Names.AsSpan()))) return;
+        var record = new ResolvedPatternRecord(group.Id, lookup.Pattern, new ResolvedPattern(result.Names, 0, now.UnixMs));
+        if (GroupRecordCodec.SizeOf(record) > context.Settings.RecordBytesMax) return;
+        Decide(group, record);
+        group.SeenTopics = null;
+    }
+
+    /// <summary>Bumps the group epoch after members were removed. The next member's request computes the target assignment.</summary>
+    internal void MembersGone(ConsumerGroup group, GroupRebalanceReason reason)
+    {
+        DropUnusedPatterns(group);
+        RaiseEpoch(group, HashOf(group), reason);
+        if (group.MembersCount == 0) context.Observer.RebalanceCompleted(group.Id, group.Epoch, members: 0);
+    }
+
+    /// <summary>Reports a newly stored member to the observer.</summary>
+    internal GroupRebalanceReason Joined(ConsumerGroup group, string memberId)
+    {
+        context.Observer.MemberJoined(MemberIdentity.Of(group, group.Find(memberId)!), group.MembersCount); // stored by the caller
+        return GroupRebalanceReason.MemberJoined;
+    }
+
+    /// <summary>Advances a member by one reconciliation step.</summary>
+    /// <param name="group">The group.</param>
+    /// <param name="memberId">The member.</param>
+    /// <param name="owned">The partitions the member reports as owned; null if not reported.</param>
+    /// <param name="now">The time.</param>
+    /// <returns>False if the member must rejoin.</returns>
+    internal bool TryReconcile(ConsumerGroup group, string memberId, PartitionSet? owned, in DecisionTime now)
+    {
+        var member = group.Find(memberId)!; // stored by the caller
+        if (Reconciliation.Next(group, member, owned) is not { } next) return false;
+        if (member.HasCurrent && next == member.Current) return true;
+        Decide(group, new CurrentAssignmentRecord(group.Id, memberId, next));
+        timers.AwaitRevocation(group, group.Find(memberId)!, now);
+        if (group.State == ConsumerGroupState.Stable) context.Observer.RebalanceCompleted(group.Id, group.Epoch, group.MembersCount);
+        return true;
+    }
+
+    /// <summary>Replaces a restarted static member. The new member inherits the assignment, but has nothing to revoke.</summary>
+    internal void Replace(ConsumerGroup group, ConsumerMember former, string newId)
+    {
+        foreach (var record in group.EndOf(former)) Decide(group, record);
+        timers.Stop(group, former.Id);
+        Decide(group, new ConsumerMemberRecord(group.Id, newId, former.Metadata));
+        Decide(group, new TargetAssignmentRecord(group.Id, newId, former.Target));
+        Decide(group, new CurrentAssignmentRecord(group.Id, newId, Anew(former.Current)));
+        context.Observer.MemberJoined(MemberIdentity.Of(group, former), group.MembersCount);
+    }
+
+    /// <summary>Resets a rejoining member's epoch. The member keeps its assignment, but has nothing to revoke.</summary>
+    internal void BeginAnew(ConsumerGroup group, ConsumerMember member) =>
+        Decide(group, new CurrentAssignmentRecord(group.Id, member.Id, Anew(member.Current)));
+
+    /// <summary>Returns the configured assignor that most members request, or the first configured assignor if none is requested.</summary>
+    internal string AssignorOf(ConsumerGroup group)
+    {
+        var offered = context.Settings.Consumer.Assignors;
+        var favourite = group.Members
+            .Select(static member => member.Metadata.ServerAssignor)
+            .OfType<string>()
+            .Where(name => offered.Contains(name))
+            .GroupBy(static name => name, StringComparer.Ordinal)
+            .OrderByDescending(static votes => votes.Count())
+            .ThenBy(static votes => votes.Key, StringComparer.Ordinal)
+            .FirstOrDefault();
+        return favourite?.Key ?? offered.FirstOrDefault("uniform");
+    }
+
+    private static MemberAssignment Anew(MemberAssignment current) => MemberAssignment.None with { Assigned = current.Assigned };
+
+    private void RaiseEpoch(ConsumerGroup group, long hash, GroupRebalanceReason reason)
+    {
+        Decide(group, new ConsumerGroupRecord(group.Id, new StoredConsumerGroup(group.Epoch + 1, hash)));
+        context.RebalanceStarted(group.Id, reason);
+    }
+
+    private void DropUnusedPatterns(ConsumerGroup group)
+    {
+        var used = group.Members.Select(static member => member.Metadata.Pattern).ToHashSet(StringComparer.Ordinal);
+        foreach (var pattern in group.MatchedTopics.Keys.Where(pattern => !used.Contains(pattern)).ToList()) group.MatchedTopics.Remove(pattern);
+        foreach (var (pattern, _) in group.Patterns.ToList())
+        {
+            if (!used.Contains(pattern)) Decide(group, new ResolvedPatternRecord(group.Id, pattern, null));
+        }
+    }
+
+    /// <summary>
+    /// A 64-bit FNV-1a hash of the names, ids and partition counts of the existing subscribed topics. Used only to detect changes. Zero for no
+    /// topics, as in Kafka.
+    /// </summary>
+    private long HashOf(ConsumerGroup group)
+    {
+        const ulong offsetBasis = 14_695_981_039_346_656_037;
+        var hash = 0UL;
+        Span<byte> id = stackalloc byte[16];
+        foreach (var name in group.Members.SelectMany(group.TopicsOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+        {
+            if (!context.Topics.TryGet(name, out var topic)) continue;
+            if (hash == 0) hash = offsetBasis;
+            foreach (var unit in name) hash = Mix(hash, unit);
+            topic.Id.TryWriteBytes(id);
+            foreach (var part in id) hash = Mix(hash, part);
+            hash = Mix(hash, (uint)topic.Partitions.Length);
+        }
+
+        return unchecked((long)hash);
+    }
+
+    private static ulong Mix(ulong hash, uint value)
+    {
+        const ulong prime = 1_099_511_628_211;
+        return unchecked((hash ^ value) * prime);
+    }
+
+    private void MakeTarget(ConsumerGroup group, in DecisionTime now)
+    {
+        var counts = new Dictionary<Guid, int>();
+        var members = new List<AssignorMember>(group.MembersCount);
+        foreach (var member in group.Members)
+        {
+            var topics = new List<Guid>();
+            foreach (var name in group.TopicsOf(member))
+            {
+                if (!context.Topics.TryGet(name, out var topic)) continue;
+                topics.Add(topic.Id);
+                counts[topic.Id] = topic.Partitions.Length;
+            }
+
+            topics.Sort();
+            members.Add(new AssignorMember(member.Id, member.Metadata.InstanceId, topics, member.Target));
+        }
+
+        var assignor = BuiltInAssignors.Find(AssignorOf(group));
+        Invariant.Check(assignor is not null);
+        var targets = assignor.Assign(new AssignorInput(members, counts));
+        CheckComplete(members, counts, targets);
+        for (var i = 0; i < members.Count; i++)
+        {
+            var member = group.Find(members[i].Id)!; // enumerated above
+            if (!member.HasTarget || !member.Target.Equals(targets[i]))
+                Decide(group, new TargetAssignmentRecord(group.Id, member.Id, targets[i]));
+        }
+
+        Decide(group, new TargetEpochRecord(group.Id, new StoredTargetEpoch(group.Epoch, now.UnixMs)));
+    }
+
+    private static void CheckComplete(List<AssignorMember> members, Dictionary<Guid, int> counts, IReadOnlyList<PartitionSet> targets)
+    {
+        var given = new HashSet<TopicIdPartition>();
+        for (var i = 0; i < members.Count; i++)
+        {
+            foreach (var partition in targets[i].Partitions) Invariant.Check(given.Add(partition));
+        }
+
+        Invariant.Check(given.Count == counts.Values.Sum());
+    }
+}

@@ -1,0 +1,21 @@
+namespace RaftLog.Coordination.Metadata;
+
+/// <summary>
+/// Kafka's error messages, which clients display and tools match on. The offending value and its limit are appended where Kafka omits them.
+/// </summary>
+internal static class MetadataErrorMessages
+{
+    public const string UnknownTopicOrPartition = "This server does not host this topic-partition.";
+
+    public const string UnknownTopicId = "This server does not host this topic ID.";
+
+    public const string DuplicateTopicName = "Duplicate topic name.";
+
+    public static string TooManyPartitions(long asked) =>
+        $"Excessively large number of partitions per request. It asks for {asked}, and {MetadataMachine.PartitionsPerRequestMax} are the most.";
+
+    /// <summary>A warning in a successful response. Kafka has no equivalent; its clients display or ignore the text.</summary>
+    public static string NoWitness(int replicas) =>
+        $"The topic has {replicas} replicas, and no other broker is there to hold its witnesses: a partition that loses {replicas / 2} of its replicas stops until"
+        + " one is back. The next broker that joins the cluster gets the witnesses.";
+}

@@ -1,0 +1,184 @@
+using RaftLog.Primitives;
+using RaftLog.Records;
+using RaftLog.Replication.Partitions;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Compaction;
+
+/// <summary>
+/// Decides which records one compaction pass keeps. It first adds the keys of uncompacted entries to the key map until the map is full, then filters
+/// all entries from the log start to that point, in order. Performs no I/O.
+/// </summary>
+internal sealed class CompactionFilter : IRecordSelector
+{
+    /// <summary>Higher than the limit that batches were validated against when produced.</summary>
+    private const int DecompressedBytesMax = 128 << 20;
+
+    private readonly CompactionOrder _order;
+    private readonly AbortedTransactions _aborted;
+    private readonly KeyMap _keys;
+    private readonly BatchFilter _filter = new(DecompressedBytesMax);
+
+    // The producers with a retained record since their last marker.
+    private readonly HashSet<long> _awaitingMarker = [];
+    private readonly CompactionProgress _before;
+    private readonly Offset _horizon;
+    private bool _hasSkipped;
+    private Offset _end;
+    private LogIndex _nextIndex;
+    private (Offset First, Offset Last)? _expiring;
+
+    /// <param name="order">The compaction order to execute.</param>
+    /// <param name="before">The progress of earlier passes.</param>
+    /// <param name="aborted">The aborted transactions with records between <c>before.End</c> and <c>order.End</c>.</param>
+    /// <param name="keys">An empty map for that range.</param>
+    internal CompactionFilter(CompactionOrder order, CompactionProgress before, AbortedTransactions aborted, KeyMap keys)
+    {
+        (_order, _aborted, _keys) = (order, aborted, keys);
+        (_before, _end, _nextIndex, EndIndex) = (before, order.End, before.NextIndex, before.NextIndex);
+
+        // A tombstone or abort marker is never removed in the same pass as the records it cancels, so neither a crash nor a concurrent read can
+        // expose those records. An expired commit marker is removed with the last record of its transaction, which is superseded by then (ADR 0022).
+        _horizon = Offset.Min(order.Horizon, before.End);
+    }
+
+    /// <summary>Transactional records in these ranges may have been aborted, so they supersede nothing.</summary>
+    internal UndecidedRange[] Undecided { get; init; } = [];
+
+    /// <summary>False once <see cref="Learn"/> has declined an entry.</summary>
+    internal bool WantsMore { get; private set; } = true;
+
+    /// <summary>The exclusive end of the entries to filter.</summary>
+    internal LogIndex EndIndex { get; private set; }
+
+    /// <summary>The number of records removed.</summary>
+    internal long RecordsRemoved { get; private set; }
+
+    /// <summary>The number of payload bytes removed.</summary>
+    internal long BytesRemoved { get; private set; }
+
+    /// <summary>The replica's progress once the rewritten segments are durable.</summary>
+    internal CompactionProgress Outcome => new(_end, _horizon)
+    {
+        NextIndex = _nextIndex,
+        Expiring = _expiring,
+        BeforeCorruption = HasUnknownRecords ? _before.Complete : _before.BeforeCorruption,
+    };
+
+    /// <summary>True if some records could not be evaluated. Markers are then kept, because those records may belong to their transactions.</summary>
+    private bool HasUnknownRecords => _hasSkipped || Undecided.Length > 0;
+
+    /// <summary>Adds the keys of the next entry to the map. Returns false at the end of the order's range, or if the map is full.</summary>
+    internal bool Learn(in LogEntry entry, ReadOnlySpan<byte> payload)
+    {
+        if (entry.BaseOffset >= _end) return WantsMore = false;
+        EndIndex = entry.LastIndex + 1;
+        if (entry.Kind == EntryKind.Data && !TryLearn(payload)) return WantsMore = false;
+        _nextIndex = EndIndex;
+        return true;
+    }
+
+    /// <summary>Replaces <see cref="Learn"/> for a corrupt range. Its keys are unknown, so it supersedes nothing.</summary>
+    internal bool LearnCorrupt(LogCorruption range)
+    {
+        if (range.Offset >= _end) return WantsMore = false;
+        (_hasSkipped, EndIndex, _nextIndex) = (true, range.NextIndex, range.NextIndex);
+        return true;
+    }
+
+    /// <summary>Records that a corrupt segment is left unfiltered.</summary>
+    internal void SkipSegment() => _hasSkipped = true;
+
+    /// <summary>Must be called between the last <see cref="Learn"/> and the first <see cref="Judge"/>.</summary>
+    internal void EndLearning() => _keys.Complete();
+
+    /// <summary>Decides whether to keep, drop or replace the next batch or command.</summary>
+    internal EntryAction Judge(in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement)
+    {
+        replacement = default;
+        if (entry.BaseOffset >= _end) return EntryAction.Keep;
+
+        // An order is stored after the range it covers, so any order found here is obsolete.
+        if (entry.Kind != EntryKind.Data) return CompactionOrder.IsOne(payload) ? EntryAction.Drop : EntryAction.Keep;
+
+        var header = new RecordBatchHeader(payload);
+        var verdict = header.IsControl ? JudgeMarker(header) : JudgeRecords(payload, out replacement);
+        if (verdict == EntryAction.Keep) return verdict;
+        var isDropped = verdict == EntryAction.Drop;
+        RecordsRemoved += header.RecordsCount - (isDropped ? 0 : new RecordBatchHeader(replacement).RecordsCount);
+        BytesRemoved += payload.Length - (isDropped ? 0 : replacement.Length);
+        return verdict;
+    }
+
+    bool IRecordSelector.Keeps(Offset offset, scoped in RecordView record)
+    {
+        // Records without keys predate compaction being enabled on the topic. Nothing supersedes them.
+        if (offset >= _end || !record.HasKey) return true;
+        return !_keys.IsSuperseded(record.Key.Span, offset) && !(record.Value.IsNull && Expires(offset));
+    }
+
+    private bool TryLearn(ReadOnlySpan<byte> batch)
+    {
+        var header = new RecordBatchHeader(batch);
+        if (header.IsControl || IsAborted(header) || IsUndecided(header)) return true;
+        using var reader = new RecordBatchReader(batch, DecompressedBytesMax);
+        var baseOffset = header.BaseOffset;
+        var records = reader.Records;
+        while (records.MoveNext())
+        {
+            var record = records.Current;
+            var offset = baseOffset + record.OffsetDelta;
+            if (offset < _before.End || !record.HasKey || _keys.TryAdd(record.Key.Span, offset)) continue;
+            _end = offset;
+            return false;
+        }
+
+        return true;
+    }
+
+    private EntryAction JudgeMarker(RecordBatchHeader header) =>
+        _awaitingMarker.Remove(header.ProducerId) || HasUnknownRecords || _order.Remembers(header.BaseOffset) || !Expires(header.BaseOffset)
+            ? EntryAction.Keep
+            : EntryAction.Drop;
+
+    private EntryAction JudgeRecords(ReadOnlySpan<byte> batch, out ReadOnlySpan<byte> replacement)
+    {
+        replacement = default;
+        var header = new RecordBatchHeader(batch);
+        if (!IsAborted(header) && _keys.CountSuperseded(header.BaseOffset, header.LastOffset + 1) < header.RecordsCount)
+        {
+            var isChanged = _filter.TryFilter(batch, this, out replacement);
+            if (!isChanged || new RecordBatchHeader(replacement).RecordsCount > 0)
+            {
+                if (header.IsTransactional) _awaitingMarker.Add(header.ProducerId);
+                return isChanged ? EntryAction.Replace : EntryAction.Keep;
+            }
+        }
+
+        // A replica that is refilled from this log restores producer sequence numbers from these headers.
+        if (!_order.Remembers(header.BaseOffset)) return EntryAction.Drop;
+        if (header.RecordsCount == 0) return EntryAction.Keep;
+        replacement = _filter.Empty(batch);
+        return EntryAction.Replace;
+    }
+
+    private bool IsAborted(RecordBatchHeader header) => header.IsTransactional && _aborted.Contains(header.ProducerId, header.BaseOffset);
+
+    private bool IsUndecided(RecordBatchHeader header)
+    {
+        foreach (var range in Undecided)
+        {
+            if (header.IsTransactional && header.BaseOffset >= range.FirstOffset && header.BaseOffset < range.EndOffset) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>True if a tombstone or marker has expired. Otherwise records it as awaiting expiry.</summary>
+    private bool Expires(Offset offset)
+    {
+        if (offset < _horizon && offset < _before.Complete.End) return true;
+        _expiring = (_expiring?.First ?? offset, offset);
+        return false;
+    }
+}

@@ -1,0 +1,158 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.Replication.Replicas;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Replication;
+
+/// <summary>
+/// Runs the broker's periodic maintenance: disk space and clock checks, retention, compaction and reopening replicas. A timer starts each round on an
+/// I/O thread, because rounds may block. Rounds never overlap.
+/// </summary>
+internal sealed class MaintenanceScheduler : IIoJob, IDisposable
+{
+    /// <summary>The retention interval while the disk is full, so that lowering retention frees space promptly.</summary>
+    private static readonly TimeSpan FullDiskRetentionInterval = TimeSpan.FromSeconds(5);
+
+    private readonly ReplicationHost _host;
+    private readonly ReplicationEnvironment _environment;
+    private readonly ReplicationServices _services;
+    private readonly ILogger _logger;
+    private readonly DiskSpaceMonitor _space;
+    private readonly ClockGuard _clock;
+    private readonly ITimer _timer;
+    private readonly Lock _round = new();
+    private long _lastRetention;
+    private long _lastCheckpoint;
+    private int _isRunning;
+
+    internal MaintenanceScheduler(ReplicationHost host, ReplicationEnvironment environment, ReplicationServices services, ILogger logger)
+    {
+        (_host, _environment, _services, _logger) = (host, environment, services, logger);
+        _space = new DiskSpaceMonitor(environment.Options.FreeDiskBytesMin);
+        _clock = new ClockGuard(services.Calendar, environment.Options.ClockDeviationMax, environment.Options.ClockSettlingTime);
+        _lastRetention = services.Calendar.GetTimestamp();
+        _lastCheckpoint = environment.Time.GetTimestamp();
+        var interval = environment.Options.MaintenanceInterval;
+        _timer = environment.Time.CreateTimer(static care => ((MaintenanceScheduler)care!).StartRound(), this, interval, interval);
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    /// <inheritdoc/>
+    public void Run()
+    {
+        try
+        {
+            _ = DoRound();
+        }
+        finally
+        {
+            Volatile.Write(ref _isRunning, 0);
+        }
+    }
+
+    /// <summary>Runs a round immediately, for tests. Completes when the round has ended and its retention trims are committed.</summary>
+    internal Task RunAsync()
+    {
+        var done = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var isTaken = _environment.Io.TryRun(new DelegateIoJob(() =>
+        {
+            var retention = Task.CompletedTask;
+            try
+            {
+                retention = DoRound();
+            }
+            finally
+            {
+                done.TrySetResult(retention);
+            }
+        }));
+        return isTaken ? done.Task.Unwrap() : Task.CompletedTask;
+    }
+
+    /// <summary>Runs retention on all partitions. Completes when the trims are committed.</summary>
+    internal Task EnforceRetentionAsync() => Task.WhenAll(_host.Partitions.Select(static partition => partition.EnforceRetentionAsync()));
+
+    private Task DoRound()
+    {
+        lock (_round)
+        {
+            WatchSpace();
+            WatchClock();
+            _host.TickLogs(_services.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
+            _host.CountProducers();
+            WriteCheckpointWhenDue();
+            _host.ReopenWhatIsDue();
+            _host.RetryDeletions();
+            _services.Cleaner.RunMaintenance();
+            var sinceRetention = _services.Calendar.GetElapsedTime(_lastRetention);
+            if (sinceRetention < _host.RetentionInterval && (_space.AcceptsProduces || sinceRetention < FullDiskRetentionInterval)) return Task.CompletedTask;
+            _lastRetention = _services.Calendar.GetTimestamp();
+            return EnforceRetentionAsync();
+        }
+    }
+
+    private void StartRound()
+    {
+        if (Interlocked.Exchange(ref _isRunning, 1) != 0) return;
+        if (!_environment.Io.TryRun(this)) Volatile.Write(ref _isRunning, 0);
+    }
+
+    /// <summary>Writes the recovery checkpoint, which records the flushed positions where recovery starts. Best effort.</summary>
+    private void WriteCheckpointWhenDue()
+    {
+        if (_environment.Checkpoint is not { } checkpoint) return;
+        if (_environment.Time.GetElapsedTime(_lastCheckpoint) < _environment.Options.CheckpointInterval) return;
+        _lastCheckpoint = _environment.Time.GetTimestamp();
+        if (!_host.HaveLogsGrown(checkpoint)) return;
+        try
+        {
+            checkpoint.Write(_host.TakeCheckpoints(), clean: false);
+        }
+        catch (DiskException)
+        {
+            // Ignored: the same disk fault also fails log writes, which report it.
+        }
+    }
+
+    private void WatchSpace()
+    {
+        DiskSpace space;
+        try
+        {
+            space = _environment.Directory.Disk.GetSpace();
+        }
+        catch (DiskException)
+        {
+            // Writes report disk faults. Unknown free space is no reason to reject writes.
+            return;
+        }
+
+        // The reserve is refilled before produces resume, but leaves some space for committed offsets.
+        var freeMin = _space.RefuseBelow(space.Total);
+        space = space with { Free = space.Free - _environment.Directory.Reserve.Refill(space.Free - (freeMin / 2)) };
+        _services.SetDiskHeadroom(space.Free - freeMin);
+        _host.Space = space;
+        if (_space.Observe(space))
+        {
+            _services.RefusesWrites = !_space.AcceptsProduces;
+            if (_services.RefusesWrites) _host.ReconsiderLeading();
+            if (_space.AcceptsProduces) Log.DiskReserveRestored(_logger, space.Free);
+            else Log.DiskReserveReached(_logger, space.Free, freeMin);
+        }
+
+        // Retry even while produces are rejected: a stalled follower must catch up before it can apply the trim that frees more space.
+        if (space.Free >= freeMin / 4) _host.RetryAfterDiskFull();
+    }
+
+    private void WatchClock()
+    {
+        var deviation = _clock.Deviation;
+        var isTrusted = _clock.Observe();
+        if (isTrusted == _services.IsClockTrusted) return;
+        _services.IsClockTrusted = isTrusted;
+        if (isTrusted) Log.ClockIsTrusted(_logger, _services.Calendar.GetUtcNow());
+        else Log.ClockJumped(_logger, deviation, _clock.SettlingTime);
+    }
+}

@@ -1,6 +1,0 @@
-using RaftLog.Primitives;
-
-namespace RaftLog.Replication.Partitions;
-
-/// <summary>The offset of a producer's last marker and its coordinator's last decision. Used to detect duplicate or delayed markers.</summary>
-internal sealed record RememberedMarker(Offset Offset, short ProducerEpoch, int CoordinatorEpoch, long TimestampMs);

@@ -1,0 +1,33 @@
+using System.Diagnostics.CodeAnalysis;
+using RaftLog.Primitives;
+using RaftLog.Replication.Replicas;
+
+namespace RaftLog.Replication;
+
+/// <summary>A local replica of a deleted partition that has yet to be stopped and have its files removed.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "CloseFiles disposes of it, and each replica that leaves comes to that.")]
+internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, RaftReplica? replica)
+{
+    private readonly ManualResetEventSlim _isOver = new(replica is null);
+    private bool _isClosed;
+
+    internal RaftGroupId Id => id;
+
+    internal string Directory => directory;
+
+    /// <summary>True once a deletion failure has been logged.</summary>
+    internal bool IsReported { get; set; }
+
+    /// <summary>Stops the replica on its pump, which may run on this thread.</summary>
+    internal void End() => replica?.Post(new CloseOperation(_isOver, keepsState: false));
+
+    /// <summary>Waits for the pump to stop appending, then closes the files. Idempotent.</summary>
+    internal void CloseFiles()
+    {
+        if (_isClosed) return;
+        _isOver.Wait();
+        replica?.Store.Discard();
+        _isOver.Dispose();
+        _isClosed = true;
+    }
+}

@@ -1,0 +1,71 @@
+using RaftLog.Raft;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Replicas;
+
+/// <summary>Decides at startup whether a corrupt log is used anyway, quarantined or kept closed.</summary>
+/// <param name="initial">The members the group was created with.</param>
+/// <param name="reported">The membership reported by a leader or known before reopening; null if neither exists.</param>
+/// <param name="self">The replica.</param>
+internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMembers? reported, Member self)
+{
+    /// <summary>Opens the log despite its corruption.</summary>
+    /// <param name="open">Opens the log with the given corruption tolerance.</param>
+    /// <param name="damage">The corruption that prevented a normal open.</param>
+    /// <returns>The log, closed and marked corrupt if it must not be used. It still has the configurations that were readable.</returns>
+    internal RecoveredLog Open(Func<CorruptionTolerance, RecoveredLog> open, LogCorruption damage)
+    {
+        var log = open(CorruptionTolerance.KeepsEnd);
+
+        // A replica that lost its log tail may have acknowledged it, and could help elect a leader that lacks it. A sole replica continues after the
+        // lost range. Otherwise the replica drops the tail and continues as a suspect, because the other replicas may have lost their tails too, and
+        // then the longest remaining log must win.
+        if (log.Log.Damage is { Kind: not CorruptionKind.UnreadableEnd })
+        {
+            var tolerance = IsAlone(log) ? CorruptionTolerance.GoesOnBehindEnd : CorruptionTolerance.GivesUpEnd;
+            log.Log.Discard();
+            log = open(tolerance);
+        }
+
+        if (log.Log.Damage is null && (log.HasGivenUpEnd || KnowsMembers(log))) return log;
+        return Close(log, damage);
+    }
+
+    /// <summary>Reads only the membership and closes the log. Used for state machines that cannot tolerate missing entries.</summary>
+    /// <param name="open">Opens the log with the given corruption tolerance.</param>
+    /// <param name="damage">The corruption that prevented a normal open.</param>
+    internal static RecoveredLog AskForMembers(Func<CorruptionTolerance, RecoveredLog> open, LogCorruption damage) => Close(open(CorruptionTolerance.KeepsEnd), damage);
+
+    /// <summary>True if the other replicas can refill this replica, so its log may be quarantined.</summary>
+    internal bool MayBeFilled(RecoveredLog log) => log.HasSegments
+        ? RedundancyCheck.AreMajority(Members(log), self)
+        : RedundancyCheck.Exist(Members(log), self); // no segments remain, so no data can be lost
+
+    /// <summary>A log that recovery could read to its end can be repaired while it is closed.</summary>
+    private static RecoveredLog Close(RecoveredLog log, LogCorruption damage)
+    {
+        if (log.Log.Damage is null) log.Log.Repairer.CloseLog(damage);
+        else log.Log.Discard();
+        return log;
+    }
+
+    /// <summary>Returns the membership from the log, or the reported membership if the log may lack it.</summary>
+    private RaftConfiguration Members(RecoveredLog log)
+    {
+        var (known, told) = (Newest(log), reported?.NotBefore(log));
+        return (log.MayLackConfiguration ? told ?? known : known ?? told) ?? initial;
+    }
+
+    /// <summary>True if neither the log nor the reported membership has another full replica. Both are checked because either may be stale.</summary>
+    private bool IsAlone(RecoveredLog log) =>
+        !RedundancyCheck.Exist(Newest(log) ?? initial, self) && (reported?.NotBefore(log) is not { } told || !RedundancyCheck.Exist(told, self));
+
+    /// <summary>
+    /// False if the corruption may hide a membership change, since the replica would then hold elections with obsolete voters. A sole replica is
+    /// exempt.
+    /// </summary>
+    private bool KnowsMembers(RecoveredLog log) => !log.MayLackConfiguration || IsAlone(log);
+
+    private static RaftConfiguration? Newest(RecoveredLog log) =>
+        log.Configurations.Count > 0 && RaftConfiguration.TryRead(log.Configurations[^1].Bytes.Span, out var configuration) ? configuration : null;
+}

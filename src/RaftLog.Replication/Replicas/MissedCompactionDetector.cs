@@ -1,0 +1,133 @@
+using System.Buffers.Binary;
+using RaftLog.Primitives;
+using RaftLog.Raft;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Replication.Replicas;
+
+/// <summary>
+/// Detects a replica that missed compaction. Tombstones are kept until all members have applied them (<see cref="ReplicaCompactionTracker"/>), which does not
+/// protect a replica that was restored from backup or temporarily removed. Such a replica may hold records whose tombstones it will never receive, so
+/// it is treated as corrupt and refilled. Used only on the pump.
+/// </summary>
+/// <remarks>
+/// Each AppendEntries carries the offset up to which all members had compacted. A replica that lacks entries below that offset was not one of those
+/// members. It is still consistent if it started empty and copied only from logs that were compacted that far.
+/// </remarks>
+internal sealed class MissedCompactionDetector
+{
+    private readonly RaftReplica _replica;
+    private readonly PartitionLog _log;
+    private readonly IIoScheduler _io;
+    private Note _note;
+    private bool _isSaving;
+
+    /// <summary>Blocks.</summary>
+    /// <exception cref="StorageFailedException">A disk read failed. The log is closed so that it can be reopened.</exception>
+    internal MissedCompactionDetector(RaftReplica replica, IIoScheduler io)
+    {
+        (_replica, _log, _io) = (replica, replica.Store, io);
+        try
+        {
+            _note = Note.Read(_log.Rewriter.ReadOrigin());
+        }
+        catch (StorageFailedException)
+        {
+            _log.Close();
+            throw;
+        }
+    }
+
+    /// <summary>True when the log may hold records that are deleted everywhere else.</summary>
+    internal bool IsLeftBehind => _note.LeftBehindAt >= _log.FirstIndex;
+
+    /// <summary>
+    /// Returns false to drop a message whose compaction offset must be persisted before its entries are appended. The leader resends it.
+    /// </summary>
+    internal bool Admits(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
+    {
+        if (entries.IsEmpty) return true;
+        if (_isSaving) return false;
+        var cleanedEnd = message.CleanedEnd;
+        if (cleanedEnd == _note.CleanedEnd || !LacksAnyBefore(Offset.Max(cleanedEnd, _note.CleanedEnd), entries)) return true;
+        var node = _replica.Node;
+        if (_replica.IsWitness || message.Term < node.Term || message.ToReplica != node.ReplicaUuid) return true;
+        var hasRecords = _log.EndOffset > _log.FirstOffset || node.LastIndex > _log.LastIndex;
+        Save(new Note(cleanedEnd, hasRecords && cleanedEnd > _note.CleanedEnd ? node.LastIndex : _note.LeftBehindAt));
+        return false;
+    }
+
+    /// <summary>Reports missed compaction as corruption. Called at startup and on detection.</summary>
+    internal void Report()
+    {
+        if (!IsLeftBehind) return;
+        _replica.Corruption.Found(new LogCorruption(
+            CorruptionKind.LeftBehind, _log.Directory, 0, _note.LeftBehindAt, "the other copies were compacted without this one, which may hold deleted records"));
+    }
+
+    /// <summary>Clears the state after a log reset.</summary>
+    internal void Forget() => _note = default;
+
+    private bool LacksAnyBefore(Offset end, ReadOnlySpan<LogEntry> entries)
+    {
+        foreach (ref readonly var entry in entries)
+        {
+            if (entry.BaseOffset >= end) break;
+            if (entry.LastIndex > _log.LastIndex || (entry.LastIndex >= _log.FirstIndex && _log.TermAt(entry.LastIndex) != entry.Term)) return LacksFrom(entry) < end;
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the first missing offset of an entry that the log lacks. The log may already hold the start of a gap entry.</summary>
+    private Offset LacksFrom(in LogEntry entry)
+    {
+        var first = LogIndex.Max(entry.Index, _log.FirstIndex - 1);
+        return first <= _log.LastIndex && _log.TermAt(first) == entry.Term ? _log.Epochs.EndOf(entry.Term, _log.EndOffset).EndOffset : entry.BaseOffset;
+    }
+
+    private void Save(Note note)
+    {
+        var generation = _log.Generation;
+        _isSaving = _io.TryRun(new DelegateIoJob(() =>
+            _replica.Post(new SavedOperation(this, _log.Rewriter.TrySaveOrigin(note.ToBytes(), generation) ? note : null, generation))));
+    }
+
+    /// <summary><c>u8 version (1), i64 cleaned end, i64 left behind at</c>, little-endian.</summary>
+    /// <param name="CleanedEnd">The offset up to which the source logs were compacted.</param>
+    /// <param name="LeftBehindAt">The last index that came from a less compacted source; 0 if none.</param>
+    private readonly record struct Note(Offset CleanedEnd, LogIndex LeftBehindAt)
+    {
+        private const byte Version = 1;
+        private const int Length = 17;
+
+        internal static Note Read(ReadOnlySpan<byte> bytes) => bytes.Length == Length && bytes[0] == Version
+            ? new Note(new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[1..])), new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes[9..])))
+            : default;
+
+        internal byte[] ToBytes()
+        {
+            var bytes = new byte[Length];
+            bytes[0] = Version;
+            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(1), CleanedEnd.Value);
+            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(9), LeftBehindAt.Value);
+            return bytes;
+        }
+    }
+
+    private sealed class SavedOperation(MissedCompactionDetector origin, Note? saved, long generation) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica)
+        {
+            origin._isSaving = false;
+            if (saved is not { } note || generation != replica.Store.Generation) return;
+            origin._note = note;
+            origin.Report();
+        }
+
+        internal override void Abandon(RaftReplica replica)
+        {
+        }
+    }
+}

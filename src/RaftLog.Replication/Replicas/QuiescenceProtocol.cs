@@ -1,0 +1,174 @@
+using RaftLog.Primitives;
+using RaftLog.Raft;
+using RaftLog.Replication.Partitions;
+using RaftLog.PeerProtocol;
+
+namespace RaftLog.Replication.Replicas;
+
+/// <summary>
+/// Quiesces and wakes a group (ADR 0010). The leader sends an offer, the followers quiesce and confirm, and then the leader quiesces. Any input to
+/// the core wakes the replica. At the end of that round it notifies the <see cref="Peers.PeerLivenessMonitor"/>, and a follower also notifies its leader.
+/// </summary>
+internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationServices services)
+{
+    private readonly RaftNode _node = replica.Node;
+    private readonly List<NodeId> _agreed = [];
+    private SleepTie? _offer;
+    private SleepTie _tie;
+    private NodeId _tiedTo = NodeId.None;
+    private bool _isTied;
+    private long _nap;
+    private int _idleTicks;
+    private int _ticksSinceHeartbeat;
+
+    /// <summary>Handles a leader's offer to quiesce. Thread-safe.</summary>
+    internal void Offered(NodeId from, Guid incarnation, in SleepTie tie) => replica.Post(new OfferedOperation(this, from, incarnation, tie));
+
+    /// <summary>Handles a follower's confirmation that it has quiesced. Thread-safe.</summary>
+    internal void Agreed(NodeId from, in SleepTie tie) => replica.Post(new AgreedOperation(this, from, tie));
+
+    /// <summary>Handles a follower's notice that it has woken. Thread-safe.</summary>
+    internal void FollowerWoke(in SleepTie tie) => replica.Post(new FollowerWokeOperation(this, tie));
+
+    /// <summary>Wakes the replica if it is still in the quiescent period numbered <c>nap</c>. Thread-safe.</summary>
+    internal void WakeUp(long nap, SleepWakeCause cause) => replica.Post(new WakeUpOperation(this, nap, cause));
+
+    /// <summary>Called at the start of a tick. This and the following members are used only on the pump.</summary>
+    internal void TickBegan() => _ticksSinceHeartbeat++;
+
+    /// <summary>Cancels the offer when a heartbeat is sent, because the responses would wake this replica again.</summary>
+    internal void HeartbeatLeaves() => (_ticksSinceHeartbeat, _offer) = (0, null);
+
+    /// <summary>
+    /// Called at the end of a tick. Offers to quiesce midway between heartbeats: after the last heartbeat's responses, which would wake the leader,
+    /// and before the next heartbeat, which would wake the followers.
+    /// </summary>
+    internal void TickEnded()
+    {
+        if (!_node.IsLeader || !services.Watch.IsWatching || !_node.MaySleep || !replica.MayRest)
+        {
+            _idleTicks = 0;
+            _offer = null;
+            return;
+        }
+
+        if (++_idleTicks < replica.Settings.SleepAfterTicks || _ticksSinceHeartbeat != replica.Settings.Raft.HeartbeatTicks / 2) return;
+        var tie = new SleepTie(replica.Id, _node.Term, _node.LastIndex);
+        _offer = tie;
+        _agreed.Clear();
+        foreach (var member in _node.Configuration.AllMembers())
+        {
+            if (IsExpectedToAgree(member)) services.Transport.SendSleep(member.Node, QuiesceStep.Offer, tie);
+        }
+    }
+
+    /// <summary>Notifies the <c>PeerLivenessMonitor</c> and the leader if the replica woke during this pump round.</summary>
+    internal void RoundEnded()
+    {
+        if (!_isTied || (_node.IsAsleep && replica.Health < PartitionHealth.Failed)) return;
+        _isTied = false;
+        _idleTicks = 0;
+        services.Watch.Forget(replica.Id);
+
+        // A failed replica also notifies its leader, which would otherwise keep counting on it.
+        if (!_tiedTo.IsNone && replica.Health != PartitionHealth.Closed) services.Transport.SendSleep(_tiedTo, QuiesceStep.Woke, _tie);
+    }
+
+    private bool IsExpectedToAgree(Member member) => member.Node != _node.SelfId && services.Watch.IsAlive(member.Node);
+
+    private void SleepAsFollower(NodeId from, Guid incarnation, in SleepTie tie)
+    {
+        if (!replica.MayRest || !_node.TryFallAsleep(from, tie.Term, tie.LastIndex)) return;
+        _nap++;
+        if (!services.Watch.FollowerSleeps(replica, _nap, from, incarnation, tie))
+        {
+            _node.Wake();
+            return;
+        }
+
+        (_isTied, _tie, _tiedTo) = (true, tie, from);
+        services.Transport.SendSleep(from, QuiesceStep.Agreed, tie);
+    }
+
+    /// <summary>
+    /// Quiesces the leader once all members on live brokers have agreed. They must form a quorum, so that enough replicas notice a leader failure.
+    /// The core must also see them as active; otherwise a member whose broker just returned would stay out of the ISR until the group wakes.
+    /// </summary>
+    private void SleepAsLeader(NodeId from, in SleepTie tie)
+    {
+        if (_offer != tie || !replica.MayRest) return;
+        if (!_agreed.Contains(from)) _agreed.Add(from);
+        var followers = new List<NodeId>();
+        var voters = 0;
+        var configuration = _node.Configuration;
+        foreach (var member in configuration.AllMembers())
+        {
+            var hasAgreed = member.Node == _node.SelfId || _agreed.Contains(member.Node);
+            if (!hasAgreed && IsExpectedToAgree(member)) return;
+            if (hasAgreed && !(_node.TryGetProgress(member.Node, out var progress) && progress.IsActive)) return;
+            if (hasAgreed && configuration.IsVoter(member)) voters++;
+            if (member.Node != _node.SelfId) followers.Add(member.Node);
+        }
+
+        if (voters <= configuration.Voters.Count / 2) return;
+        _offer = null;
+        if (!_node.TryFallAsleep(_node.SelfId, tie.Term, tie.LastIndex)) return;
+        _nap++;
+        (_isTied, _tie, _tiedTo) = (true, tie, NodeId.None);
+        services.Watch.LeaderSleeps(replica, _nap, tie, followers);
+    }
+
+    private void EndNap(long nap, SleepWakeCause cause)
+    {
+        if (!_isTied || nap != _nap) return;
+        if (cause == SleepWakeCause.LeaderLost)
+        {
+            _isTied = false;
+            replica.Campaigns.LeaderLost(_tiedTo);
+        }
+        else
+        {
+            _node.Wake();
+        }
+    }
+
+    private sealed class OfferedOperation(QuiescenceProtocol sleep, NodeId from, Guid incarnation, SleepTie tie) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica) => sleep.SleepAsFollower(from, incarnation, tie);
+
+        internal override void Abandon(RaftReplica replica)
+        {
+        }
+    }
+
+    private sealed class AgreedOperation(QuiescenceProtocol sleep, NodeId from, SleepTie tie) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica) => sleep.SleepAsLeader(from, tie);
+
+        internal override void Abandon(RaftReplica replica)
+        {
+        }
+    }
+
+    private sealed class FollowerWokeOperation(QuiescenceProtocol sleep, SleepTie tie) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica)
+        {
+            if (replica.Node.IsLeader && replica.Node.IsAsleep && replica.Node.Term == tie.Term) replica.Node.Wake();
+            sleep._offer = null;
+        }
+
+        internal override void Abandon(RaftReplica replica)
+        {
+        }
+    }
+
+    private sealed class WakeUpOperation(QuiescenceProtocol sleep, long nap, SleepWakeCause cause) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica) => sleep.EndNap(nap, cause);
+
+        internal override void Abandon(RaftReplica replica)
+        {
+        }
+    }
+}

@@ -1,0 +1,62 @@
+using RaftLog.Primitives;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Replication.Replicas;
+
+/// <summary>
+/// Marks every replica that has peers as suspect after a data directory rollback. Completes when all flags are durable in the journal.
+/// </summary>
+internal sealed class SuspectMarker(StateJournal journal) : IStateSaveListener
+{
+    private readonly TaskCompletionSource _onRecord = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _awaited = 1;
+
+    /// <summary>Completes when all flags are durable. Faults with <see cref="StateJournalFailedException"/> if the journal fails.</summary>
+    internal Task OnRecord => _onRecord.Task;
+
+    /// <summary>Marks an open or opening replica on its pump. Otherwise the replica's next save would overwrite the suspect flag.</summary>
+    internal void Post(RaftReplica replica)
+    {
+        Interlocked.Increment(ref _awaited);
+        replica.Post(new MarkSuspectOperation(this));
+    }
+
+    internal void PutOnRecord(RaftGroupId group)
+    {
+        Interlocked.Increment(ref _awaited);
+        Save(group, ReplicaFlags.Suspect);
+    }
+
+    /// <summary>Signals that all replicas have been submitted.</summary>
+    internal void Complete() => Settle();
+
+    void IStateSaveListener.OnStateSaved(RaftGroupId group, long ticket, StateJournalFailedException? failure)
+    {
+        if (failure is not null) _onRecord.TrySetException(failure);
+        Settle();
+    }
+
+    private void Save(RaftGroupId group, ReplicaFlags flags)
+    {
+        if (journal.AddFlags(group, flags, this) == 0) Settle();
+    }
+
+    private void Settle()
+    {
+        if (Interlocked.Decrement(ref _awaited) == 0) _onRecord.TrySetResult();
+    }
+
+    private sealed class MarkSuspectOperation(SuspectMarker distrust) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica)
+        {
+            // A witness may not know the current voters, but it is never the only voter.
+            if (replica.IsWitness || replica.Node.Configuration.HasOthersThan(replica.Node.SelfId)) replica.Node.Distrust();
+            replica.SaveDoubt();
+            distrust.Save(replica.Store.Group, ReplicaFlags.None); // completes once the earlier saves are durable
+        }
+
+        /// <summary>A stopped replica saves nothing more, so set the flag in the journal for when it reopens.</summary>
+        internal override void Abandon(RaftReplica replica) => distrust.Save(replica.Store.Group, ReplicaFlags.Suspect);
+    }
+}

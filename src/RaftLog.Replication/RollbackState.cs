@@ -1,0 +1,63 @@
+using RaftLog.Replication.Replicas;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Replication;
+
+/// <summary>
+/// Handles a data directory that was rolled back, so its replicas may have lost votes and acknowledged entries (ADR 0006). Thread-safe.
+/// </summary>
+public sealed class RollbackState
+{
+    private readonly StateJournal _journal;
+    private readonly Lock _replaceLock;
+    private readonly Func<IEnumerable<RaftReplica>> _replicas;
+    private SuspectMarker? _latest;
+    private volatile bool _isForgetful;
+
+    /// <param name="journal">Persists the suspect flags.</param>
+    /// <param name="replaceLock">Held while a replica is closed and reopened.</param>
+    /// <param name="replicas">Lists the open replicas.</param>
+    internal RollbackState(StateJournal journal, Lock replaceLock, Func<IEnumerable<RaftReplica>> replicas) =>
+        (_journal, _replaceLock, _replicas) = (journal, replaceLock, replicas);
+
+    /// <summary>
+    /// True while a replica without a journal record may have been lost in the rollback, and so must start as a suspect. Set by
+    /// <see cref="DistrustAllAsync"/>.
+    /// </summary>
+    public bool IsForgetful
+    {
+        get => _isForgetful;
+        set => _isForgetful = value;
+    }
+
+    /// <summary>The value to pass to <see cref="CatchUp"/>. Read it before reading the replica's journal record.</summary>
+    internal SuspectMarker? Latest => Volatile.Read(ref _latest);
+
+    /// <summary>Marks every replica that has peers as suspect, whether open or not. Completes when the flags are durable.</summary>
+    /// <exception cref="StateJournalFailedException">The state journal no longer accepts writes.</exception>
+    public Task DistrustAllAsync()
+    {
+        IsForgetful = true;
+        var distrust = new SuspectMarker(_journal);
+        lock (_replaceLock)
+        {
+            foreach (var (group, _) in _journal.ListReplicas()) distrust.PutOnRecord(group);
+
+            // The order matters: a replica that opens concurrently either reads the updated record, sees _latest, or is found by the loop below.
+            Volatile.Write(ref _latest, distrust);
+            foreach (var replica in _replicas()) distrust.Post(replica);
+        }
+
+        distrust.Complete();
+        return distrust.OnRecord;
+    }
+
+    /// <summary>Marks a newly opened replica as suspect if a rollback was detected while it was opening.</summary>
+    /// <param name="replica">The replica, which must already be registered with the host.</param>
+    /// <param name="before">The value of <see cref="Latest"/> before the replica's journal record was read.</param>
+    internal void CatchUp(RaftReplica replica, SuspectMarker? before)
+    {
+        var distrust = Latest;
+        if (distrust != before) distrust!.Post(replica);
+    }
+}

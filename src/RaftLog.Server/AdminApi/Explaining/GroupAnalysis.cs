@@ -1,0 +1,50 @@
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+using static RaftLog.Server.DisplayFormat;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>A consumer group's progress between two samples.</summary>
+internal sealed class GroupAnalysis
+{
+    internal GroupAnalysis(DiagnosticSnapshot snapshot, GroupDetail before, GroupDetail after, TimeSpan between)
+    {
+        (Snapshot, Group) = (snapshot, after);
+        var earlier = before.Positions.ToDictionary(static each => (each.Topic, each.Partition));
+        var members = after.Members.ToDictionary(static member => member.Id);
+        var watched = snapshot.Partitions.ToHashSet();
+        Positions = [.. after.Positions.Select(position => new GroupPartitionProgress(
+            earlier.GetValueOrDefault((position.Topic, position.Partition), position), position, position.Member is { } id ? members[id] : null, CaseOf(position), between.TotalSeconds))];
+        IsUnsettled = !before.Members.Select(static member => member.Id).ToHashSet().SetEquals(members.Keys) || !IsSettled(before) || !IsSettled(after);
+
+        PartitionAnalysis? CaseOf(GroupPosition position) =>
+            snapshot.Image.TryGetTopic(position.Topic, out var topic) && new PartitionId(topic.Id, position.Partition) is var id && watched.Contains(id) ? PartitionAnalysis.Of(snapshot, id) : null;
+    }
+
+    internal DiagnosticSnapshot Snapshot { get; }
+
+    /// <summary>The group at the second sample.</summary>
+    internal GroupDetail Group { get; }
+
+    internal List<GroupPartitionProgress> Positions { get; }
+
+    /// <summary>True if the membership changed or the group was rebalancing.</summary>
+    internal bool IsUnsettled { get; }
+
+    internal string Answer(List<Cause> causes)
+    {
+        var name = $"Group '{Group.Id}'";
+        if (Positions.Count == 0) return $"{name} has {Count(Group.Members.Count, "member")}, and neither offsets nor partitions that you may see.";
+        var (lag, read, written) = (Positions.Sum(static each => each.Lag), Positions.Sum(static each => each.Read), Positions.Sum(static each => each.Written));
+        var rates = $"In {Duration(Snapshot.Duration)} it committed {Number(read)} records a second, and {Number(written)} were written.";
+        var behind = Positions.Count(static each => each.Progress is not (Progress.KeepsUp or Progress.Unknown or Progress.NeverCommitted));
+        var unknown = Positions.Count(static each => each.Progress is Progress.Unknown or Progress.NeverCommitted) is > 0 and var count ? $" The lag is not known in {Count(count, "partition")}." : "";
+        if (behind > 0) return $"{name} is behind in {behind} of {Count(Positions.Count, "partition")}, with a lag of {RecordCount(lag)}. {rates}{unknown}";
+        if (unknown.Length > 0) return $"{name} is not seen to be behind, with a lag of {RecordCount(lag)}.{unknown}";
+        if (written > 0) return $"{name} keeps up, with a lag of {RecordCount(lag)}. {rates}";
+        return $"{name} has read all there is.{(lag > 0 && causes.Count == 0 ? $" Its lag of {lag} counts offsets that no consumer is given, such as the markers of transactions." : "")}";
+    }
+
+    private static bool IsSettled(GroupDetail group) => group.State is "Stable" or "Empty";
+}

@@ -1,0 +1,45 @@
+using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Watching;
+using static RaftLog.Server.AdminApi.Explaining.Phrases;
+
+namespace RaftLog.Server.AdminApi.Explaining;
+
+/// <summary>Reports produce errors that no other cause explains.</summary>
+internal static class ProduceErrorCauses
+{
+    /// <param name="where">The partition or topic name.</param>
+    /// <param name="refusals">The rejected produces.</param>
+    /// <param name="named">The causes already found.</param>
+    internal static List<Cause> Of(string where, IEnumerable<ProduceRejection> refusals, List<Cause> named) =>
+    [
+        .. refusals.GroupBy(static each => each.Error).Where(same => !named.Exists(cause => Explains(cause, same.Key))).Select(same => new Cause(
+            same.Key == ErrorCode.NotLeaderOrFollower ? Severity.Info : Severity.Warning,
+            same.Key == ErrorCode.InvalidTimestamp ? "clock" : "refused",
+            $"Producers of {where} meet {same.Key.ProtocolName()}.",
+            [.. Evidence(same, same.Key)],
+            AdviceFor(same.Key))),
+    ];
+
+    /// <summary>Yields one sentence if any batch failed with this error.</summary>
+    internal static IEnumerable<string> Evidence(IEnumerable<ProduceRejection> refusals, ErrorCode error)
+    {
+        if (refusals.Where(each => each.Error == error).ToList() is [var first, ..] all)
+            yield return Ended($"{BatchCount(all.Sum(static each => each.Count))} got {error.ProtocolName()}: {first.Message ?? error.DefaultMessage()}");
+    }
+
+    private static bool Explains(Cause cause, ErrorCode error) => cause.Severity == Severity.Error && (cause.Code, error) is
+        ("underMinInSync", ErrorCode.NotEnoughReplicas) or ("diskFull", ErrorCode.KafkaStorageError) or ("noMajority" or "noElection", ErrorCode.NotLeaderOrFollower)
+        or ("slowDisk" or "stalled" or "underMinInSync", ErrorCode.RequestTimedOut);
+
+    private static string AdviceFor(ErrorCode error) => error switch
+    {
+        ErrorCode.InvalidTimestamp => "Compare the clocks of the producers and the leader. The topic's message.timestamp.before.max.ms and after.max.ms say how far they may be apart.",
+        ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge => "Send smaller batches, or raise max.message.bytes of the topic.",
+        ErrorCode.TopicAuthorizationFailed => "They lack the permission Write on the topic. The audit trail says who they are.",
+        ErrorCode.NotLeaderOrFollower => "That is usual for a moment after the leader has changed. Producers try again by themselves.",
+        ErrorCode.RequestTimedOut => "The commit took longer than the producer's request timeout. It tries again, and that adds to the load.",
+        _ when error.IsRetriable() => "Producers try again by themselves, which makes them slow. Look at the leader's log.",
+        _ => "Producers do not try again. Look at their logs.",
+    };
+}

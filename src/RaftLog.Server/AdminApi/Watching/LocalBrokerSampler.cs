@@ -1,0 +1,141 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Handlers;
+using RaftLog.Server.Hosting;
+using RaftLog.Server.Observability;
+using RaftLog.Server.Quotas;
+using RaftLog.Server.Taps;
+
+namespace RaftLog.Server.AdminApi.Watching;
+
+/// <summary>
+/// Observes this broker: takes two samples some time apart, and taps produces and fetches in between. It keeps no state afterwards and wakes no
+/// quiesced group.
+/// </summary>
+internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, HandlerServices services, BrokerMetrics metrics)
+{
+    /// <summary>The size limit for each list that grows with the number of partitions or clients.</summary>
+    private const int ItemsMax = 50;
+
+    /// <summary>Extra time allowed after the observation window. It exceeds the requester's timeout.</summary>
+    private static readonly TimeSpan Overtime = TimeSpan.FromSeconds(5);
+
+    /// <param name="question">The observation request.</param>
+    /// <param name="disk">Samples the disk usage.</param>
+    /// <returns>Null if too many observations are already running.</returns>
+    /// <exception cref="TimeoutException">A replica does not respond.</exception>
+    internal async Task<BrokerObservation?> WatchAsync(ObservationRequest question, Func<DiskUse> disk)
+    {
+        var tap = new TrafficTap(question.Partitions.Where(static each => each.IsRead).Select(static each => each.Id.Group).Distinct(), question.Topic);
+        if (!services.Taps.TryOpen(tap)) return null;
+        try
+        {
+            // A pump that hangs must not keep the tap open.
+            return await WatchAsync(question, tap, disk).WaitAsync(question.Duration + Overtime, services.Time);
+        }
+        finally
+        {
+            services.Taps.Close(tap);
+        }
+    }
+
+    private async Task<BrokerObservation> WatchAsync(ObservationRequest question, TrafficTap tap, Func<DiskUse> disk)
+    {
+        var before = Count();
+        var uncommitted = ListUncommitted(tap);
+        var watched = Task.Delay(question.Duration, services.Time);
+        var watchers = await ReplicaSampler.BeginAsync(services, question);
+        await Task.WhenAll(watched, ReplicaSampler.FindUnreadAsync(watchers, watched));
+        var after = Count();
+        var duration = services.Time.GetElapsedTime(before.Timestamp, after.Timestamp);
+        return new BrokerObservation
+        {
+            Duration = duration,
+            Clock = services.Time.GetUtcNow(),
+            IsClockSteady = node.Host.IsClockTrusted,
+            Disk = disk(),
+            Syncs = after.Syncs - before.Syncs,
+            Busy = duration > TimeSpan.Zero ? Math.Min(1, (after.Processor - before.Processor) / duration / Environment.ProcessorCount) : 0,
+            CatchUpRate = services.Cluster.Configs.BrokerSettings(services.Cluster.Image).LeaderReplicationThrottledRate ?? new ReplicationOptions().CatchUpBytesPerSecond,
+            Links = node.Network?.Links ?? [],
+            Certificates = [.. metrics.Certificates.Ends.Select(static end => new CertificateExpiration(end.Section, end.At))],
+            Pauses = PausesBetween(before, after),
+            Produces = new ProduceObservation(tap.Batches, after.Handling - before.Handling, after.Answering - before.Answering, Refusals(question, tap), Stuck(tap, uncommitted)),
+            Replicas = [.. await Task.WhenAll(watchers.Select(watcher => watcher.EndAsync(tap))), .. ListUnopened(question)],
+            Logs = await DescribeLogsAsync(question),
+            MemberChanges = question.MembersOf is { } group ? MemberChanges(LoggedId.Of(group)) : null,
+        };
+    }
+
+    private async Task<byte[]> DescribeLogsAsync(ObservationRequest question)
+    {
+        var logs = await Task.WhenAll(question.Partitions.Select(static each => each.Id.Group).Distinct().Select(
+            async group => (await node.Host.DescribeOpenAsync(group)).Select(found => UncleanElections.LogOf(group, found))));
+        return ReplicaLogsCodec.EncodeAnswer([.. logs.SelectMany(static each => each)]).ToArray();
+    }
+
+    /// <summary>Lists rejected produces, with the requested partitions first.</summary>
+    private static List<ProduceRejection> Refusals(ObservationRequest question, TrafficTap tap)
+    {
+        var asked = question.Partitions.Select(static each => each.Id.Group).ToHashSet();
+        var refusals = tap.ListRefusals().OrderByDescending(each => asked.Contains(each.Group)).ThenByDescending(static each => each.Count);
+        return [.. refusals.Take(ItemsMax).Select(static each => new ProduceRejection(PartitionId.Of(each.Group), each.Error, each.Count, each.Message))];
+    }
+
+    private static List<ClientThrottleTime> PausesBetween(Counters before, Counters after) =>
+    [
+        .. after.Pauses
+            .Select(each => new ClientThrottleTime(
+                each.Key.Quota.Name(), each.Value.Rate, each.Key.Principal, each.Key.Client, each.Value.Waited - before.Pauses.GetValueOrDefault(each.Key).Waited))
+            .Where(static pause => pause.Waited > TimeSpan.Zero)
+            .OrderByDescending(static pause => pause.Waited)
+            .Take(ItemsMax),
+    ];
+
+    private List<(Partition Partition, Offset End)> ListUncommitted(TrafficTap tap) =>
+    [
+        .. from partition in node.Host.Partitions
+           let status = partition.Status
+           where status.IsLeader && status.LogEndOffset > status.HighWatermark && tap.Counts(partition.Id)
+           select (partition, status.LogEndOffset),
+    ];
+
+    private List<PartitionId> Stuck(TrafficTap tap, List<(Partition Partition, Offset End)> uncommitted) =>
+    [
+        .. uncommitted
+            .Where(static each => each.Partition.Status is { IsLeader: true } status && status.HighWatermark < each.End)
+            .Select(static each => each.Partition)
+            .Union(node.Host.Partitions.Where(each => tap.Counts(each.Id) && each.LacksInSyncReplicas))
+            .Take(ItemsMax)
+            .Select(static each => PartitionId.Of(each.Id)),
+    ];
+
+    private IEnumerable<ReplicaObservation> ListUnopened(ObservationRequest question) => member.Unopened
+        .Where(each => question.Partitions.Any(asked => asked.Id.Group == each.Group) && !services.Partitions.TryGet(each.Group, out _))
+        .Select(static each => new ReplicaObservation(PartitionId.Of(each.Group), ReplicaStats.OfUnopened(each.Group)) { Detail = each.Reason });
+
+    private List<MemberChange> MemberChanges(string group) =>
+    [
+        .. metrics.History.List()
+            .Where(each => each.EventId is ConsumerGroups.Log.MemberJoinedId or ConsumerGroups.Log.MemberLeftId && each.ConsumerGroup == group)
+            .OrderBy(static each => each.Number)
+            .TakeLast(ItemsMax)
+            .Select(static each => new MemberChange(DateTimeOffset.FromUnixTimeMilliseconds(each.TimeMs), each.Text)),
+    ];
+
+    private Counters Count() => new(
+        services.Time.GetTimestamp(),
+        Environment.CpuUsage.TotalTime,
+        Durations.Of(metrics.Storage.Syncs),
+        Durations.Of(metrics.Requests.TotalOf((short)ApiKey.Produce, RequestPhase.Local)),
+        Durations.Of(metrics.Requests.TotalOf((short)ApiKey.Produce, RequestPhase.Send)),
+        services.Quotas.ReadPauses());
+
+    private sealed record Counters(
+        long Timestamp, TimeSpan Processor, Durations Syncs, Durations Handling, Durations Answering, Dictionary<ThrottleTimeTracker.ThrottledClient, (double Rate, TimeSpan Waited)> Pauses);
+}

@@ -1,8 +1,0 @@
-namespace RaftLog.Server.Cluster;
-
-/// <summary>A response from the controller.</summary>
-/// <param name="Bytes">The response body.</param>
-/// <param name="IsRepeated">
-/// True when the request was resent because no response arrived. The current or previous controller may already have executed it.
-/// </param>
-internal readonly record struct ControllerAnswer(ReadOnlyMemory<byte> Bytes, bool IsRepeated);

@@ -1,0 +1,53 @@
+using RaftLog.Server.Connections;
+
+namespace RaftLog.Server.Configuration;
+
+/// <summary>Validates the authorization options.</summary>
+internal static class AuthorizationChecks
+{
+    private const string Authorizer = "security.authorizer";
+    private const string SuperUsers = "security.superUsers";
+    private const string AllowEveryone = "security.allowEveryoneIfNoAcl";
+
+    /// <summary>Returns the principals of the configured super users and the bootstrap administrator.</summary>
+    internal static IEnumerable<string> SuperUsersOf(SecurityOptions security)
+    {
+        IEnumerable<string> names = security.Administrator.Name is { } first ? [.. security.SuperUsers, first] : security.SuperUsers;
+        return names.Select(static name => name.StartsWith(ClientIdentity.UserPrefix, StringComparison.Ordinal) ? name : ClientIdentity.UserPrefix + name);
+    }
+
+    internal static void AddErrors(BrokerOptions options, ConfigErrors errors)
+    {
+        if (options.Security is not { Authorizer: AuthorizerKind.Acl, AllowEveryoneIfNoAcl: false }) return;
+        if (!errors.IsSound(Authorizer) || !errors.IsSound(SuperUsers) || !errors.IsSound(AllowEveryone)) return;
+        var superUsers = SuperUsersOf(options.Security).ToList();
+        if (superUsers.Count == 0)
+        {
+            errors.Add(errors.OriginOf(Authorizer), SuperUsers, $"is required because of {Authorizer}: acl. Without a super user, nobody could ever give the first permission");
+        }
+        else if (!superUsers.Contains(ClientIdentity.Anonymous) && !options.Listeners.Exists(Identifies))
+        {
+            errors.Add(Authorizer,
+                "is acl, and no listener asks clients who they are: no super user could ever get in. Set the security of one to saslTls or saslPlaintext, or its tls.clientAuth");
+        }
+    }
+
+    internal static void AddWarnings(BrokerOptions options, List<string> warnings)
+    {
+        if (options.Security.Authorizer == AuthorizerKind.None)
+        {
+            if (options.Security.SuperUsers.Count > 0) warnings.Add($"{SuperUsers} has no effect, because everybody may do everything; set {Authorizer}");
+            return;
+        }
+
+        if (options.Security.Authorizer == AuthorizerKind.Observe) warnings.Add($"{Authorizer} is observe: permissions are looked up, and nothing is refused");
+        if (options.Security.AllowEveryoneIfNoAcl)
+            warnings.Add($"{AllowEveryone} is true: every client has full access to resources without an ACL, and can change ACLs until the cluster has one");
+        foreach (var listener in options.Listeners.Where(static listener => !Identifies(listener)))
+            warnings.Add($"listener '{listener.Name}' asks clients for no name: they are all {ClientIdentity.Anonymous}, and have the permissions of that name");
+    }
+
+    /// <summary>True if the listener's clients can authenticate as a principal other than <see cref="ClientIdentity.Anonymous"/>.</summary>
+    private static bool Identifies(ListenerOptions listener) =>
+        listener.Security.WantsLogins() || (listener.Security.IsEncrypted() && listener.Tls.ClientAuth != TlsClientAuth.None);
+}

@@ -1,0 +1,58 @@
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+
+namespace RaftLog.Server.Configuration;
+
+/// <summary>
+/// Represents invalid bytes in UTF-8 text as lone surrogates. Valid text never contains those, so the bytes can be located later and tolerated in
+/// comments.
+/// </summary>
+internal static class InvalidUtf8Bytes
+{
+    private const int First = 0xdc00;
+
+    /// <summary>Returns the lone surrogate that represents an invalid byte.</summary>
+    internal static char ToChar(byte stray) => (char)(First + stray);
+
+    /// <summary>Returns the index of the first invalid byte at or after <paramref name="start"/>, or -1 if there is none.</summary>
+    internal static int IndexIn(string text, int start)
+    {
+        for (var i = start; i < text.Length; i++)
+        {
+            if (text[i] is >= (char)(First + 0x80) and <= (char)(First + 0xff) && (i == 0 || !char.IsHighSurrogate(text[i - 1]))) return i;
+        }
+
+        return -1;
+    }
+
+    /// <summary>Rejects invalid bytes in YAML keys and values.</summary>
+    /// <exception cref="UnreadableTextException">A key or value has an invalid byte. The exception gives the position and the fix.</exception>
+    internal static void RefuseOutsideComments(string yaml)
+    {
+        if (IndexIn(yaml, 0) < 0) return;
+        var parser = new Parser(new StringReader(yaml));
+        try
+        {
+            while (parser.MoveNext())
+            {
+                if (parser.Current is Scalar scalar && IndexIn(scalar.Value, 0) >= 0) throw ErrorAt(yaml, IndexIn(yaml, (int)scalar.Start.Index));
+            }
+        }
+        catch (Exception e) when (e is YamlException or InvalidOperationException or ArgumentException or IndexOutOfRangeException or OverflowException)
+        {
+            // Invalid YAML is reported later, when the file is parsed.
+        }
+    }
+
+    /// <summary>Creates the error for the invalid byte at <paramref name="index"/>.</summary>
+    internal static UnreadableTextException ErrorAt(string text, int index)
+    {
+        var before = text.AsSpan(0, index);
+        var stray = text[index] - First;
+
+        // Most such files are Latin-1 or Windows-1252, which agree in this range.
+        var meant = stray >= 0xa0 ? $" (in Windows-1252 it is '{(char)stray}')" : "";
+        return new UnreadableTextException(
+            before.Count('\n') + 1, index - before.LastIndexOf('\n'), $"the byte 0x{stray:X2} is not UTF-8{meant}; save the file as UTF-8");
+    }
+}

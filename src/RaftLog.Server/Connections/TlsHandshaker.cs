@@ -1,0 +1,59 @@
+using System.IO.Pipelines;
+using System.Security.Authentication;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using RaftLog.Net;
+
+namespace RaftLog.Server.Connections;
+
+/// <summary>Runs a connection's TLS handshake before any Kafka request is read, and logs failures.</summary>
+/// <param name="tls">The listener's TLS settings.</param>
+/// <param name="services">The services shared by all connections.</param>
+internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
+{
+    /// <summary>Runs the handshake. A client certificate is stored as the connection's <see cref="IValidatedPeerCertificate"/> feature.</summary>
+    /// <returns>The TLS transport, or null and the close reason.</returns>
+    internal async Task<(TlsTransport? Secured, ConnectionCloseReason End)> EnterAsync(ConnectionContext connection, ClientIdentity client)
+    {
+        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
+        ProtocolViolation? refused = null;
+        using var deadline = new CancellationTokenSource(services.Options.HandshakeTimeout, services.Time);
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, connection.ConnectionClosed, stopping);
+        try
+        {
+            if (await ReadForeignStartAsync(connection.Transport.Input, client, any.Token) is { } refusal)
+            {
+                Log.ProtocolViolated(services.Logger, client, client.Listener, refusal);
+                return (null, ConnectionCloseReason.Protocol);
+            }
+
+            var options = tls.ForAccepting(why => refused = why, connection.Features.Set<IValidatedPeerCertificate>);
+            return (await TlsTransport.AcceptAsync(connection, options, any.Token), ConnectionCloseReason.ByClient);
+        }
+        catch (AuthenticationException e)
+        {
+            Log.HandshakeFailed(services.Logger, client, client.Listener, refused ?? new(e.GetBaseException().Message));
+            if (refused is null) return (null, ConnectionCloseReason.Protocol);
+            services.Audit?.CertificateRejected(client);
+            return (null, ConnectionCloseReason.LoginFailed);
+        }
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        {
+            Log.ConnectionTimedOut(services.Logger, client, "its TLS handshake did not come in time");
+            return (null, ConnectionCloseReason.Idle);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException or ConnectionAbortedException)
+        {
+            return (null, stopping.IsCancellationRequested ? ConnectionCloseReason.Drained : ConnectionCloseReason.ByClient);
+        }
+    }
+
+    /// <summary>Returns null if the client's first bytes are TLS, otherwise the reason for rejecting them.</summary>
+    private static async Task<ProtocolViolation?> ReadForeignStartAsync(PipeReader input, ClientIdentity client, CancellationToken cancellationToken) =>
+        await ForeignProtocol.RecogniseAsync(input, cancellationToken) switch
+        {
+            ForeignProtocol.Tls => null,
+            { } other => ProtocolViolation.Foreign(other, client),
+            null => ProtocolViolation.Unencrypted(client),
+        };
+}

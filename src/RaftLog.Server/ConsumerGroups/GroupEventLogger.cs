@@ -1,0 +1,85 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Server.Connections;
+using RaftLog.Server.Observability;
+
+namespace RaftLog.Server.ConsumerGroups;
+
+/// <summary>Logs group membership changes and rebalances, and forwards all events to metrics.</summary>
+internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) : IGroupObserver
+{
+    /// <summary>Truncates the client-supplied leave reason, which can be arbitrarily long.</summary>
+    private const int WordsLengthMax = 200;
+
+    /// <inheritdoc/>
+    public void RebalanceStarted(string groupId, GroupRebalanceReason reason)
+    {
+        metrics.RebalanceStarted(groupId, reason);
+        Log.RebalanceStarted(logger, LoggedId.Of(groupId), Describe(reason));
+    }
+
+    /// <inheritdoc/>
+    public void RebalanceCompleted(string groupId, int generation, int members)
+    {
+        metrics.RebalanceCompleted(groupId, generation, members);
+        if (members == 0) Log.GroupEmptied(logger, LoggedId.Of(groupId), generation);
+        else Log.RebalanceCompleted(logger, LoggedId.Of(groupId), generation, members);
+    }
+
+    /// <inheritdoc/>
+    public void MemberJoined(in MemberIdentity member, int members)
+    {
+        metrics.MemberJoined(member, members);
+        Log.MemberJoined(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), ClientName.HostOfMember(member.ClientHost), members);
+    }
+
+    /// <inheritdoc/>
+    public void MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members)
+    {
+        metrics.MemberLeft(member, departure, members);
+        Log.MemberLeft(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), ClientName.HostOfMember(member.ClientHost), Describe(departure), members);
+    }
+
+    /// <inheritdoc/>
+    public void OffsetsCommitted(string groupId, int partitions) => metrics.OffsetsCommitted(groupId, partitions);
+
+    /// <inheritdoc/>
+    public void OffsetsRemoved(string groupId, int partitions) => metrics.OffsetsRemoved(groupId, partitions);
+
+    private static string Describe(GroupRebalanceReason reason) => reason switch
+    {
+        GroupRebalanceReason.MemberJoined => "a member joined",
+        GroupRebalanceReason.MemberLeft => "a member left",
+        GroupRebalanceReason.MemberExpired => "a member was not heard from",
+        GroupRebalanceReason.SubscriptionChanged => "a member subscribes to other topics, or offers other assignors",
+        GroupRebalanceReason.LeaderRejoined => "the member that assigns the partitions asked for it, as it does when a topic gets more of them",
+        GroupRebalanceReason.StaticMemberReplaced => "a static member was restarted",
+        GroupRebalanceReason.SyncTimedOut => "a member did not fetch its partitions in time",
+        GroupRebalanceReason.AssignmentNotStored => "the assignment is larger than max.message.bytes of __consumer_offsets and cannot be stored",
+        GroupRebalanceReason.OverCapacity => "it has more members than group.max.size",
+        GroupRebalanceReason.TopicsChanged => "topics that its members read were created, deleted or got more partitions",
+        GroupRebalanceReason.RevocationTimedOut => "a member did not give up partitions in time",
+        GroupRebalanceReason.RejoinTimedOut => "a member did not join again in time",
+        GroupRebalanceReason.Downgraded => "its last member of the consumer protocol (KIP-848) is gone, and the others assign the partitions themselves",
+        _ => reason.ToString(),
+    };
+
+    private static string Describe(in MemberDeparture departure)
+    {
+        var waited = Seconds(departure.WaitedMs);
+        return departure.Reason switch
+        {
+            GroupRebalanceReason.MemberLeft when departure.Words is { Length: > 0 } words => words.Length <= WordsLengthMax ? words : words[..WordsLengthMax],
+            GroupRebalanceReason.MemberLeft => "its client closed or unsubscribed",
+            GroupRebalanceReason.MemberExpired => $"its session timed out after {waited} without a heartbeat",
+            GroupRebalanceReason.SyncTimedOut => $"it did not fetch its partitions within {waited}",
+            GroupRebalanceReason.RejoinTimedOut => $"it did not join the rebalance within {waited}",
+            GroupRebalanceReason.RevocationTimedOut => $"it did not give up partitions within {waited}",
+            GroupRebalanceReason.OverCapacity => "the group has more members than group.max.size",
+            _ => departure.Reason.ToString(),
+        };
+    }
+
+    private static string Seconds(int milliseconds) => string.Create(CultureInfo.InvariantCulture, $"{milliseconds / 1000.0} s");
+}

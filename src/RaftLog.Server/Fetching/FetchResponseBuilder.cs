@@ -1,0 +1,128 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.Handlers;
+using RaftLog.Server.Requests;
+
+namespace RaftLog.Server.Fetching;
+
+/// <summary>Builds a fetch response from the read results.</summary>
+/// <param name="services">Provides leader hints and records the bytes sent.</param>
+/// <param name="listener">The listener the request came in on.</param>
+/// <param name="version">The request version.</param>
+/// <param name="onlyStable">True for read_committed.</param>
+internal sealed class FetchResponseBuilder(HandlerServices services, string listener, short version, bool onlyStable)
+{
+    private const short LeaderHintsFromVersion = 16;
+
+    private FetchResponse.FetchableTopicResponse? _topic;
+    private List<(FetchResponse.PartitionData Row, RaftGroupId Group)>? _misdirected;
+
+    internal FetchResponse Response { get; } = new();
+
+    /// <summary>The leases on the response's record batches.</summary>
+    internal BorrowedBatches Borrowed { get; } = new();
+
+    /// <summary>The first error in the response.</summary>
+    internal ErrorCode FirstError { get; private set; }
+
+    /// <summary>Adds a partition and takes ownership of its batches.</summary>
+    internal void Add(FetchTarget target)
+    {
+        var row = new FetchResponse.PartitionData
+        {
+            PartitionIndex = target.Query.Partition,
+            ErrorCode = target.Error,
+            HighWatermark = -1,
+            Records = WireRecords.Empty,
+        };
+        if (target.Error == ErrorCode.None) Fill(row, target);
+        else Fail(row, target);
+        TopicOf(target.Query).Partitions.Add(row);
+    }
+
+    /// <summary>Completes the request. Leader hints are looked up later, just before the response is written.</summary>
+    internal void GiveTo(RequestContext context)
+    {
+        context.Note(FirstError);
+        if (_misdirected is null) context.Respond(Response, Borrowed);
+        else context.RespondInTurn(ResponseWithHints, Borrowed);
+    }
+
+    private FetchResponse ResponseWithHints()
+    {
+        foreach (var (row, group) in _misdirected!) // called only when the list exists
+        {
+            if (Leadership.HintAt(services, group, listener) is { } hint) HintAtLeader(row, hint);
+        }
+
+        return Response;
+    }
+
+    private void Fill(FetchResponse.PartitionData row, FetchTarget target)
+    {
+        if (target.KnowsEnds)
+        {
+            var status = target.Status;
+            row.HighWatermark = status.HighWatermark.Value;
+            row.LastStableOffset = status.LastStableOffset.Value;
+            row.LogStartOffset = status.LogStartOffset.Value;
+        }
+
+        // Null for read_uncommitted: an empty list would claim that nothing was aborted (KP-32).
+        row.AbortedTransactions = onlyStable ? ListAborted(target) : null;
+        if (target.Diverging is { } end)
+        {
+            row.DivergingEpoch.Epoch = end.Term.Value;
+            row.DivergingEpoch.EndOffset = end.EndOffset.Value;
+        }
+
+        if (target.TakeBatches() is not { } batches) return;
+        Borrowed.Add(batches);
+        row.Records = new WireRecords(new BatchRecords(batches));
+        if (target.KnownName is { } name) services.Metrics.Sent(name, batches.TotalBytes);
+    }
+
+    /// <summary>Lists aborted transactions by first offset, because some clients scan the list once, in step with the batches.</summary>
+    private static List<FetchResponse.AbortedTransaction> ListAborted(FetchTarget target)
+    {
+        var aborted = new PartitionRead(ReadStatus.Ok, target.Status, target.Batches).ListAborted();
+        var rows = new List<FetchResponse.AbortedTransaction>(aborted.Count);
+        for (var i = 0; i < aborted.Count; i++)
+            rows.Add(new FetchResponse.AbortedTransaction { ProducerId = aborted[i].ProducerId, FirstOffset = aborted[i].FirstOffset.Value });
+        rows.Sort(static (a, b) => a.FirstOffset.CompareTo(b.FirstOffset));
+        return rows;
+    }
+
+    private void Fail(FetchResponse.PartitionData row, FetchTarget target)
+    {
+        if (FirstError == ErrorCode.None) FirstError = target.Error;
+        if (version < LeaderHintsFromVersion || target.Group is not { } group) return;
+        if (target.Error is not (ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch)) return;
+        (_misdirected ??= []).Add((row, group));
+    }
+
+    private void HintAtLeader(FetchResponse.PartitionData row, in LeaderHint hint)
+    {
+        var leader = hint.Known.Leader.Value;
+        row.CurrentLeader.LeaderId = leader;
+        row.CurrentLeader.LeaderEpoch = hint.Known.Epoch.Value;
+        if (Response.NodeEndpoints.Exists(known => known.NodeId == leader)) return;
+        Response.NodeEndpoints.Add(new FetchResponse.NodeEndpoint
+        {
+            NodeId = leader,
+            Host = hint.Endpoint.Host,
+            Port = hint.Endpoint.Port,
+            Rack = hint.Rack,
+        });
+    }
+
+    private FetchResponse.FetchableTopicResponse TopicOf(in FetchQuery query)
+    {
+        if (_topic is not null && _topic.TopicId == query.TopicId && _topic.Topic == query.TopicName) return _topic;
+        _topic = new FetchResponse.FetchableTopicResponse { Topic = query.TopicName, TopicId = query.TopicId };
+        Response.Responses.Add(_topic);
+        return _topic;
+    }
+}

@@ -1,0 +1,35 @@
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Connections;
+using RaftLog.Server.Requests;
+
+namespace RaftLog.Server.Forwarding;
+
+/// <summary>Runs a request without a connection, so that the caller can inspect the response before a client receives it.</summary>
+internal sealed class LocalRequest : IResponseQueue
+{
+    private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Runs <paramref name="handler"/> on behalf of <paramref name="client"/> and waits for the response.</summary>
+    /// <remarks>
+    /// Exceptions that the handler throws synchronously propagate. After its first await, the handler turns failures into responses itself.
+    /// </remarks>
+    internal static async Task<RequestContext> RunAsync(
+        IRequestHandler handler, ClientIdentity client, RequestHeader header, IWireMessage request, TimeProvider time)
+    {
+        var attempt = new LocalRequest();
+        var context = new RequestContext(attempt, client, header, time);
+        handler.Handle(context, request);
+        await attempt._answered.Task;
+        return context;
+    }
+
+    /// <inheritdoc/>
+    public void Completed(RequestContext request) => _answered.TrySetResult();
+
+    /// <inheritdoc/>
+    public void Retain(long bytes)
+    {
+        // No backpressure is needed: forwarded requests have small responses.
+    }
+}

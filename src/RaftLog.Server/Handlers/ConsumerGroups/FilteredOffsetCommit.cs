@@ -1,0 +1,78 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Requests;
+
+namespace RaftLog.Server.Handlers.ConsumerGroups;
+
+/// <summary>Splits an offset commit: rejects unknown and unauthorized partitions, and keeps the rest for the coordinator.</summary>
+internal sealed class FilteredOffsetCommit
+{
+    private readonly OffsetCommitRequest _request;
+    private readonly List<ErrorCode> _outcomes = [];
+
+    internal FilteredOffsetCommit(HandlerServices services, RequestContext context, OffsetCommitRequest request, bool hasTopicIds)
+    {
+        _request = request;
+        Accepted = new OffsetCommitRequest
+        {
+            GroupId = request.GroupId,
+            GenerationIdOrMemberEpoch = request.GenerationIdOrMemberEpoch,
+            MemberId = request.MemberId,
+            GroupInstanceId = request.GroupInstanceId,
+            RetentionTimeMs = request.RetentionTimeMs,
+        };
+        foreach (var topic in request.Topics)
+        {
+            var error = Find(services, context, topic, hasTopicIds, out var found);
+            var rows = new OffsetCommitRequest.Topic { Name = found?.Name ?? topic.Name, TopicId = found?.Id ?? topic.TopicId };
+            foreach (var partition in topic.Partitions)
+            {
+                var outcome = error == ErrorCode.None && (uint)partition.PartitionIndex >= (uint)found!.Partitions.Length // not null without an error
+                    ? ErrorCode.UnknownTopicOrPartition
+                    : error;
+                _outcomes.Add(outcome);
+                if (outcome == ErrorCode.None) rows.Partitions.Add(partition);
+            }
+
+            if (rows.Partitions.Count > 0) Accepted.Topics.Add(rows);
+        }
+    }
+
+    /// <summary>The part of the request for the coordinator, with both topic names and ids filled in.</summary>
+    internal OffsetCommitRequest Accepted { get; }
+
+    /// <summary>Builds a response with the same error for every partition.</summary>
+    internal static OffsetCommitResponse Refusal(OffsetCommitRequest request, ErrorCode error) => ResponseTo(request, _ => error);
+
+    /// <summary>Merges the local rejections with the coordinator's results, in request order.</summary>
+    internal OffsetCommitResponse Merge(OffsetCommitResponse? decided)
+    {
+        using var rest = (decided?.Topics ?? []).SelectMany(static topic => topic.Partitions).GetEnumerator();
+        return ResponseTo(_request, place => _outcomes[place] == ErrorCode.None && rest.MoveNext() ? rest.Current.ErrorCode : _outcomes[place]);
+    }
+
+    private static OffsetCommitResponse ResponseTo(OffsetCommitRequest request, Func<int, ErrorCode> outcomeAt)
+    {
+        var response = new OffsetCommitResponse();
+        var place = 0;
+        foreach (var topic in request.Topics)
+        {
+            var rows = new OffsetCommitResponse.Topic { Name = topic.Name, TopicId = topic.TopicId };
+            foreach (var partition in topic.Partitions)
+                rows.Partitions.Add(new OffsetCommitResponse.Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = outcomeAt(place++) });
+            response.Topics.Add(rows);
+        }
+
+        return response;
+    }
+
+    private static ErrorCode Find(HandlerServices services, RequestContext context, OffsetCommitRequest.Topic asked, bool byId, out TopicImage? topic)
+    {
+        var image = services.Cluster.Image;
+        var isKnown = byId ? image.TryGetTopic(asked.TopicId, out topic) : image.TryGetTopic(asked.Name, out topic);
+        if (!isKnown && byId) return ErrorCode.UnknownTopicId;
+        if (!services.Authorizer.Allows(context, AclOperation.Read, AclResource.Topic, topic?.Name ?? asked.Name)) return ErrorCode.TopicAuthorizationFailed;
+        return isKnown ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition;
+    }
+}

@@ -1,0 +1,14 @@
+using RaftLog.Coordination;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Server.Connections;
+using RaftLog.Server.Requests;
+
+namespace RaftLog.Server.Handlers.ConsumerGroups;
+
+/// <summary>Describes a request's client for group coordinators.</summary>
+internal static class GroupCallers
+{
+    /// <summary>The client, with its address in Kafka's form.</summary>
+    internal static GroupCaller Caller(IRequestHandle ticket, RequestContext context) =>
+        new(ticket, context.Version, context.ClientId, "/" + ConnectionLimiter.Normalise(context.Client.Address.Address));
+}

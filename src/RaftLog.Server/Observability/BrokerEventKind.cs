@@ -1,0 +1,17 @@
+using System.Text.Json.Serialization;
+using RaftLog.Server.AdminApi.Shapes;
+
+namespace RaftLog.Server.Observability;
+
+/// <summary>The category of an event.</summary>
+[JsonConverter(typeof(CamelCaseEnumConverter<BrokerEventKind>))]
+internal enum BrokerEventKind
+{
+    Election,
+    Cluster,
+    Topic,
+    Group,
+    Storage,
+    Audit,
+    Other,
+}

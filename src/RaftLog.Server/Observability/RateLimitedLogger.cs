@@ -1,0 +1,176 @@
+using Microsoft.Extensions.Logging;
+
+namespace RaftLog.Server.Observability;
+
+/// <summary>
+/// Rate-limits identical log lines to one per minute, so that clients, peers and failing disks cannot fill a disk with logs. The first occurrence is
+/// written immediately. Repeats are counted, and the count is logged within a minute or at shutdown.
+/// </summary>
+/// <remarks>
+/// <see cref="RepeatKey"/> defines which lines are identical. Debug and trace lines are never suppressed, because an operator who enables them wants
+/// every line.
+/// </remarks>
+/// <param name="inner">The host's factory, which this class does not dispose.</param>
+/// <param name="time">The clock for the interval.</param>
+internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time) : ILoggerFactory
+{
+    /// <summary>The minimum time between identical lines.</summary>
+    internal static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    /// <summary>The maximum number of tracked lines. The oldest is evicted first.</summary>
+    internal const int LinesMax = 1000;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, TrackedLogLine> _lines = [];
+    private ITimer? _timer;
+    private long _held;
+    private bool _isOver;
+
+    /// <inheritdoc/>
+    public ILogger CreateLogger(string categoryName) => new Logger(this, categoryName, inner.CreateLogger(categoryName));
+
+    /// <inheritdoc/>
+    public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
+
+    /// <summary>Flushes suppressed lines early, since the process may exit before they are due. Later repeats are still suppressed.</summary>
+    internal void WriteHeld() => WriteThose(static (_, _) => true);
+
+    /// <summary>Flushes suppressed lines and disables further suppression.</summary>
+    public void Dispose()
+    {
+        List<TrackedLogLine> rest;
+        lock (_lock)
+        {
+            _isOver = true;
+            _timer?.Dispose();
+            rest = TakeHeld(static _ => true);
+        }
+
+        Write(rest);
+    }
+
+    /// <summary>Returns true if <paramref name="line"/> should be written now; otherwise records it as suppressed.</summary>
+    private bool IsNews(string key, SuppressedLogEntry line)
+    {
+        TrackedLogLine? forgotten = null;
+        lock (_lock)
+        {
+            if (_isOver) return true;
+            var now = time.GetTimestamp();
+            if (_lines.TryGetValue(key, out var known) && (known.Times > 0 || time.GetElapsedTime(known.Since, now) < Interval))
+            {
+                known.Hold(line, ++_held);
+                if (known.Times == 1) Arm();
+                return false;
+            }
+
+            if (known is null && _lines.Count >= LinesMax) forgotten = ForgetOne(now);
+            _lines[key] = new TrackedLogLine(key, now);
+        }
+
+        if (forgotten is not null) Write([forgotten]);
+        return true;
+    }
+
+    /// <summary>Evicts entries to make room. Returns an evicted entry whose suppressed repeats must be written, if any.</summary>
+    private TrackedLogLine? ForgetOne(long now)
+    {
+        foreach (var old in _lines.Values.Where(l => l.Times == 0 && time.GetElapsedTime(l.Since, now) >= Interval).ToList()) _lines.Remove(old.Key);
+        if (_lines.Count < LinesMax) return null;
+        var first = _lines.Values.MinBy(static l => l.Since)!; // the table is full, so not empty
+        _lines.Remove(first.Key);
+        return first.Times > 0 ? first : null;
+    }
+
+    /// <summary>Sets the timer for the earliest suppressed line. The timer runs only while lines are suppressed.</summary>
+    private void Arm()
+    {
+        var since = _lines.Values.Where(static l => l.Times > 0).Min(static l => l.Since);
+        var due = Interval - time.GetElapsedTime(since);
+        if (due < TimeSpan.Zero) due = TimeSpan.Zero;
+        if (_timer is null) _timer = time.CreateTimer(static state => ((RateLimitedLogger)state!).WriteDue(), this, due, Timeout.InfiniteTimeSpan);
+        else _timer.Change(due, Timeout.InfiniteTimeSpan);
+    }
+
+    private void WriteDue() => WriteThose((line, now) => time.GetElapsedTime(line.Since, now) >= Interval);
+
+    private void WriteThose(Func<TrackedLogLine, long, bool> areDue)
+    {
+        List<TrackedLogLine> due;
+        lock (_lock)
+        {
+            if (_isOver) return;
+            var now = time.GetTimestamp();
+            due = TakeHeld(line => areDue(line, now));
+            foreach (var line in due) _lines[line.Key] = new TrackedLogLine(line.Key, now);
+            if (_lines.Values.Any(static l => l.Times > 0)) Arm();
+        }
+
+        Write(due);
+    }
+
+    private List<TrackedLogLine> TakeHeld(Func<TrackedLogLine, bool> isTaken)
+    {
+        var taken = _lines.Values.Where(l => l.Times > 0 && isTaken(l)).ToList();
+        foreach (var line in taken) _lines.Remove(line.Key);
+        return taken;
+    }
+
+    /// <summary>Writes the lines in order of their last occurrence, so that the latest state appears last.</summary>
+    private void Write(List<TrackedLogLine> lines)
+    {
+        foreach (var line in lines.OrderBy(static l => l.Last))
+        {
+            try
+            {
+                line.Held!.WriteAgain(line.Times, time.GetElapsedTime(line.Since));
+            }
+            catch (Exception)
+            {
+                // The host's logger failed, so the error cannot be logged. Rethrowing would crash the process on the timer thread, or abort a
+                // shutdown.
+            }
+        }
+    }
+
+    /// <summary>A written line and its suppressed repeats.</summary>
+    private sealed class TrackedLogLine(string key, long since)
+    {
+        internal string Key => key;
+
+        internal long Since => since;
+
+        /// <summary>The sequence number of the latest repeat among all suppressed lines.</summary>
+        internal long Last { get; private set; }
+
+        internal int Times { get; private set; }
+
+        internal SuppressedLogEntry? Held { get; private set; }
+
+        internal void Hold(SuppressedLogEntry line, long place) => (Held, Last, Times) = (line, place, Times + 1);
+    }
+
+    private sealed class Logger(RateLimitedLogger lines, string category, ILogger inner) : ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => inner.BeginScope(state);
+
+        public bool IsEnabled(LogLevel logLevel) => inner.IsEnabled(logLevel);
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            if (!inner.IsEnabled(logLevel)) return;
+            var passes = logLevel < LogLevel.Information
+                || lines.IsNews(RepeatKey.Of(category, eventId, state, exception, formatter), new SuppressedLogEntry(inner, logLevel, eventId, formatter(state, exception), state, exception));
+            if (!passes) return;
+            try
+            {
+                inner.Log(logLevel, eventId, state, exception, formatter);
+            }
+            catch (Exception)
+            {
+                // As with suppressed lines, a failure in the host's logger must not affect the broker.
+            }
+        }
+    }
+}

@@ -1,0 +1,181 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.Handlers;
+using RaftLog.Server.Requests;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Server.Producing;
+
+/// <summary>Builds a Produce response. Guarded by the operation's lock.</summary>
+internal sealed class ProduceResponseBuilder
+{
+    private const short LeaderHintsFromVersion = 10;
+
+    private readonly List<ProduceResponse.PartitionProduceResponse> _slots = [];
+    private readonly List<RaftGroupId?> _groups = [];
+    private List<int>? _misdirected;
+    private readonly HandlerServices _services;
+    private readonly string _listener;
+    private readonly short _version;
+    private readonly bool _isTransactional;
+    private int _recordErrors;
+
+    internal ProduceResponseBuilder(ProduceRequest request, short version, string listener, HandlerServices services)
+    {
+        _version = version;
+        _isTransactional = !string.IsNullOrEmpty(request.TransactionalId);
+        _listener = listener;
+        _services = services;
+        foreach (var topic in request.TopicData)
+        {
+            var answer = new ProduceResponse.TopicProduceResponse { Name = topic.Name, TopicId = topic.TopicId };
+            foreach (var partition in topic.PartitionData)
+            {
+                var row = new ProduceResponse.PartitionProduceResponse { Index = partition.Index, BaseOffset = -1 };
+                answer.PartitionResponses.Add(row);
+                _slots.Add(row);
+                _groups.Add(null);
+            }
+
+            Response.Responses.Add(answer);
+        }
+    }
+
+    internal ProduceResponse Response { get; } = new();
+
+    /// <summary>The number of partitions in the response.</summary>
+    internal int Slots => _slots.Count;
+
+    /// <summary>
+    /// The number of additional record errors that fit. Only the handler's thread rejects batches, so it may read this without the lock.
+    /// </summary>
+    internal int RecordErrorsRoom => BatchRejection.RecordErrorsMax - _recordErrors;
+
+    /// <summary>The first error in the response.</summary>
+    internal ErrorCode FirstError { get; private set; }
+
+    /// <summary>Records a slot's partition, for leader hints and traffic taps.</summary>
+    internal void Locate(int slot, RaftGroupId group) => _groups[slot] = group;
+
+    /// <summary>The partition of a slot; null if it does not exist.</summary>
+    internal RaftGroupId? GroupOf(int slot) => _groups[slot];
+
+    /// <summary>Records the partition's outcome for a batch.</summary>
+    internal void Produced(int slot, in ProduceOutcome outcome)
+    {
+        var row = _slots[slot];
+        row.LogStartOffset = outcome.LogStartOffset.Value;
+        if (outcome.Status == ProduceStatus.Ok)
+        {
+            row.BaseOffset = outcome.BaseOffset.Value;
+            row.LogAppendTimeMs = outcome.LogAppendTimeMs;
+            return;
+        }
+
+        // If the batch is not part of its transaction, the producer can abort the transaction and continue (KP-53).
+        Fail(row, _isTransactional && outcome.Status == ProduceStatus.InvalidTransactionState ? ErrorCode.TransactionAbortable : ErrorOf(outcome.Status));
+        row.ErrorMessage = Explain(slot, outcome.Status);
+        if (outcome.Status == ProduceStatus.NotLeader) (_misdirected ??= []).Add(slot);
+    }
+
+    /// <summary>Records that a batch was rejected before it reached its partition.</summary>
+    internal void Refused(int slot, BatchRejection refusal)
+    {
+        var row = _slots[slot];
+        Fail(row, refusal.Error);
+        row.ErrorMessage = refusal.Message;
+        if (refusal.Error == ErrorCode.NotLeaderOrFollower) (_misdirected ??= []).Add(slot);
+        foreach (var (index, message) in refusal.RecordErrors)
+        {
+            if (_recordErrors == BatchRejection.RecordErrorsMax) return;
+            _recordErrors++;
+            row.RecordErrors.Add(new ProduceResponse.BatchIndexAndErrorMessage { BatchIndex = index, BatchIndexErrorMessage = message });
+        }
+    }
+
+    /// <summary>Completes the request. Leader hints are looked up later, just before the response is written.</summary>
+    internal void GiveTo(RequestContext context)
+    {
+        if (_misdirected is null || _version < LeaderHintsFromVersion) context.Respond(Response);
+        else context.RespondInTurn(ResponseWithHints);
+    }
+
+    /// <summary>Reports the failed batches to the traffic taps.</summary>
+    internal void TapRefusals()
+    {
+        for (var slot = 0; slot < _slots.Count; slot++)
+        {
+            if (_slots[slot] is { ErrorCode: not ErrorCode.None } row && _groups[slot] is { } group) _services.Taps.Refused(group, row.ErrorCode, row.ErrorMessage);
+        }
+    }
+
+    /// <summary>Records that the request timed out before this batch completed.</summary>
+    internal void TimedOut(int slot) => Fail(_slots[slot], ErrorCode.RequestTimedOut);
+
+    private void Fail(ProduceResponse.PartitionProduceResponse row, ErrorCode error)
+    {
+        row.ErrorCode = error;
+        if (FirstError == ErrorCode.None) FirstError = error;
+    }
+
+    private ProduceResponse ResponseWithHints()
+    {
+        foreach (var slot in _misdirected!) HintAtLeader(slot); // called only when the list exists
+        return Response;
+    }
+
+    /// <summary>
+    /// Adds a leader hint, saving the producer a Metadata request (KIP-951). Producers accept the hint only if its epoch is newer than theirs.
+    /// </summary>
+    private void HintAtLeader(int slot)
+    {
+        if (_groups[slot] is not { } group || Leadership.HintAt(_services, group, _listener) is not { } hint) return;
+        var leader = hint.Known.Leader.Value;
+        _slots[slot].CurrentLeader.LeaderId = leader;
+        _slots[slot].CurrentLeader.LeaderEpoch = hint.Known.Epoch.Value;
+        if (Response.NodeEndpoints.Exists(known => known.NodeId == leader)) return;
+        Response.NodeEndpoints.Add(new ProduceResponse.NodeEndpoint
+        {
+            NodeId = leader,
+            Host = hint.Endpoint.Host,
+            Port = hint.Endpoint.Port,
+            Rack = hint.Rack,
+        });
+    }
+
+    /// <summary>Returns an explanatory message if the error code alone is not actionable.</summary>
+    private string? Explain(int slot, ProduceStatus status) => status switch
+    {
+        ProduceStatus.NotEnoughReplicas when _groups[slot] is { } group && _services.Partitions.TryGet(group, out var partition) =>
+            $"{partition.InSyncCount} replicas are in sync, and acks=all needs {partition.InSyncReplicasMin} (min.insync.replicas).",
+        ProduceStatus.StorageError when _groups[slot] is { } group && _services.Partitions.TryGet(group, out var partition) => partition.StorageShortage switch
+        {
+            DiskFailure.Full => $"The disk of broker {_services.Cluster.SelfId} is full. Trim or delete a topic, or enlarge the volume.",
+            DiskFailure.Resources => $"Broker {_services.Cluster.SelfId} has too many open files, or no kernel memory. Its log has the details.",
+            _ => null,
+        },
+        ProduceStatus.Overloaded => "More of the partition waits for its commit than a leader holds; try again.",
+        _ => null,
+    };
+
+    /// <summary>Maps a partition's produce status to a Kafka error.</summary>
+    internal static ErrorCode ErrorOf(ProduceStatus status) => status switch
+    {
+        ProduceStatus.Ok => ErrorCode.None,
+        ProduceStatus.NotLeader => ErrorCode.NotLeaderOrFollower,
+        ProduceStatus.NotEnoughReplicas => ErrorCode.NotEnoughReplicas,
+        ProduceStatus.InvalidProducerEpoch => ErrorCode.InvalidProducerEpoch,
+        ProduceStatus.OutOfOrderSequence => ErrorCode.OutOfOrderSequenceNumber,
+        ProduceStatus.StorageError => ErrorCode.KafkaStorageError,
+        // Retriable, and does not trigger a useless metadata refresh.
+        ProduceStatus.Overloaded => ErrorCode.NotEnoughReplicas,
+        ProduceStatus.Deleted => ErrorCode.UnknownTopicOrPartition,
+        ProduceStatus.Unverified => ErrorCode.NotEnoughReplicas,
+        ProduceStatus.InvalidTransactionState => ErrorCode.InvalidTxnState,
+        ProduceStatus.InvalidProducerIdMapping => ErrorCode.InvalidProducerIdMapping,
+        ProduceStatus.CoordinatorFenced => ErrorCode.TransactionCoordinatorFenced,
+        _ => throw new InvariantBrokenException($"Unknown produce status {status}."),
+    };
+}

@@ -1,0 +1,56 @@
+using RaftLog.Server.Connections;
+
+namespace RaftLog.Server.Quotas;
+
+/// <summary>Tracks total throttle time per client and quota. Updated only when a client is throttled. Thread-safe.</summary>
+internal sealed class ThrottleTimeTracker
+{
+    /// <summary>Bounds the table, because clients choose the keys. When it is full, clients that are not currently throttled are evicted.</summary>
+    internal const int CountMax = 1000;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<ThrottledClient, (double Rate, TimeSpan Total, TimeSpan Until)> _pauses = [];
+    private TimeSpan _fullUntil;
+
+    /// <summary>Records a throttle that starts now. Overlapping throttles, on any of the client's connections, count once.</summary>
+    internal void Add(ThrottledClient who, double rate, TimeSpan pause, TimeSpan now)
+    {
+        lock (_lock)
+        {
+            if (!_pauses.TryGetValue(who, out var known) && !TryMakeRoom(now)) return;
+            var (from, until) = (known.Until > now ? known.Until : now, now + pause);
+            if (until > from) _pauses[who] = (rate, known.Total + (until - from), until);
+        }
+    }
+
+    internal void Clear()
+    {
+        lock (_lock) _pauses.Clear();
+    }
+
+    /// <summary>Returns each entry's quota rate and the throttle time elapsed so far.</summary>
+    internal Dictionary<ThrottledClient, (double Rate, TimeSpan Waited)> Read(TimeSpan now)
+    {
+        lock (_lock)
+        {
+            return _pauses.ToDictionary(
+                static each => each.Key, each => (each.Value.Rate, each.Value.Until > now ? each.Value.Total - (each.Value.Until - now) : each.Value.Total));
+        }
+    }
+
+    private bool TryMakeRoom(TimeSpan now)
+    {
+        if (_pauses.Count < CountMax) return true;
+        if (now < _fullUntil) return false;
+        _fullUntil = now + TimeSpan.FromSeconds(1);
+        foreach (var (who, pause) in _pauses)
+        {
+            if (pause.Until <= now) _pauses.Remove(who);
+        }
+
+        return _pauses.Count < CountMax;
+    }
+
+    /// <summary>A client and the quota that throttles it.</summary>
+    internal readonly record struct ThrottledClient(ClientQuota Quota, string Principal, ClientName Client);
+}

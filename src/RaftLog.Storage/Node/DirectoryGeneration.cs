@@ -1,0 +1,172 @@
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Storage.Node;
+
+/// <summary>
+/// Maintains <c>age.json</c>, which detects a data directory that was rolled back and has lost votes and acknowledged records. The directory's
+/// generation ("age") increases with every startup, and each broker records the highest generation seen from every peer. The file also stores its own
+/// inode and birth time, which do not match in a copy.
+/// </summary>
+/// <remarks>Thread-safe. Writes are serialised, and each blocks until it is durable.</remarks>
+public sealed class DirectoryGeneration
+{
+    /// <summary>The file's name in the data directory.</summary>
+    public const string Path = "age.json";
+
+    /// <summary>Limits the recorded peer directories, including those no longer in use. The least recently updated record is dropped first.</summary>
+    private const int PeersMax = 1000;
+
+    private readonly Lock _gate = new();
+    private readonly IDisk _disk;
+    private readonly List<PeerGeneration> _peers = [];
+    private long _current;
+
+    private DirectoryGeneration(IDisk disk) => _disk = disk;
+
+    /// <summary>This directory's generation; 0 before the first <see cref="Grow"/>.</summary>
+    public long Current => Interlocked.Read(ref _current);
+
+    /// <summary>Local evidence that this directory may have been rolled back; null if there is none.</summary>
+    public string? Doubt { get; private set; }
+
+    /// <summary>
+    /// True from a rollback until <see cref="Settle"/>. Whole replicas may have been lost, so a replica that is missing from the state journal is not
+    /// necessarily new.
+    /// </summary>
+    public bool IsForgetful { get; private set; }
+
+    /// <summary>False if the file system does not report birth times, so a copy cannot be detected.</summary>
+    public bool CanTellCopies { get; private set; } = true;
+
+    /// <summary>Reads the file. A missing file, as in a directory from an earlier release, does not indicate a rollback.</summary>
+    public static DirectoryGeneration Load(IDisk disk)
+    {
+        ArgumentNullException.ThrowIfNull(disk);
+        var age = new DirectoryGeneration(disk);
+        try
+        {
+            AtomicFile.FinishReplacing(disk, Path, temporary =>
+                AtomicFile.TryRead(disk, temporary, int.MaxValue) is { } next && GenerationFile.TryDecode(next, out _) is not null);
+            if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content) age.Take(content, disk.Identify(Path));
+        }
+        catch (DiskException e)
+        {
+            age.Doubt = $"its file {Path} cannot be read ({e.Message})";
+        }
+
+        return age;
+    }
+
+    /// <summary>
+    /// Increments the generation, at startup or periodically. Durable on return, unless the disk is full. Clears <c>Doubt</c>, so the caller must
+    /// first persist the consequences of a suspected rollback.
+    /// </summary>
+    /// <param name="above">A generation that a peer has recorded, which the new generation must exceed.</param>
+    /// <param name="wentBack">True if the peer's record revealed a rollback.</param>
+    /// <param name="mayWait">
+    /// True to keep the old generation on a full disk. Peers must not see a generation that the next startup will not find.
+    /// </param>
+    /// <returns>The resulting generation.</returns>
+    /// <exception cref="DiskException">An I/O error.</exception>
+    public long Grow(long above = 0, bool wentBack = false, bool mayWait = false)
+    {
+        lock (_gate)
+        {
+            IsForgetful |= wentBack || Doubt is not null;
+            var next = Math.Max(_current, above) + 1;
+            try
+            {
+                Write(next);
+            }
+            catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
+            {
+                // A broker must start even on a full disk. At worst a peer records a higher generation than this file, and replicas are checked
+                // needlessly.
+                if (mayWait) next = _current;
+            }
+
+            // Handshakes read it without the lock, so it is published only now.
+            Interlocked.Exchange(ref _current, next);
+            Doubt = null;
+            return _current;
+        }
+    }
+
+    /// <summary>
+    /// Clears <c>IsForgetful</c> once all of this broker's former replicas are in the state journal again. Later replicas count as new.
+    /// </summary>
+    /// <exception cref="DiskException">An I/O error. The next startup must repeat this call.</exception>
+    public void Settle()
+    {
+        lock (_gate)
+        {
+            if (!IsForgetful) return;
+            IsForgetful = false;
+            Write(_current);
+        }
+    }
+
+    /// <summary>Returns the highest generation reported by a peer's incarnations other than the given one; 0 if none.</summary>
+    /// <param name="nodeUuid">The uuid of the peer's directory.</param>
+    /// <param name="incarnation">The peer's current incarnation.</param>
+    public long HighestBefore(Guid nodeUuid, Guid incarnation)
+    {
+        lock (_gate)
+        {
+            return _peers.Find(p => p.NodeUuid == nodeUuid) is not { } known ? 0 : known.Incarnation == incarnation ? known.Before : known.Age;
+        }
+    }
+
+    /// <summary>
+    /// Records the generation of a peer's directory, if it is higher than the recorded value. Durable on return. After an I/O error, the value is
+    /// kept only in memory.
+    /// </summary>
+    public void Remember(Guid nodeUuid, Guid incarnation, long age)
+    {
+        lock (_gate)
+        {
+            var known = _peers.Find(p => p.NodeUuid == nodeUuid);
+            if (known is not null && known.Age >= age) return;
+            if (known is not null) _peers.Remove(known);
+            else if (_peers.Count == PeersMax) _peers.RemoveAt(0);
+            _peers.Add(new PeerGeneration
+            {
+                NodeUuid = nodeUuid,
+                Incarnation = incarnation,
+                Age = age,
+                Before = known is null ? 0 : known.Incarnation == incarnation ? known.Before : known.Age,
+            });
+            try
+            {
+                Write(_current);
+            }
+            catch (DiskException)
+            {
+                // Not a reason to reject the peer. Other components report a failing disk.
+            }
+        }
+    }
+
+    private void Take(byte[] content, FileIdentity? actual)
+    {
+        if (GenerationFile.TryDecode(content, out var problem) is not { } file)
+        {
+            Doubt = $"its file {Path} is damaged ({problem})";
+            return;
+        }
+
+        (_current, IsForgetful) = (file.Age, file.IsForgetful);
+        _peers.AddRange(file.Peers);
+        CanTellCopies = actual is not null;
+        if (actual is { } identity && file.Identity is { } written && written != identity)
+            Doubt = $"its file {Path} is not the one that the broker wrote, but a copy";
+    }
+
+    private void Write(long generation) => AtomicFile.Write(_disk, Path, generation, (next, identity) => Encode(next, identity));
+
+    private byte[] Encode(long generation, FileIdentity? identity)
+    {
+        CanTellCopies = identity is not null;
+        return new GenerationFile { Age = generation, IsForgetful = IsForgetful, Inode = identity?.Inode, BornAt = identity?.BornAt, Peers = [.. _peers] }.Encode();
+    }
+}

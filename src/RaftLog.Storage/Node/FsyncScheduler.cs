@@ -1,0 +1,77 @@
+namespace RaftLog.Storage.Node;
+
+/// <summary>
+/// Schedules fsyncs fairly between low-volume ("modest") logs and logs with a backlog (ADR 0023). An fsync waits for all I/O already queued on the
+/// device, from any file. So while low-volume logs are active, a backlog is written and synced in slices, and the low-volume logs sync between the
+/// slices. Thread-safe.
+/// </summary>
+/// <remarks>
+/// A slice is sized to sync within one turn, which is a small multiple of the fastest recent fsync. On a disk with high fsync latency, slices
+/// therefore grow until most of a turn is spent transferring data.
+/// </remarks>
+/// <param name="time">Measures durations.</param>
+public sealed class FsyncScheduler(TimeProvider time)
+{
+    internal const int SliceBytesMin = 256 << 10;
+    internal const int SliceBytesMax = 8 << 20;
+
+    /// <summary>Slicing stays on for this long after a low-volume log's fsync, so a rarely written log costs other logs little.</summary>
+    internal static readonly TimeSpan Expectation = TimeSpan.FromMilliseconds(250);
+
+    private const int SyncsPerTurn = 3;
+    private static readonly TimeSpan TurnMin = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>The fastest fsync measurement expires after this time, to adapt to a disk that has become slower.</summary>
+    private static readonly TimeSpan QuickestAgeMax = TimeSpan.FromSeconds(5);
+
+    private readonly object _gate = new();
+    private readonly long _origin = time.GetTimestamp();
+    private long _sharedUntilTicks;
+    private long _modestBegun;
+    private long _modestEnded;
+    private (TimeSpan Took, TimeSpan At)? _quickest;
+    private volatile int _sliceBytes = SliceBytesMin;
+
+    /// <summary>The maximum number of bytes that one fsync should currently cover.</summary>
+    internal long SliceBytes => Now.Ticks < Volatile.Read(ref _sharedUntilTicks) ? _sliceBytes : long.MaxValue;
+
+    /// <summary>Monotonic time since an arbitrary origin.</summary>
+    internal TimeSpan Now => time.GetElapsedTime(_origin);
+
+    private TimeSpan Turn => _quickest?.Took * SyncsPerTurn is { } turn && turn > TurnMin ? turn : TurnMin;
+
+    /// <summary>Called when a low-volume log starts an fsync.</summary>
+    internal void BeginModest() => Interlocked.Increment(ref _modestBegun);
+
+    /// <summary>Called when a low-volume log finishes an fsync.</summary>
+    internal void EndModest(TimeSpan began)
+    {
+        var now = Now;
+        lock (_gate)
+        {
+            if (_quickest is not var (took, at) || now - began < took || now - at > QuickestAgeMax) _quickest = (now - began, now);
+            Volatile.Write(ref _sharedUntilTicks, (now + Expectation).Ticks);
+            _modestEnded++;
+            Monitor.PulseAll(_gate);
+        }
+    }
+
+    /// <summary>
+    /// Called before syncing a slice. Waits for the low-volume fsyncs already in progress, at most one turn for each. Later fsyncs queue behind the
+    /// slice.
+    /// </summary>
+    internal void GiveWay()
+    {
+        var begun = Interlocked.Read(ref _modestBegun);
+        lock (_gate)
+        {
+            while (_modestEnded < begun && Monitor.Wait(_gate, (int)Math.Ceiling(Turn.TotalMilliseconds))) continue;
+        }
+    }
+
+    /// <summary>Adjusts the slice size according to the duration of a full slice's fsync.</summary>
+    internal void SliceTook(TimeSpan duration)
+    {
+        lock (_gate) _sliceBytes = Math.Clamp(_sliceBytes + (duration < Turn ? _sliceBytes / 16 : -_sliceBytes / 8), SliceBytesMin, SliceBytesMax);
+    }
+}

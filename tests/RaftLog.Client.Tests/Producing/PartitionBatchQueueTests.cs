@@ -1,0 +1,30 @@
+namespace RaftLog.Client.Tests.Producing;
+
+public class PartitionBatchQueueTests
+{
+    private const int Histories = 300;
+
+    [Fact]
+    public async Task Whatever_connections_and_leaders_do_each_record_is_written_once_and_in_order_and_only_bad_ones_fail()
+    {
+        for (var seed = 0; seed < Histories; seed++) await RunAsync(seed, delivery: 1_000_000, mayExpire: false);
+    }
+
+    [Fact]
+    public async Task Records_whose_time_is_over_are_written_once_at_most_and_never_behind_later_ones()
+    {
+        for (var seed = 0; seed < Histories; seed++) await RunAsync(seed, delivery: 60, mayExpire: true);
+    }
+
+    private static async Task RunAsync(int seed, long delivery, bool mayExpire)
+    {
+        try
+        {
+            await new LineHistory(seed, delivery).RunAsync(mayExpire);
+        }
+        catch (Exception e)
+        {
+            throw new InvalidOperationException($"Seed {seed}: {e.Message}", e);
+        }
+    }
+}

@@ -1,0 +1,150 @@
+using Microsoft.Extensions.Time.Testing;
+using RaftLog.Replication.Partitions;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Replication.Tests;
+
+/// <summary>
+/// Pipelined requests behind a refused one. Found by a chaos run: a broker that became the leader between two requests of a producer refused
+/// the first and called the second a gap, whereupon librdkafka renewed its epoch and wrote records of other partitions twice.
+/// </summary>
+public class RejectedBatchesTests
+{
+    private readonly FakeTimeProvider _time = new();
+    private readonly RejectedBatches _refused;
+
+    public RejectedBatchesTests() => _refused = new RejectedBatches(_time);
+
+    [Fact]
+    public void What_was_sent_behind_a_batch_that_the_leader_to_be_refused_waits_for_its_retry()
+    {
+        using var broker = new Broker(new MemoryDisk());
+        var partition = broker.Open(elect: false);
+        var answers = new Answers();
+
+        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Leader, answers, 0);
+        broker.Flushes.FlushAll();
+        Assert.True(partition.Status.IsLeader);
+        for (var i = 1; i <= 2; i++) partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, answers, i);
+        for (var i = 0; i <= 2; i++) partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, answers, 3 + i);
+
+        Assert.All(Enumerable.Range(0, 3), i => Assert.Equal(ProduceStatus.NotLeader, answers[i].Status));
+        Assert.Equal([0L, 1, 2], Enumerable.Range(3, 3).Select(i => answers[i].BaseOffset.Value));
+    }
+
+    [Fact]
+    public void A_gap_behind_no_refusal_is_a_gap()
+    {
+        using var broker = new Broker(new MemoryDisk());
+        var partition = broker.Open(elect: false);
+        var answers = new Answers();
+
+        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Leader, answers, 0);
+        broker.Flushes.FlushAll();
+        partition.Produce(broker.Batch(1, 7, 0, sequence: 0), AckLevel.Leader, answers, 1);
+        partition.Produce(broker.Batch(1, 7, 0, sequence: 2), AckLevel.Leader, answers, 2);
+        broker.Flushes.FlushAll();
+
+        Assert.Equal([ProduceStatus.NotLeader, ProduceStatus.Ok, ProduceStatus.OutOfOrderSequence], Enumerable.Range(0, 3).Select(i => answers[i].Status));
+    }
+
+    [Fact]
+    public void A_later_batch_shares_the_first_refusal_and_no_other_batch_does()
+    {
+        _refused.Add(7, 0, 10, ProduceStatus.NotEnoughReplicas);
+        _refused.Add(7, 0, 11, ProduceStatus.Overloaded);
+
+        Assert.Equal(ProduceStatus.NotEnoughReplicas, _refused.RefusalOf(Batch(12), lastSequence: 9));
+        Assert.Equal(ProduceStatus.NotEnoughReplicas, _refused.RefusalOf(Batch(11), lastSequence: null));
+        Assert.Null(_refused.RefusalOf(Batch(11) with { ProducerId = 8 }, lastSequence: 9));
+    }
+
+    [Fact]
+    public void A_refusal_after_one_whose_retry_another_leader_took_stands_by_itself()
+    {
+        _refused.Add(7, 0, 10, ProduceStatus.NotLeader);
+        _refused.Add(7, 0, 30, ProduceStatus.StorageError);
+
+        Assert.Equal(ProduceStatus.StorageError, _refused.RefusalOf(Batch(31), lastSequence: 29));
+        Assert.Null(_refused.RefusalOf(Batch(30), lastSequence: 29));
+        Assert.True(_refused.IsEmpty);
+    }
+
+    [Fact]
+    public void Of_very_many_refusals_the_latest_are_kept()
+    {
+        for (var i = 0; i <= RejectedBatches.BatchesMax; i++) _refused.Add(7, 0, 10 + i, ProduceStatus.NotLeader);
+
+        Assert.Null(_refused.RefusalOf(Batch(11), lastSequence: 9));
+    }
+
+    [Fact]
+    public void What_was_sent_behind_a_batch_that_found_no_partition_waits_for_its_retry_though_nothing_is_known_of_the_producer()
+    {
+        using var broker = new Broker(new MemoryDisk());
+        broker.Host.NoteRefusal(Broker.Group, producerId: 7, producerEpoch: 0, baseSequence: 0);
+        var partition = broker.Open();
+        var answers = new Answers();
+
+        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 1), AckLevel.Leader, answers, 0);
+        partition.Produce(broker.Batch(1, 7, 0, sequence: 0), AckLevel.Leader, answers, 1);
+        partition.Produce(broker.Batch(1, 7, 0, sequence: 1), AckLevel.Leader, answers, 2);
+        broker.Flushes.FlushAll();
+
+        Assert.Equal([ProduceStatus.NotLeader, ProduceStatus.Ok, ProduceStatus.Ok], Enumerable.Range(0, 3).Select(i => answers[i].Status));
+        Assert.Equal([0L, 1], Enumerable.Range(1, 2).Select(i => answers[i].BaseOffset.Value));
+    }
+
+    [Theory]
+    [InlineData(10, 9, 0)] // the retry itself
+    [InlineData(9, 8, 0)] // an older retry
+    [InlineData(12, 10, 0)] // another leader took the retry
+    [InlineData(12, 30, 0)]
+    [InlineData(12, 9, 1)] // the client renewed its epoch
+    public void What_ends_a_refusal_ends_it_for_good(int sequence, int last, short epoch)
+    {
+        _refused.Add(7, 0, 10, ProduceStatus.NotLeader);
+
+        Assert.Null(_refused.RefusalOf(Batch(sequence) with { ProducerEpoch = epoch }, last));
+        Assert.True(_refused.IsEmpty);
+    }
+
+    [Fact]
+    public void A_client_that_never_retries_learns_of_its_gap_in_the_end()
+    {
+        _refused.Add(7, 0, 10, ProduceStatus.NotLeader);
+        _time.Advance(RejectedBatches.KeptFor + TimeSpan.FromMilliseconds(1));
+
+        Assert.Null(_refused.RefusalOf(Batch(11), lastSequence: 9));
+    }
+
+    [Fact]
+    public void Sequences_wrap_around()
+    {
+        _refused.Add(7, 0, int.MaxValue, ProduceStatus.NotLeader);
+
+        Assert.Equal(ProduceStatus.NotLeader, _refused.RefusalOf(Batch(0), lastSequence: int.MaxValue - 1));
+        Assert.Null(_refused.RefusalOf(Batch(0), lastSequence: int.MaxValue));
+    }
+
+    [Fact]
+    public void Memory_is_bounded_and_producers_without_an_id_take_none()
+    {
+        _refused.Add(-1, 0, -1, ProduceStatus.NotLeader);
+        Assert.True(_refused.IsEmpty);
+
+        for (var i = 0; i <= RejectedBatches.ProducersMax; i++) _refused.Add(i, 0, 0, ProduceStatus.NotLeader);
+
+        Assert.Null(_refused.RefusalOf(Batch(1) with { ProducerId = 0 }, null));
+        Assert.NotNull(_refused.RefusalOf(Batch(1) with { ProducerId = RejectedBatches.ProducersMax }, null));
+    }
+
+    private static ProducedBatch Batch(int sequence) => new()
+    {
+        Payload = null!, // only the numbers are looked at
+        RecordSpan = 1,
+        ProducerId = 7,
+        ProducerEpoch = 0,
+        BaseSequence = sequence,
+    };
+}

@@ -1,0 +1,36 @@
+using Microsoft.Extensions.Time.Testing;
+
+namespace RaftLog.Replication.Tests;
+
+public class ReopenBackoffTests
+{
+    private static readonly RaftGroupId Replica = new(Guid.NewGuid(), 0);
+
+    private readonly FakeTimeProvider _time = new();
+
+    [Fact]
+    public void They_double_up_to_five_minutes_while_the_disk_goes_on_failing()
+    {
+        var pauses = new ReopenBackoff(_time);
+        var seconds = new List<double>();
+        for (var i = 0; i < 10; i++)
+        {
+            var pause = pauses.Next(Replica);
+            seconds.Add(pause.TotalSeconds);
+            _time.Advance(pause);
+        }
+
+        Assert.Equal([2, 4, 8, 16, 32, 64, 128, 256, 300, 300], seconds);
+    }
+
+    [Fact]
+    public void A_failure_long_after_the_last_is_the_first_again()
+    {
+        var pauses = new ReopenBackoff(_time);
+        for (var i = 0; i < 10; i++) _time.Advance(pauses.Next(Replica));
+
+        _time.Advance(TimeSpan.FromHours(1));
+
+        Assert.Equal(TimeSpan.FromSeconds(2), pauses.Next(Replica));
+    }
+}

@@ -1,0 +1,41 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using RaftLog.Server.Observability;
+
+namespace RaftLog.Server.Tests.Observability;
+
+public sealed partial class EventHistoryLoggerTests
+{
+    [Fact]
+    public void A_broker_that_is_away_for_hours_is_one_warning_and_pushes_out_nothing()
+    {
+        var time = new FakeTimeProvider();
+        var history = new RecentHistory(time);
+        using var remembered = new EventHistoryLogger(NullLoggerFactory.Instance, history);
+        using var lines = new RateLimitedLogger(remembered, time);
+        var logger = lines.CreateLogger("RaftLog.Transport");
+
+        Fenced(logger, 3);
+        for (var i = 0; i < 10 * RecentHistory.PerKindMax; i++)
+        {
+            Unreachable(logger, 3);
+            time.Advance(TimeSpan.FromSeconds(10));
+        }
+
+        Connected(logger, 3);
+
+        var kept = history.List().OrderBy(static each => each.Number).ToLookup(static each => each.IsAside, static each => each.Text);
+        Assert.Equal(["Broker 3 is fenced", "peer[3] cannot be reached"], kept[false]);
+        Assert.Equal((RecentHistory.PerKindMax, "peer[3] connected"), (kept[true].Count(), kept[true].Last()));
+    }
+
+    [LoggerMessage(3000, LogLevel.Information, "peer[{Peer}] connected")]
+    private static partial void Connected(ILogger logger, int peer);
+
+    [LoggerMessage(3001, LogLevel.Warning, "peer[{Peer}] cannot be reached")]
+    private static partial void Unreachable(ILogger logger, int peer);
+
+    [LoggerMessage(4014, LogLevel.Information, "Broker {NodeId} is fenced")]
+    private static partial void Fenced(ILogger logger, int nodeId);
+}

@@ -1,0 +1,151 @@
+using RaftLog.Simulation;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Storage.Tests.Node;
+
+public sealed class DirectoryGenerationTests
+{
+    private static readonly Guid Peer = new("11111111-2222-3333-4444-555555555555");
+    private static readonly Guid FirstStart = new("aaaaaaaa-0000-0000-0000-000000000001");
+    private static readonly Guid SecondStart = new("aaaaaaaa-0000-0000-0000-000000000002");
+
+    [Fact]
+    public void Each_start_makes_a_directory_older_and_casts_no_doubt()
+    {
+        var disk = new SimulatedDisk(1);
+        for (var start = 1; start <= 3; start++)
+        {
+            var age = DirectoryGeneration.Load(disk);
+            Assert.Null(age.Doubt);
+            Assert.Equal(start, age.Grow());
+            Assert.True(age.CanTellCopies);
+            disk.Crash(CrashMode.LosingAllUnsynced);
+        }
+    }
+
+    [Fact]
+    public void A_copy_is_told_from_the_original_until_its_first_start_is_counted()
+    {
+        var disk = new SimulatedDisk(1);
+        DirectoryGeneration.Load(disk).Grow();
+
+        var copy = disk.Copy();
+
+        Assert.Contains("copy", DirectoryGeneration.Load(copy).Doubt, StringComparison.Ordinal);
+        var age = DirectoryGeneration.Load(copy);
+        Assert.NotNull(age.Doubt);
+        Assert.Equal(2, age.Grow());
+        Assert.Null(age.Doubt);
+        Assert.Null(DirectoryGeneration.Load(copy).Doubt);
+        Assert.Null(DirectoryGeneration.Load(disk).Doubt);
+    }
+
+    [Fact]
+    public void Time_that_passes_on_a_full_disk_makes_a_directory_no_older()
+    {
+        var disk = new SimulatedDisk(1);
+        var age = DirectoryGeneration.Load(disk);
+        age.Grow();
+
+        disk.CapacityBytes = 0;
+        Assert.Equal(1, age.Grow(mayWait: true));
+        disk.CapacityBytes = null;
+
+        Assert.Equal(1, DirectoryGeneration.Load(disk).Current);
+        Assert.Equal(2, age.Grow(mayWait: true));
+    }
+
+    [Fact]
+    public void A_copy_over_the_files_of_a_later_start_is_told_too()
+    {
+        var disk = new SimulatedDisk(1);
+        DirectoryGeneration.Load(disk).Grow();
+        var backup = AtomicFile.TryRead(disk, DirectoryGeneration.Path, int.MaxValue)!;
+        DirectoryGeneration.Load(disk).Grow();
+
+        using (var file = disk.Open(DirectoryGeneration.Path, DiskOpenMode.ReadWrite))
+        {
+            file.SetLength(0);
+            file.Write(backup, 0);
+        }
+
+        Assert.NotNull(DirectoryGeneration.Load(disk).Doubt);
+    }
+
+    [Fact]
+    public void A_snapshot_looks_sound_and_whoever_saw_a_later_start_knows_better()
+    {
+        var (disk, other) = (new SimulatedDisk(1), new SimulatedDisk(2));
+        var snapshot = disk.Clone();
+        DirectoryGeneration.Load(other).Remember(Peer, FirstStart, DirectoryGeneration.Load(disk).Grow());
+
+        var age = DirectoryGeneration.Load(snapshot);
+        Assert.Null(age.Doubt);
+        var remembered = DirectoryGeneration.Load(other).HighestBefore(Peer, SecondStart);
+
+        Assert.True(age.Grow() <= remembered);
+        Assert.True(age.Grow(above: remembered) > remembered);
+    }
+
+    [Fact]
+    public void Connections_of_the_same_start_are_no_earlier_start()
+    {
+        var age = DirectoryGeneration.Load(new SimulatedDisk(1));
+
+        age.Remember(Peer, FirstStart, 5);
+        Assert.Equal((0, 5), (age.HighestBefore(Peer, FirstStart), age.HighestBefore(Peer, SecondStart)));
+
+        age.Remember(Peer, SecondStart, 6);
+        age.Remember(Peer, SecondStart, 9);
+        Assert.Equal((5, 9), (age.HighestBefore(Peer, SecondStart), age.HighestBefore(Peer, FirstStart)));
+        Assert.Equal(0, age.HighestBefore(Guid.NewGuid(), FirstStart));
+    }
+
+    [Fact]
+    public void What_was_remembered_survives_any_power_cut()
+    {
+        var disk = new SimulatedDisk(1);
+        var age = DirectoryGeneration.Load(disk);
+        age.Grow();
+        age.Remember(Peer, FirstStart, 7);
+
+        foreach (var state in disk.EnumerateCrashStates(64))
+        {
+            var found = DirectoryGeneration.Load(state);
+            Assert.Equal((null, 1, 7), (found.Doubt, found.Current, found.HighestBefore(Peer, SecondStart)));
+        }
+    }
+
+    [Fact]
+    public void A_damaged_file_casts_doubt()
+    {
+        var disk = new SimulatedDisk(1);
+        DirectoryGeneration.Load(disk).Grow();
+        disk.FlipBit(DirectoryGeneration.Path, 8, 0);
+
+        Assert.Contains("damaged", DirectoryGeneration.Load(disk).Doubt, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_full_disk_keeps_nobody_from_starting()
+    {
+        var disk = new SimulatedDisk(1) { CapacityBytes = 0 };
+        var age = DirectoryGeneration.Load(disk);
+
+        age.Remember(Peer, FirstStart, 7);
+
+        Assert.Equal((1, 7), (age.Grow(), age.HighestBefore(Peer, SecondStart)));
+    }
+
+    [Fact]
+    public void A_disk_that_does_not_tell_files_apart_is_named_and_casts_no_doubt()
+    {
+        var disk = new MemoryDisk();
+        var age = DirectoryGeneration.Load(disk);
+        age.Grow();
+
+        Assert.False(age.CanTellCopies);
+        Assert.Null(DirectoryGeneration.Load(disk).Doubt);
+    }
+}
