@@ -52,6 +52,20 @@ public partial class TextTests
     }
 
     [Fact]
+    public void Links_lead_to_existing_files_and_headings()
+    {
+        var broken =
+            from document in Repository.Files(".md")
+            from link in RelativeLink().Matches(Repository.Read(document))
+            let file = link.Groups["file"].Success ? Path.Combine(Path.GetDirectoryName(document)!, link.Groups["file"].Value) : document
+            let anchor = link.Groups["anchor"]
+            where !Path.Exists(Path.Combine(Repository.Root, file)) || (anchor.Success && !AnchorsOf(file).Contains(anchor.Value))
+            select $"{document}: {link.Value}";
+
+        Assert.Empty(broken);
+    }
+
+    [Fact]
     public void Tests_do_not_sleep()
     {
         var wrong = Repository.Files(".cs")
@@ -63,6 +77,15 @@ public partial class TextTests
 
         Assert.Empty(wrong);
     }
+
+    private static IEnumerable<string> AnchorsOf(string document) =>
+        from line in Repository.Lines(document)
+        where line.StartsWith('#')
+        let kept = line.TrimStart('#', ' ').Replace(' ', '-').Where(c => char.IsLetterOrDigit(c) || c is '-' or '_')
+        select string.Concat(kept.Select(char.ToLowerInvariant));
+
+    [GeneratedRegex(@"\]\((?<file>[^)#: ]+)?(#(?<anchor>[^)]+))?\)")]
+    private static partial Regex RelativeLink();
 
     [GeneratedRegex(@"(?<![\w.$}])/(work|home|root|Users)/\w")]
     private static partial Regex MachinePath();
