@@ -20,6 +20,9 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private readonly Dictionary<(int Node, int Group), Seen> _seen = [];
     private readonly HashSet<int> _behindWitness = [];
     private readonly HashSet<int> _lostEntries = [];
+
+    /// <summary>Entries committed with the acknowledgement of a replica that a fault has struck since, before any other replica had fsynced them.</summary>
+    private readonly HashSet<(int Group, LogIndex Index)> _committedWithoutCopy = [];
     private readonly HashSet<(int Node, int Group)> _full = [];
 
     internal OneGrantPerTerm Grants { get; } = new();
@@ -119,6 +122,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         if (group.CommitIndex > seen.Commit)
         {
             committed.Commits(node, group, seen.Commit);
+            if (core.IsLeader && swarm.HasWitness) NoteCommitsWithoutCopy(at, seen.Commit, group.CommitIndex);
             seen.Commit = group.CommitIndex;
             if (core.IsLeader && !swarm.MemoryGroups[at]) CheckDurable(group, before, at);
         }
@@ -217,13 +221,20 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
 
     private bool MayLoseEntries(int group) => swarm.MemoryGroups[group] || swarm.IsOutage || _behindWitness.Contains(group);
 
-    /// <summary>An entry may reach the witness after a fault has taken its only copy. The next leader then reports a loss, though it has all that was committed.</summary>
+    /// <summary>An entry may reach the witness after a fault has taken its only copy. The next leader then reports a loss.</summary>
     private bool IsBehindWitness(RaftReplica leader, int at)
     {
         var beforeNoOp = LogIndex.Max(leader.Store.LastIndex - 1, leader.Store.FirstIndex - 1);
         var electedWith = (leader.Store.TermAt(beforeNoOp).Value, beforeNoOp.Value);
-        return nodes.Any(node => node.IsDamageExpected[at]) && Committed[leader.Id].HeldBy(leader) == Committed[leader.Id].LastIndex
+        var (held, committed) = (Committed[leader.Id].HeldBy(leader), Committed[leader.Id].LastIndex);
+        return nodes.Any(node => node.IsDamageExpected[at]) && (held == committed || _committedWithoutCopy.Contains((at, held + 1)))
             && nodes.Any(node => node is { IsUp: true, IsWitness: true } && GroupsWithTheirDataElect.EndOf(node.Replicas[at]).CompareTo(electedWith) > 0);
+    }
+
+    private void NoteCommitsWithoutCopy(int at, LogIndex after, LogIndex last)
+    {
+        bool HasCopy(LogIndex index) => nodes.Any(node => !node.IsWitness && !node.IsDamageExpected[at] && node.HasHeld(at, index, isLost: false));
+        for (var index = last; index > after && !HasCopy(index); index -= 1) _committedWithoutCopy.Add((at, index));
     }
 
     private void ReportLoss(Node node, RaftReplica group, int at)

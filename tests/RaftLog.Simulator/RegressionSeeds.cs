@@ -52,5 +52,8 @@ internal static class RegressionSeeds
 
         // In memory mode, power cuts lose a trim that some replicas have applied, and another replica still has the records.
         (9106771, 2000), (9100049, 2000),
+
+        // A follower acknowledges an entry and is rolled back, the witness then commits it, and the leader loses power before its own fsync.
+        (9203509, 2000),
     ];
 }
