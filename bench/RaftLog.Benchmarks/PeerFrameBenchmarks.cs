@@ -34,7 +34,7 @@ public class PeerFrameBenchmarks : IFrameSink
     [GlobalSetup]
     public void Build()
     {
-        _buffer = new FrameBuffer(new PinnedBlockMemoryPool());
+        _buffer = new FrameBuffer(new SocketBlockPool());
         _decoder = new FrameDecoder(new NodeId(1), new NodeId(2), _pool);
         _append = new RaftMessage
         {

@@ -4,7 +4,7 @@ namespace RaftLog.Net;
 public sealed record SocketBuffers
 {
     /// <summary>The size of a pipe's blocks; at least 4 KiB.</summary>
-    public int BlockBytes { get; init; } = PinnedBlockMemoryPool.BlockBytes;
+    public int BlockBytes { get; init; } = SocketBlockPool.BlockBytes;
 
     /// <summary>Bytes that a pipe may hold before its writer pauses.</summary>
     public long PipeBytesMax { get; init; } = SocketTransport.BufferBytesMax;

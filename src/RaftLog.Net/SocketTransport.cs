@@ -23,13 +23,13 @@ public static class SocketTransport
     /// </summary>
     public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host) => host.UseSocketTransport(new SocketBuffers());
 
-    /// <summary>Configures the transport with the given buffer sizes, and registers the <see cref="PinnedBlockMemoryPool"/> as a service.</summary>
+    /// <summary>Configures the transport with the given buffer sizes, and registers the <see cref="SocketBlockPool"/> as a service.</summary>
     public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host, SocketBuffers buffers) =>
         host.UseKestrelCore().UseSockets(options => Tune(options, buffers)).ConfigureServices(services =>
         {
-            var pool = new PinnedBlockMemoryPool { BlockLength = buffers.BlockBytes };
+            var pool = new SocketBlockPool { BlockLength = buffers.BlockBytes };
             services.AddSingleton(pool);
-            services.AddSingleton<IMemoryPoolFactory<byte>>(_ => new PinnedBlockMemoryPoolFactory(pool));
+            services.AddSingleton<IMemoryPoolFactory<byte>>(_ => new SocketBlockPoolFactory(pool));
             services.AddSingleton<IConnectionListenerFactory, SocketListenerFactory>();
         });
 

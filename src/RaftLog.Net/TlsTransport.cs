@@ -17,7 +17,7 @@ public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
     {
         Stream = stream;
         Input = PipeReader.Create(stream, new StreamPipeReaderOptions(
-            blocks, bufferSize: Math.Min(blocks.MaxBufferSize, PinnedBlockMemoryPool.BlockBytes), minimumReadSize: ReadBytesMin, leaveOpen: true, useZeroByteReads: true));
+            blocks, bufferSize: Math.Min(blocks.MaxBufferSize, SocketBlockPool.BlockBytes), minimumReadSize: ReadBytesMin, leaveOpen: true, useZeroByteReads: true));
         Output = PipeWriter.Create(stream, new StreamPipeWriterOptions(blocks, leaveOpen: true));
     }
 

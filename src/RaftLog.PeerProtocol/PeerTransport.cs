@@ -14,7 +14,7 @@ namespace RaftLog.PeerProtocol;
 public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 {
     private readonly TransportContext _context;
-    private readonly PinnedBlockMemoryPool _blocks = new();
+    private readonly SocketBlockPool _blocks = new();
     private readonly CatchUpReader _reader = new();
     private readonly PeerAcceptor _acceptor;
     private readonly Lock _gate = new();

@@ -48,7 +48,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
                     secured = new SslStream(new DuplexPipeStream(transport.Transport));
                     await secured.AuthenticateAsServerAsync(tls(), either.Token);
                     input = securedInput = PipeReader.Create(secured, new StreamPipeReaderOptions(
-                        context.Blocks, bufferSize: PinnedBlockMemoryPool.BlockBytes, minimumReadSize: 4096, leaveOpen: true));
+                        context.Blocks, bufferSize: SocketBlockPool.BlockBytes, minimumReadSize: 4096, leaveOpen: true));
                     output = new StreamOutput(secured, liveness);
                 }
 

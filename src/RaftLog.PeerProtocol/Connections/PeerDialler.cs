@@ -70,7 +70,7 @@ internal sealed class PeerDialler(TransportContext context)
                 }
 
                 var input = PipeReader.Create(stream, new StreamPipeReaderOptions(
-                    context.Blocks, bufferSize: PinnedBlockMemoryPool.BlockBytes, minimumReadSize: 4096, leaveOpen: true, useZeroByteReads: true));
+                    context.Blocks, bufferSize: SocketBlockPool.BlockBytes, minimumReadSize: 4096, leaveOpen: true, useZeroByteReads: true));
                 var result = await ShakeHandsAsync(new HandshakeStream(input, output), peer, lane.Lane, isSecured: tls is not null, either.Token);
                 liveness.Touch();
                 return new OutboundConnection(context, lane, result, socket, stream, input, output, liveness);

@@ -60,7 +60,7 @@ internal sealed class Endpoints : IAsyncDisposable
 
     internal IPEndPoint Admin { get; }
 
-    internal PinnedBlockMemoryPool SocketBlocks => _app.Services.GetRequiredService<PinnedBlockMemoryPool>();
+    internal SocketBlockPool SocketBlocks => _app.Services.GetRequiredService<SocketBlockPool>();
 
     /// <summary>Access control for the admin endpoint.</summary>
     internal required AdminAccess AdminAccess { get; init; }

@@ -81,7 +81,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         builder.Services.AddRoutingCore();
         builder.WebHost.UseSocketTransport(limits.Memory.Sockets).ConfigureKestrel(Listen);
         _app = builder.Build();
-        var blocks = _app.Services.GetRequiredService<PinnedBlockMemoryPool>();
+        var blocks = _app.Services.GetRequiredService<SocketBlockPool>();
         metrics.Resources.WatchMemory("sockets", () => blocks.RentedBytes + blocks.RetainedBytes);
         _app.Use(next => context => _api.InvokeAsync(context, next)); // the admin API does its own access control
         if (AdminChecks.WantsLogins(options.Admin)) _app.Use(next => context => _access.InvokeAsync(context, next));

@@ -64,7 +64,7 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
         get
         {
             if (Bytes is null) return new SocketBuffers();
-            var block = 1 << BitOperations.Log2((ulong)Math.Max(8 << 10, Share(32 << 10, PinnedBlockMemoryPool.BlockBytes)));
+            var block = 1 << BitOperations.Log2((ulong)Math.Max(8 << 10, Share(32 << 10, SocketBlockPool.BlockBytes)));
             return new SocketBuffers { BlockBytes = block, PipeBytesMax = block, SendBytesMax = block * 8 };
         }
     }

@@ -29,7 +29,7 @@ internal sealed class MemoryReclaimer : IDisposable
 
     private readonly PayloadPool _buffers;
     private readonly TailCacheBudget _tailCache;
-    private readonly PinnedBlockMemoryPool _socketBlocks;
+    private readonly SocketBlockPool _socketBlocks;
     private readonly long? _budget;
     private readonly bool _ownsProcess;
     private readonly ILogger _logger;
@@ -49,7 +49,7 @@ internal sealed class MemoryReclaimer : IDisposable
     /// <param name="ownsProcess">False inside an application, whose garbage collector the broker leaves alone.</param>
     /// <param name="logger">Gets a warning when the budget is exceeded.</param>
     internal MemoryReclaimer(
-        PayloadPool buffers, TailCacheBudget tailCache, PinnedBlockMemoryPool socketBlocks, MemoryBudget budget, bool ownsProcess, ILogger logger)
+        PayloadPool buffers, TailCacheBudget tailCache, SocketBlockPool socketBlocks, MemoryBudget budget, bool ownsProcess, ILogger logger)
     {
         (_buffers, _socketBlocks, _budget, _ownsProcess, _logger) = (buffers, socketBlocks, budget.Bytes, ownsProcess, logger);
         _tailCache = tailCache;

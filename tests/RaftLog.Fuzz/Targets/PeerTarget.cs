@@ -30,7 +30,7 @@ internal sealed class PeerTarget : FuzzTarget
     public override void Prepare(ulong seed)
     {
         var random = new FuzzRandom();
-        using var blocks = new PinnedBlockMemoryPool();
+        using var blocks = new SocketBlockPool();
         var pool = new PayloadPool();
         foreach (var type in Enum.GetValues<FrameType>())
         {

@@ -8,7 +8,7 @@ namespace RaftLog.PeerProtocol.Tests.Connections;
 /// <summary>What gathers while a write is under way leaves in the next one, small messages first; nothing is kept beyond its budget.</summary>
 public sealed class FrameSenderTests : IDisposable
 {
-    private readonly PinnedBlockMemoryPool _blocks = new();
+    private readonly SocketBlockPool _blocks = new();
     private readonly GatedOutput _output = new();
     private readonly PeerCounters _counters = new();
     private readonly PayloadPool _payloads = new(poisonOnReturn: true);

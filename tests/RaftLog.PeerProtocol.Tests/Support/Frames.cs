@@ -27,7 +27,7 @@ internal static class Frames
     /// <summary>What <paramref name="write"/> writes.</summary>
     internal static byte[] Write(Action<FrameBuffer> write)
     {
-        using var pool = new PinnedBlockMemoryPool();
+        using var pool = new SocketBlockPool();
         var buffer = new FrameBuffer(pool);
         write(buffer);
         FrameEncoder.CloseOpen(buffer);

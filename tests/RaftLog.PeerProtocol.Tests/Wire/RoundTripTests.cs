@@ -155,7 +155,7 @@ public class RoundTripTests
     {
         var pool = new PayloadPool();
         var payload = pool.Copy(new byte[FrameBuffer.GatherBytesMin]);
-        using var blocks = new Net.PinnedBlockMemoryPool();
+        using var blocks = new Net.SocketBlockPool();
         var buffer = new FrameBuffer(blocks);
 
         buffer.Open(FrameType.Appends, counted: true);

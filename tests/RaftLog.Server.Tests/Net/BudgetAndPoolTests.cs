@@ -64,16 +64,16 @@ public sealed class BudgetAndPoolTests
     [Fact]
     public void Blocks_are_reused_up_to_a_bound_and_never_returned_twice()
     {
-        using var pool = new PinnedBlockMemoryPool(retainedBytesMax: 2 * PinnedBlockMemoryPool.BlockBytes);
+        using var pool = new SocketBlockPool(retainedBytesMax: 2 * SocketBlockPool.BlockBytes);
         var blocks = Enumerable.Range(0, 3).Select(_ => pool.Rent()).ToList();
         foreach (var block in blocks) block.Dispose();
         blocks[0].Dispose();
 
-        Assert.Equal(2 * PinnedBlockMemoryPool.BlockBytes, pool.RetainedBytes);
+        Assert.Equal(2 * SocketBlockPool.BlockBytes, pool.RetainedBytes);
         var first = pool.Rent(10);
         var second = pool.Rent(10);
         Assert.NotSame(first, second);
-        Assert.Equal(PinnedBlockMemoryPool.BlockBytes, first.Memory.Length);
+        Assert.Equal(SocketBlockPool.BlockBytes, first.Memory.Length);
         Assert.Equal(200_000, pool.Rent(200_000).Memory.Length);
     }
 

@@ -175,7 +175,7 @@ public sealed class GatheringWriterTests
 
     private sealed class CountingPool : MemoryPool<byte>
     {
-        private readonly PinnedBlockMemoryPool _pool = new();
+        private readonly SocketBlockPool _pool = new();
         private int _rented;
 
         internal int Rented => Volatile.Read(ref _rented);

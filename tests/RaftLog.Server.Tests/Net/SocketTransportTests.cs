@@ -32,6 +32,6 @@ public sealed class SocketTransportTests
         using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await client.ConnectAsync(listening!.IPEndPoint!, stop); // bound
 
-        Assert.Equal(PinnedBlockMemoryPool.BlockBytes, await blockBytes.Task.WaitAsync(stop));
+        Assert.Equal(SocketBlockPool.BlockBytes, await blockBytes.Task.WaitAsync(stop));
     }
 }

@@ -3,7 +3,7 @@ using System.Buffers;
 namespace RaftLog.Net;
 
 /// <summary>
-/// The memory pool for socket pipes: pinned 64 KiB blocks, retained for reuse up to a limit. With Kestrel's usual 4 KiB blocks, a received batch is
+/// The memory pool for socket pipes: 64 KiB blocks, retained for reuse up to a limit. With Kestrel's usual 4 KiB blocks, a received batch is
 /// split into many segments and costs several times the CPU per byte.
 /// </summary>
 /// <remarks>
@@ -11,7 +11,7 @@ namespace RaftLog.Net;
 /// a block are not pooled; pipes never make such requests. A block returned after <see cref="Dispose(bool)"/> is dropped.
 /// </remarks>
 /// <param name="retainedBytesMax">The maximum idle bytes to retain.</param>
-public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMemoryPool.DefaultRetainedBytesMax) : MemoryPool<byte>
+public sealed class SocketBlockPool(long retainedBytesMax = SocketBlockPool.DefaultRetainedBytesMax) : MemoryPool<byte>
 {
     /// <summary>The default length of a block in bytes.</summary>
     public const int BlockBytes = 64 * 1024;
@@ -57,7 +57,7 @@ public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMem
         return (block ?? new Block(this)).Start();
     }
 
-    /// <summary>Leaves the idle blocks to the garbage collector. They are pinned, so each keeps the free space around it resident.</summary>
+    /// <summary>Leaves the idle blocks to the garbage collector.</summary>
     public void Trim()
     {
         lock (_lock) _idle.Clear();
@@ -73,6 +73,12 @@ public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMem
         }
     }
 
+    /// <summary>
+    /// The pinned heap is never compacted, so one live block there keeps up to 32 MiB resident. It pays off only on Windows, which pins a buffer for as
+    /// long as a receive is pending.
+    /// </summary>
+    private static byte[] Allocate(int length) => GC.AllocateUninitializedArray<byte>(length, pinned: OperatingSystem.IsWindows());
+
     private void Return(Block block)
     {
         lock (_lock)
@@ -82,9 +88,9 @@ public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMem
         }
     }
 
-    private sealed class Block(PinnedBlockMemoryPool pool) : IMemoryOwner<byte>
+    private sealed class Block(SocketBlockPool pool) : IMemoryOwner<byte>
     {
-        private readonly byte[] _array = GC.AllocateUninitializedArray<byte>(pool.BlockLength, pinned: true);
+        private readonly byte[] _array = Allocate(pool.BlockLength);
         private int _isRented;
 
         public Memory<byte> Memory => _array;
@@ -104,7 +110,7 @@ public sealed class PinnedBlockMemoryPool(long retainedBytesMax = PinnedBlockMem
 
     private sealed class Unpooled(int length) : IMemoryOwner<byte>
     {
-        public Memory<byte> Memory { get; } = GC.AllocateUninitializedArray<byte>(length, pinned: true);
+        public Memory<byte> Memory { get; } = Allocate(length);
 
         public void Dispose()
         {

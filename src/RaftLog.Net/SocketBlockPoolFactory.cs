@@ -7,17 +7,17 @@ namespace RaftLog.Net;
 /// Replaces Kestrel's memory pools. Register it as <c>IMemoryPoolFactory&lt;byte&gt;</c> before the server is built. All components of a server get
 /// the same pool, so they share idle blocks.
 /// </summary>
-public sealed class PinnedBlockMemoryPoolFactory : IMemoryPoolFactory<byte>, IDisposable
+public sealed class SocketBlockPoolFactory : IMemoryPoolFactory<byte>, IDisposable
 {
-    private readonly PinnedBlockMemoryPool _pool;
+    private readonly SocketBlockPool _pool;
 
     /// <summary>Creates a factory with a new pool.</summary>
     /// <param name="retainedBytesMax">The maximum idle bytes that the pool retains.</param>
-    public PinnedBlockMemoryPoolFactory(long retainedBytesMax = PinnedBlockMemoryPool.DefaultRetainedBytesMax) =>
-        _pool = new PinnedBlockMemoryPool(retainedBytesMax);
+    public SocketBlockPoolFactory(long retainedBytesMax = SocketBlockPool.DefaultRetainedBytesMax) =>
+        _pool = new SocketBlockPool(retainedBytesMax);
 
     /// <summary>A factory that shares and owns <paramref name="pool"/>.</summary>
-    public PinnedBlockMemoryPoolFactory(PinnedBlockMemoryPool pool) => _pool = pool;
+    public SocketBlockPoolFactory(SocketBlockPool pool) => _pool = pool;
 
     /// <inheritdoc/>
     public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new Share(_pool);
@@ -26,7 +26,7 @@ public sealed class PinnedBlockMemoryPoolFactory : IMemoryPoolFactory<byte>, IDi
     public void Dispose() => _pool.Dispose();
 
     /// <summary>A non-owning view of the pool, which one server component can dispose without affecting the others.</summary>
-    private sealed class Share(PinnedBlockMemoryPool pool) : MemoryPool<byte>
+    private sealed class Share(SocketBlockPool pool) : MemoryPool<byte>
     {
         public override int MaxBufferSize => pool.MaxBufferSize;
 
