@@ -283,15 +283,20 @@ public sealed class RaftNode
         return !IsAsleep && _reads.TryLease(overdueTicks, _transfer.IsLoyaltyReleased, out index);
     }
 
-    /// <summary>
-    /// Starts a leadership transfer to <paramref name="target"/>. Proposals are rejected until the leader changes or an election timeout passes.
-    /// Returns <see cref="ProposeResult.ConfigurationChangeRefused"/> if the target is not an eligible voter.
-    /// </summary>
+    /// <summary>Starts a leadership transfer. Proposals are rejected until the leader changes or an election timeout passes.</summary>
+    /// <returns><see cref="ProposeResult.ConfigurationChangeRefused"/> if the target is not an eligible voter.</returns>
     public ProposeResult TransferLeadership(NodeId target)
     {
         Enter();
         _sleep.Wake();
         return _transfer.Transfer(target);
+    }
+
+    /// <summary>Gives up leadership without a successor, provided that the other voters can elect a leader without this replica.</summary>
+    public void StepDownIfDispensable()
+    {
+        Enter();
+        if (IsLeader && !IsTransferring && !IsAsleep && _transfer.CanOthersElect()) _leader.StepDown();
     }
 
     /// <summary>Reports that a hard state is durable. Reports may be delayed, but must be in order.</summary>

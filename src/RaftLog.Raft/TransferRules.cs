@@ -60,6 +60,21 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
         return true;
     }
 
+    /// <summary>True if the other voters can elect one of themselves with the logs that they have.</summary>
+    public bool CanOthersElect()
+    {
+        var longest = LogIndex.Zero;
+        foreach (var peer in leader.Peers.All)
+        {
+            if (peer is { IsSelf: false, IsVoter: true, IsWitness: false }) longest = LogIndex.Max(longest, peer.Match);
+        }
+
+        // A witness that is ahead of every other replica votes for none of them.
+        VoterState StateWithoutLeader(Member voter) =>
+            voter == state.Self || leader.Peers.Find(voter)?.Match > longest ? VoterState.Unavailable : StateOf(voter);
+        return ElectionQuorum.Evaluate(state.Membership.Current, StateWithoutLeader) == QuorumResult.Complete;
+    }
+
     public void Abort()
     {
         _target = null;

@@ -55,5 +55,8 @@ internal static class RegressionSeeds
 
         // A follower acknowledges an entry and is rolled back, the witness then commits it, and the leader loses power before its own fsync.
         (9203509, 2000),
+
+        // The new leader's only copy of an uncommitted entry is corrupt, so no follower can catch up.
+        (9204120, 2000),
     ];
 }

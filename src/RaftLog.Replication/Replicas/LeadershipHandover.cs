@@ -10,6 +10,9 @@ namespace RaftLog.Replication.Replicas;
 /// </summary>
 internal sealed class LeadershipHandover(RaftReplica replica, ReplicationServices services)
 {
+    /// <summary>The election timeouts that a stuck leader allows for a repair or a transfer before it steps down.</summary>
+    private const int StuckTimeoutsMax = 6;
+
     private readonly RaftNode _node = replica.Node;
     private readonly int _electionTimeoutTicks = replica.Settings.Raft.ElectionTimeoutTicks;
     private readonly int _rebalanceTicks = replica.Settings.RebalanceTicks;
@@ -18,6 +21,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     private bool _isUnderWay;
     private long _ticks;
     private long _nextAttemptTick;
+    private long _reasonSinceTick;
     private int _pauseTicks;
     private long _deferredTicks;
     private volatile bool _isDeferred;
@@ -83,6 +87,10 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         var isBalancing = reason == HandoverReason.Preferred && !_isReassigned;
         if (isBalancing && !services.Watch.IsStable(Preferred)) reason = HandoverReason.None;
         if (reason != _reason) Begin(reason);
+
+        // A transfer needs a follower with the whole log. There is none if the only copy of an uncommitted entry is corrupt.
+        if (reason == HandoverReason.Stuck && _ticks - _reasonSinceTick >= StuckTimeoutsMax * _electionTimeoutTicks) _node.StepDownIfDispensable();
+        if (!_node.IsLeader) return;
         if (reason == HandoverReason.None || _ticks < _nextAttemptTick || FindSuccessor(reason) is not { } successor) return;
         if (isBalancing && IsDeferred && _deferredTicks++ < replica.Settings.DeferralTicksMax) return;
         if (!services.TryBeginHandover()) return;
@@ -116,6 +124,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     private void Begin(HandoverReason reason)
     {
         _reason = reason;
+        _reasonSinceTick = _ticks;
         _deferredTicks = 0;
 
         // Each group rebalances after a random delay, so that a returning broker does not receive all its leaderships at once.

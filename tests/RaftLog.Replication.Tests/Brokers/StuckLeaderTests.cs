@@ -36,4 +36,35 @@ public sealed class StuckLeaderTests
 
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
     }
+
+    [Fact]
+    public void A_leader_whose_only_copy_of_an_uncommitted_entry_is_corrupt_steps_down_once_the_others_can_elect()
+    {
+        using var cluster = new TestCluster();
+        cluster.Open(0, new PartitionSettings { SegmentBytes = 8192 }, 1, 2, 3);
+        cluster.RunUntil(() => cluster[1].Partition().Status.CanServe, 500, "a leader");
+        RefillTests.Fill(cluster, 3);
+        cluster.Run(100);
+        cluster.CutBoth(1, 2);
+        cluster.CutBoth(1, 3);
+        for (var i = 0; i < 80; i++) cluster[1].Partition().Produce(cluster.Batch(valueBytes: 200), AckLevel.Quorum, new Answers(), i);
+        cluster.Run(100);
+        foreach (var node in cluster.Nodes) node.Kill(isNoticed: true);
+        cluster[1].Disk.FlipBit($"{RefillTests.FolderOf(cluster[1])}/00000000000000000001.log", 4000, 3);
+        cluster.Heal();
+        cluster[1].Start();
+        cluster[2].Start();
+        cluster.RunUntil(() => cluster.Leader() == cluster[1], 9000, "the longest log as leader");
+        var term = cluster[1].Partition().Status.LeaderEpoch;
+        cluster.Run(10_000);
+        Assert.Equal((term, false), (cluster[1].Partition().Status.LeaderEpoch, cluster[1].Partition().Status.CanServe));
+
+        cluster[3].Start();
+
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 20_000, "a leader that commits");
+        Assert.InRange(cluster.Produce().BaseOffset.Value, 3, 82);
+        cluster.RunUntil(() => cluster[1].Partition().Damage is null, 60_000, "the end of the corruption");
+        cluster.Run(2000);
+        RefillTests.AssertEqualLogs(cluster);
+    }
 }
