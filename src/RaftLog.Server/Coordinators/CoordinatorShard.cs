@@ -23,8 +23,11 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>The number of operations a posting thread runs before handing the drain loop to the thread pool.</summary>
     private const int OperationsPerDrainMax = 64;
 
-    /// <summary>The batch size limit. A single record may exceed it.</summary>
-    private const int BatchBytesMax = 256 << 10;
+    /// <summary>A batch of this size is closed between two requests, so that the records of one request commit together.</summary>
+    private const int BatchBytesTarget = 256 << 10;
+
+    /// <summary>The size at which even one request's records are split. A single record may exceed it.</summary>
+    private const int BatchBytesMax = 1_000_000;
 
     /// <summary>
     /// Requests are rejected with a retriable error while more than this many bytes are uncommitted. Well below the partition's own limit.
@@ -143,6 +146,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         }
 
         FollowMetadata();
+        if (_open?.Bytes >= BatchBytesTarget) Flush();
         call.Serve(_machine!, _services.Now); // non-null while active
     }
 
