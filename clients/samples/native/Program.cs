@@ -24,7 +24,7 @@ await foreach (var record in consumer.ReadAsync())
     if (++read == 1000) Console.WriteLine($"{read} orders, {cups} cups");
 }
 
-/// <summary>What somebody wants.</summary>
+/// <summary>A customer's order.</summary>
 internal sealed record Order(string What, int Cups);
 
 /// <summary>The compiler writes here how orders become JSON, so that nothing has to be looked up when the program runs.</summary>

@@ -4,7 +4,7 @@ using RaftLog.Client.Hosting;
 
 namespace Worker;
 
-/// <summary>Tells somebody of orders that could not be billed. They come as they were, with headers that say what went wrong.</summary>
+/// <summary>Reports orders that could not be billed. A dead letter is the original record, with headers that describe the failure.</summary>
 internal sealed class ReportFailures : IRecordHandler<string, string>
 {
     public ValueTask HandleAsync(ConsumedRecord<string, string> record, CancellationToken ct)
