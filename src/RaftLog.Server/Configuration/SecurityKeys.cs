@@ -3,51 +3,51 @@ namespace RaftLog.Server.Configuration;
 /// <summary>The configuration keys for authentication and authorization.</summary>
 internal static class SecurityKeys
 {
-    internal static SectionKey<BrokerOptions, SecurityOptions> Root() => new("security", o => o.Security, "Who can log in, and who may do what.",
+    internal static SectionKey<BrokerOptions, SecurityOptions> Root() => new("security", o => o.Security, "Authentication, authorization and auditing.",
         new SectionKey<SecurityOptions, AdministratorOptions>("administrator", o => o.Administrator,
-            "Who can log in before the cluster has users. Once it has one of this name, only the cluster's credentials count.",
+            "A bootstrap user for a cluster without users. A stored user of the same name replaces these credentials.",
             Text<AdministratorOptions>("name", "a name", o => o.Name, (o, v) => o.Name = v,
-                "The name to log in with. Null for no such administrator."),
+                "The user name. Null for no such administrator."),
             Text<AdministratorOptions>("password", "a password", o => o.Password, (o, v) => o.Password = v,
                 "The password. Better kept in a file, or in the environment."),
             Text<AdministratorOptions>("passwordFile", "a file", o => o.PasswordFile, (o, v) => o.PasswordFile = v,
                 "A file with the password.")),
-        new SectionKey<SecurityOptions, AuditOptions>("audit", o => o.Audit, "Where else than in the log it is kept who did what.",
-            Text<AuditOptions>("topic", "a topic", o => o.Topic, (o, v) => o.Topic = v, "A topic that gets logins, refusals and changes of the cluster as JSON. Null for none.")),
+        new SectionKey<SecurityOptions, AuditOptions>("audit", o => o.Audit, "A destination for audit events, in addition to the broker log.",
+            Text<AuditOptions>("topic", "a topic", o => o.Topic, (o, v) => o.Topic = v, "A topic that receives authentications, denials and cluster changes as JSON. Null for none.")),
         new ValueKey<SecurityOptions, AuthorizerKind>("authorizer",
             new OneOf<AuthorizerKind>(("none", AuthorizerKind.None), ("observe", AuthorizerKind.Observe), ("acl", AuthorizerKind.Acl)),
             o => o.Authorizer, (o, v) => o.Authorizer = v,
-            "Whether clients need permissions (ACLs). With `acl`, what nobody has allowed is refused. `observe` allows it, and logs what `acl` would refuse. With `none`, everybody may do everything."),
+            "ACL enforcement. `acl` denies any operation that no ACL allows. `observe` allows it, and logs the denial as a dry run. `none` allows everything."),
         new NamesKey<SecurityOptions>("superUsers", o => o.SuperUsers,
-            "Who may do everything without a permission, such as `[admin, 'User:CN=ops,O=Acme']`. The administrator above always may."),
+            "The principals that bypass ACLs, such as `[admin, 'User:CN=ops,O=Acme']`. The administrator always does."),
         new ValueKey<SecurityOptions, bool>("allowEveryoneIfNoAcl", new TrueOrFalse(), o => o.AllowEveryoneIfNoAcl, (o, v) => o.AllowEveryoneIfNoAcl = v,
             "Opens every resource that no ACL matches to all clients: Kafka's `allow.everyone.if.no.acl.found`. That includes the cluster, and with it the ACLs."));
 
     internal static SectionKey<ListenerOptions, ListenerSaslOptions> Sasl() => new("sasl", o => o.Sasl,
-        "How clients log in. Only with `security: saslTls` or `saslPlaintext`.",
+        "SASL authentication. Only with `security: saslTls` or `saslPlaintext`.",
         new EnumListKey<ListenerSaslOptions, ListenerSaslMechanism>("mechanisms",
             new OneOf<ListenerSaslMechanism>(
                 ("PLAIN", ListenerSaslMechanism.Plain), ("SCRAM-SHA-256", ListenerSaslMechanism.ScramSha256), ("SCRAM-SHA-512", ListenerSaslMechanism.ScramSha512),
                 ("OAUTHBEARER", ListenerSaslMechanism.OAuthBearer))
             { NotSupported = ["GSSAPI"] },
             o => o.Mechanisms,
-            "What the listener offers. With `PLAIN` the password itself crosses the network."),
+            "The enabled SASL mechanisms. With `PLAIN` the password itself crosses the network."),
         new ValueKey<ListenerSaslOptions, TimeSpan?>("sessionLifetime", new Optional<TimeSpan>(new Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(365))),
             o => o.SessionLifetime, (o, v) => o.SessionLifetime = v,
-            "How long a login lasts. Then the client has to repeat it on the same connection, with the password of that time; clients that cannot do this connect anew. Null for as long as the connection."),
+            "The time until a client must re-authenticate with its current credentials (KIP-368); clients that cannot do this reconnect. Null for as long as the connection."),
         new SectionKey<ListenerSaslOptions, ListenerOAuthOptions>("oauth", o => o.OAuth,
             "Which tokens (JWT) are accepted with `OAUTHBEARER`. The issuer and an audience are required then. Without `keysFile` and `keysUrl`, OpenID Connect discovery at the issuer finds the keys.",
-            Text<ListenerOAuthOptions>("issuer", "an issuer", o => o.Issuer, (o, v) => o.Issuer = v, "Who has issued them: their claim `iss`."),
-            Text<ListenerOAuthOptions>("audience", "an audience", o => o.Audience, (o, v) => o.Audience = v, "Whom they are for: their claim `aud`."),
+            Text<ListenerOAuthOptions>("issuer", "an issuer", o => o.Issuer, (o, v) => o.Issuer = v, "The required `iss` claim."),
+            Text<ListenerOAuthOptions>("audience", "an audience", o => o.Audience, (o, v) => o.Audience = v, "The required `aud` claim."),
             new NamesKey<ListenerOAuthOptions>("audiences", o => o.Audiences, "Several audiences, beside or instead of `audience`. A token must name one of them."),
             Text<ListenerOAuthOptions>("keysFile", "a file", o => o.KeysFile, (o, v) => o.KeysFile = v,
-                "A file with the issuer's public keys, as a JWK set. A changed file counts within seconds."),
+                "A file with the issuer's public keys, as a JWK set. A changed file is reloaded within seconds."),
             Text<ListenerOAuthOptions>("keysUrl", "an address", o => o.KeysUrl, (o, v) => o.KeysUrl = v,
-                "Where the issuer publishes them instead: its `jwks_uri`. `https`, or `http` on this machine."),
+                "The issuer's `jwks_uri`, instead of `keysFile`. `https`, or `http` on this machine."),
             new ValueKey<ListenerOAuthOptions, string>("nameClaim", new Text("a claim"), o => o.NameClaim, (o, v) => o.NameClaim = v,
                 "The claim that holds the user's name."),
             new ValueKey<ListenerOAuthOptions, TimeSpan>("clockSkew", new Duration(TimeSpan.Zero, TimeSpan.FromMinutes(10)), o => o.ClockSkew, (o, v) => o.ClockSkew = v,
-                "By how much the issuer's clock may differ.")));
+                "The tolerated clock skew between the issuer and the broker.")));
 
     private static ValueKey<TOwner, string?> Text<TOwner>(string name, string label, Func<TOwner, string?> get, Action<TOwner, string?> set, string doc) =>
         new(name, new OptionalText(new Text(label)), get, set, doc);
