@@ -10,10 +10,10 @@ internal sealed class RecordingAuthorizer : IAuthorizer
 {
     private readonly ConcurrentDictionary<ApiKey, TaskCompletionSource> _asked = new();
 
-    internal ConcurrentBag<(ApiKey Api, AccessCheck Check)> Checks { get; } = [];
+    internal ConcurrentQueue<(ApiKey Api, AccessCheck Check)> Checks { get; } = [];
 
     /// <summary>Who asked.</summary>
-    internal ConcurrentBag<string> Principals { get; } = [];
+    internal ConcurrentQueue<string> Principals { get; } = [];
 
     internal Func<AccessCheck, string, bool> Forbids { get; set; } = static (_, _) => false;
 
@@ -22,8 +22,8 @@ internal sealed class RecordingAuthorizer : IAuthorizer
     public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
     {
         var check = new AccessCheck(operation, resource);
-        Checks.Add((context.Api, check));
-        Principals.Add(context.Client.Principal);
+        Checks.Enqueue((context.Api, check));
+        Principals.Enqueue(context.Client.Principal);
         _asked.GetOrAdd(context.Api, static _ => NewCompletion()).TrySetResult();
         return !Forbids(check, name);
     }

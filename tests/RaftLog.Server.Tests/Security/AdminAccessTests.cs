@@ -87,7 +87,7 @@ public sealed class AdminAccessTests : IDisposable
         Assert.Equal(403, await AskAsync(access));
         Assert.Equal(200, await AskAsync(access, path: "/healthz"));
         Assert.Equal(200, await AskAsync(access, "POST"));
-        Assert.Equal([new(AclOperation.Alter, AclResource.Cluster), new(AclOperation.Describe, AclResource.Cluster)], authorizer.Checks.Select(static c => c.Check).Distinct());
+        Assert.Equal([new(AclOperation.Describe, AclResource.Cluster), new(AclOperation.Alter, AclResource.Cluster)], authorizer.Checks.Select(static c => c.Check).Distinct());
         Assert.All(authorizer.Principals, static principal => Assert.Equal("User:admin", principal));
 
         static async Task<int> AskAsync(AdminAccess access, string method = "GET", string path = "/metrics")
