@@ -124,6 +124,9 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
     {
         var victim = RunUntilBusy("kill");
         var led = PartitionsLedBy(victim);
+
+        // While the second of two replicas catches up from the previous fault, only the leader has the newest records (ADR 0012).
+        if (replicas == 2) await OperatorFaults.AwaitRestartableAsync(Cluster);
         Cluster.Kill(victim);
         var survived = replicas > 1 && Recovered(led, $"the kill of broker {victim + 1}");
         if (survived) Note("kill -9", led);

@@ -80,7 +80,7 @@ internal sealed class OperatorFaults(ChaosCluster cluster, ClusterView view, str
         var plans = ReassignmentPlan.Draw(random, partitions, cancels);
         await BeginAsync(plans.Select(p => (p.Partition, (List<int>?)p.From)));
         await AwaitReassignmentsAsync();
-        await AwaitRestartableAsync();
+        await AwaitRestartableAsync(cluster);
         return plans;
     }
 
@@ -96,7 +96,7 @@ internal sealed class OperatorFaults(ChaosCluster cluster, ClusterView view, str
 
         await BeginAsync(original.Select((replicas, partition) => (partition, (List<int>?)replicas)));
         await AwaitReassignmentsAsync();
-        if (original.TrueForAll(replicas => replicas.Count > 1)) await AwaitRestartableAsync();
+        if (original.TrueForAll(replicas => replicas.Count > 1)) await AwaitRestartableAsync(cluster);
     }
 
     private async Task<List<List<int>>> AssignmentAsync()
@@ -126,7 +126,7 @@ internal sealed class OperatorFaults(ChaosCluster cluster, ClusterView view, str
     }
 
     /// <summary>Waits for <c>/restartz</c>, which also covers what Metadata does not show: witnesses and suspect replicas.</summary>
-    private async Task AwaitRestartableAsync()
+    internal static async Task AwaitRestartableAsync(ChaosCluster cluster)
     {
         using var http = new HttpClient();
         foreach (var broker in cluster.Running)
