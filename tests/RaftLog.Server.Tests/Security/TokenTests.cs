@@ -63,6 +63,7 @@ public sealed class TokenTests : IDisposable
     [InlineData("nbf", "its token is not valid yet")]
     [InlineData("none", "its token is signed by an algorithm that does not count")]
     [InlineData("hmac", "its token is")]
+    [InlineData("jwe", "its token is not valid")]
     [InlineData("text", "its token is not valid")]
     public async Task What_proves_nothing_is_refused_in_two_steps(string wrong, string reason)
     {
@@ -76,6 +77,7 @@ public sealed class TokenTests : IDisposable
             "key" => Token(key: OtherKey),
             "none" => Unsigned("none") + ".",
             "hmac" => $"{Unsigned("HS256")}.{Encode(HMACSHA256.HashData(Key.ExportSubjectPublicKeyInfo(), Encoding.UTF8.GetBytes(Unsigned("HS256"))))}",
+            "jwe" => Unsigned("ES256") + "!.a.b.c",
             _ => "no.token",
         };
         var (login, client) = NewLogin();

@@ -93,7 +93,7 @@ internal sealed class OAuthTokenValidator : IDisposable
         {
             return !Algorithms.Contains(new JsonWebToken(token).Alg);
         }
-        catch (ArgumentException)
+        catch (Exception e) when (e is ArgumentException or FormatException)
         {
             return false;
         }
