@@ -83,6 +83,7 @@ internal sealed class Convergence(
         if (own.Node.LeaderId.Value != leader.Id) return $"follows {own.Node.LeaderId}, not {leader.Id}";
         if (own.CommitIndex != led.CommitIndex || own.Store.LastIndex != led.Store.LastIndex)
             return $"is at {own.CommitIndex} of {own.Store.LastIndex}, the leader at {led.CommitIndex} of {led.Store.LastIndex}";
+        if (own.Store.LastTerm != led.Store.LastTerm) return $"ends in term {own.Store.LastTerm}, the leader in term {led.Store.LastTerm}";
         if (!own.Node.Configuration.Equals(led.Node.Configuration)) return $"has {own.Node.Configuration}, the leader {led.Node.Configuration}";
         return "";
     }

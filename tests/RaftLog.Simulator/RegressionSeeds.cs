@@ -58,5 +58,8 @@ internal static class RegressionSeeds
 
         // The new leader's only copy of an uncommitted entry is corrupt, so no follower can catch up.
         (9204120, 2000),
+
+        // A follower's log is as long as the new leader's, but its last entry has not been replaced yet.
+        (9308787, 2000),
     ];
 }
