@@ -226,7 +226,7 @@ internal sealed class Faults(
     private bool LoseLog(Node node, int group)
     {
         var isRefilled = swarm.LosesLogsOfPairs && !node.IsDamageExpected[group];
-        if (!node.IsUp || !lost.MayLose(node, group, isRefilled) || !node.HasDirectory(group) || !node.IsLogOnRecord(group)) return false;
+        if (!node.IsUp || node.Disk.IsDown || !lost.MayLose(node, group, isRefilled) || !node.HasDirectory(group) || !node.IsLogOnRecord(group)) return false;
         var directory = node.DirectoryOf(group);
         goDown(node, false);
         lost.Lose(node, group);

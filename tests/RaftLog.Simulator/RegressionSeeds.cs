@@ -61,5 +61,8 @@ internal static class RegressionSeeds
 
         // A follower's log is as long as the new leader's, but its last entry has not been replaced yet.
         (9308787, 2000),
+
+        // A fault picks a node whose disk has just lost power.
+        (9308993, 2000),
     ];
 }
