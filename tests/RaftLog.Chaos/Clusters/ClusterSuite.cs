@@ -124,15 +124,16 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
     {
         var victim = RunUntilBusy("kill");
         var led = PartitionsLedBy(victim);
-
-        // While the second of two replicas catches up from the previous fault, only the leader has the newest records (ADR 0012).
-        if (replicas == 2) await OperatorFaults.AwaitRestartableAsync(Cluster);
+        await AwaitSecondCopyAsync();
         Cluster.Kill(victim);
         var survived = replicas > 1 && Recovered(led, $"the kill of broker {victim + 1}");
         if (survived) Note("kill -9", led);
         await Cluster.StartAsync(victim);
         RequireWhole($"the return of broker {victim + 1}");
     }
+
+    /// <summary>While the second of two replicas catches up from the previous fault, only the leader has the newest records (ADR 0012).</summary>
+    private Task AwaitSecondCopyAsync() => replicas == 2 ? OperatorFaults.AwaitRestartableAsync(Cluster) : Task.CompletedTask;
 
     private Task PauseAsync()
     {
@@ -148,10 +149,11 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         return Task.CompletedTask;
     }
 
-    private Task CutAsync(PartitionFaults partitions, int number)
+    private async Task CutAsync(PartitionFaults partitions, int number)
     {
         var victim = RunUntilBusy("partition");
         var led = PartitionsLedBy(victim);
+        await AwaitSecondCopyAsync();
         var isCutOff = partitions.Begin(number, victim, out var what);
         Console.WriteLine($"  partition: {what}");
         if (isCutOff && replicas > 1 && Recovered(led, what)) Note("cut off from peers", led);
@@ -159,7 +161,6 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         partitions.End();
         Recovered(Enumerable.Range(0, Partitions), $"the end of: {what}");
         RequireWhole($"the end of: {what}");
-        return Task.CompletedTask;
     }
 
     /// <summary>One partition gives up a replica for a while and takes it back: a member leaves and a learner is promoted, under load.</summary>
