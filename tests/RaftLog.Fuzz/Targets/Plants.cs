@@ -57,10 +57,10 @@ internal static class Plants
             uint count = 0;
             var at = 0;
             while (at < Math.Min(bytes.Length, 5) && (bytes[at] & 0x80) != 0) count = (count << 7) | (uint)(bytes[at++] & 0x7f);
-            // Bounded all the same, so that it is slow and does not have to be ended by the watchdog; each step waits for the one before.
-            count &= int.MaxValue;
+            // Bounded by time, so that on any machine it counts as slow but ends before the watchdog fires.
+            var deadline = Environment.TickCount64 + 2000;
             var sum = 0L;
-            for (uint i = 0; i < count; i++) sum = (sum * 31) + (at < bytes.Length ? bytes[at] : (long)(i & 1));
+            for (uint i = 0; i < count && Environment.TickCount64 < deadline; i++) sum = (sum * 31) + (at < bytes.Length ? bytes[at] : (long)(i & 1));
             GC.KeepAlive(sum);
         }
 
